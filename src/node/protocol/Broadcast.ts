@@ -16,8 +16,8 @@ const NeighboursRecord = Schema.Record(Schema.String, Schema.Array(Schema.String
 const areNeighbours = Compiled.is(NeighboursRecord)
 const decodeNeighbours = SchemaParser.decodeUnknownEffect(NeighboursRecord)
 
-// A topology is validated but not copied. In a cluster of 1,000 nodes each gets a topology of all 1,000, and copying
-// would dominate the cluster's startup time.
+// A topology is validated but not copied. In a cluster of 1,000 nodes, each node gets a topology that lists all 1,000,
+// and copying it would dominate the cluster's startup time.
 const CheckedNeighbours = Schema.declareConstructor<typeof NeighboursRecord.Type, unknown>()(
   [],
   () => (input, _declaration, options) =>
@@ -60,14 +60,14 @@ export const Broadcast = body("broadcast", { message: Value })
 export const BroadcastOk = body("broadcast_ok", {})
 
 /**
- * Asks for every value known.
+ * Asks a node for all values that it knows.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const Read = body("read", {})
 /**
- * All values known, in the order in which the node learned them.
+ * The answer to `read`: all values that the node knows, in the order in which it learned them.
  *
  * @category schemas
  * @since 0.1.0

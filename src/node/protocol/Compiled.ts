@@ -1,9 +1,9 @@
 /**
  * The one place that chooses which schemas are JIT-compiled.
  *
- * Effect can compile a schema to a function on first use. That pays only for schemas on the path of every message.
- * Where the runtime forbids it (no `new Function`), Effect interprets the schema as usual. The compiled function is
- * cached on the schema, so all nodes of a process share it.
+ * Effect can compile a schema to a function on first use. Compiling takes time, so it is worthwhile only for schemas
+ * that run for every message. Where the runtime forbids compiling (no `new Function`), Effect interprets the schema as
+ * usual. The compiled function is cached on the schema, so all nodes of a process share it.
  */
 import { memoize } from "effect/Function"
 import * as Predicate from "effect/Predicate"
@@ -31,8 +31,8 @@ export class DecodeFailure {
 }
 
 /**
- * Converts a decoder's exception. Effect's throwing decoder is the fastest for valid messages, because it allocates
- * least.
+ * Converts the exception of a decoder to a {@link DecodeFailure}, and rethrows any other exception. This module uses
+ * Effect's throwing decoder because it allocates least, and so is the fastest for valid messages.
  */
 const toFailure = (thrown: unknown): DecodeFailure => {
   if (Predicate.isError(thrown) && SchemaIssue.isIssue(thrown.cause)) return new DecodeFailure(thrown.cause)
@@ -55,13 +55,17 @@ export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: 
   toDecoder(enable(schema), options)
 
 /**
- * Each member is compiled when the first message of its type comes, so that none waits for the schemas of others. `init` comes only
- * once, and is interpreted.
+ * Makes the decoder for a union of schemas. Each member is compiled when the first message of its type arrives, so that
+ * no message waits while the schemas of other types are compiled. `init` arrives only once, so its schema is not
+ * compiled.
  */
 const makeDecoder = (members: ReadonlyArray<BodySchema>) =>
   toDecoder<Tagged>(Schema.Union(members.map((member) => (member === Init ? member : enable(member)))))
 
-/** A trie node that memoizes decoders: a list of schemas, its decoder, and the lists that extend it by one schema. */
+/**
+ * A node of the trie that memoizes decoders. It holds a list of schemas and the decoder for their union. Its children
+ * are the lists that have one more schema.
+ */
 class DecoderCache {
   readonly #members: ReadonlyArray<BodySchema>
   #decode: ReturnType<typeof makeDecoder> | undefined

@@ -5,7 +5,7 @@ const toStandard = SchemaIssue.makeFormatterStandardSchemaV1({
   leafHook: (issue) => (issue._tag === "UnexpectedKey" ? "Unexpected field" : SchemaIssue.defaultLeafHook(issue))
 })
 
-/** Joins the path of a field and what is wrong with it. */
+/** Formats a problem as `path.to.field: reason`. */
 export const withPath = (path: ReadonlyArray<PropertyKey>, reason: string): string =>
   path.length === 0 ? reason : `${path.map(String).join(".")}: ${reason}`
 

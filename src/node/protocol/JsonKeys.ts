@@ -1,5 +1,5 @@
 /**
- * Finds a key that a JSON object has twice. `JSON.parse` would keep the last of its values without a word.
+ * Finds a key that a JSON object has twice. `JSON.parse` would silently keep only the last value of that key.
  */
 
 const stringOrBrace = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g

@@ -1,7 +1,7 @@
 /**
- * JSON as Maelstrom's own nodes print it: `", "` and `": "` between members at every depth, non-ASCII characters as
- * they are. An integer beyond ±(2^53 − 1) is printed with an exponent, because a parser that guards precision, such as
- * ours, refuses the bare literal.
+ * Prints JSON as Maelstrom's own nodes do: with a space after each comma and colon, and with non-ASCII characters
+ * unescaped. An integer beyond ±(2^53 − 1) is printed with an exponent, because a parser that guards precision, such as
+ * ours, refuses such an integer if it is written in plain digits.
  */
 import * as Predicate from "effect/Predicate"
 
@@ -54,10 +54,16 @@ export const printOpen = (object: { readonly [name: string]: unknown }): string 
   return text
 }
 
-/** The digits are written out because V8 then skips most of a text; with `{16}` it looks at every character. */
+/**
+ * Matches 16 digits in a row. The pattern repeats `\d`, because V8 then skips most of a text. With `{16}`, V8 looks at
+ * every character.
+ */
 const longInteger = new RegExp("\\d".repeat(16))
 
-/** A value as JSON without white space. Only one with an integer that needs an exponent is printed piece by piece. */
+/**
+ * Prints a value as JSON without white space. It uses the faster `JSON.stringify`, unless the value may contain an
+ * integer that needs an exponent.
+ */
 export const printCompact = (value: unknown): string => {
   const text = JSON.stringify(value)
   return typeof value !== "string" && longInteger.test(text) ? printNested(value, Infinity) : text

@@ -3,8 +3,8 @@
  *
  * A chunk of bytes may end anywhere, even inside a character. Only complete lines are decoded, so no character is
  * split; the partial last line waits for the next chunk. Invalid UTF-8 is never silently replaced: its line is reported
- * as unreadable. A byte order mark is stripped from the start of any line, because files that begin with one get
- * concatenated.
+ * as unreadable. A byte order mark is stripped from the start of any line, because the input may be several
+ * concatenated files that each begin with such a mark.
  */
 
 /** A line that is not a message, and why. The reason is empty for a blank line, which needs no warning. */
@@ -25,7 +25,7 @@ export interface PartialLine {
   readonly size: number
   /** The latest chunk, linked to the earlier ones. */
   readonly last?: Fragment
-  /** Whether a UTF-16 line was already seen. Only the first is reported. */
+  /** Whether the stream has already had a line in UTF-16. Only the first such line is reported. */
   readonly isUtf16: boolean
 }
 
@@ -70,8 +70,8 @@ const utf16 = new Unreadable("UTF-16, but text must be UTF-8; further UTF-16 lin
 const utf16Again = new Unreadable("")
 
 /**
- * Whether a line starts like UTF-16: with its byte order mark, with an ASCII character, or with the second byte of its
- * line feed.
+ * Whether a line looks like UTF-16. It does if it begins with the byte order mark of UTF-16, or has a zero in its first
+ * two bytes. That zero is one half of an ASCII character, or of the preceding line feed.
  */
 const isUtf16 = ([first, second]: Uint8Array): boolean =>
   first === 0 || second === 0 || (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)
@@ -113,7 +113,7 @@ const tooLong = new Unreadable(`longer than ${maxBytes} bytes`)
 const decodePartial = (partial: PartialLine): ReadonlyArray<Line> =>
   partial.size > maxBytes ? [tooLong] : decodeLines(join(partial))
 
-/** Blanks the reason of every UTF-16 line but the stream's first, so that it is reported once. */
+/** Blanks the reason of every UTF-16 line but the stream's first, so that the wrong encoding is reported only once. */
 const reportUtf16Once = (lines: ReadonlyArray<Line>, isReported: boolean): ReadonlyArray<Line> => {
   const first = isReported ? -1 : lines.indexOf(utf16)
   return lines.map((line, index) => (line === utf16 && index !== first ? utf16Again : line))
@@ -141,8 +141,8 @@ export const end = (partial: PartialLine): ReadonlyArray<Line> =>
   partial.size === 0 ? [] : reportUtf16Once(decodePartial(partial), partial.isUtf16)
 
 /**
- * All lines of a file. Only lines that span chunks are checked for length, so the file is fed in chunks of at most
- * {@link maxBytes}.
+ * Splits a whole file into lines. {@link push} checks the length only of lines that span chunks, so the file is fed to
+ * it in chunks of at most {@link maxBytes}.
  */
 export const all = (bytes: Uint8Array): ReadonlyArray<Line> => {
   const chunks: Array<ReadonlyArray<Line>> = []

@@ -1,10 +1,10 @@
 /**
- * Finds what a message would lose in parsing: imprecise numbers, and nesting beyond the limit.
+ * Finds what keeps a message from being parsed exactly: imprecise numbers, and nesting beyond the limit.
  *
  * JavaScript's numbers are 64-bit floats, and `JSON.parse` silently rounds to the nearest one. So a number is refused
  * unless a float preserves all its digits: 0.1 passes, 1e-400 does not. A plain integer literal beyond ±(2^53 − 1) is
- * always refused, because most integers there cannot be represented. Few texts can contain such a number, and only
- * those are scanned number by number.
+ * always refused, because a float cannot represent most integers of that size. A quick regular expression rules out
+ * such numbers for most texts. Only the other texts are scanned number by number.
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
@@ -15,18 +15,21 @@ import { maxDepth } from "./Value.ts"
 
 /**
  * Prefilter: matches every text with a number that may be imprecise (16 digits, or a three-digit exponent), and some
- * others. The digits are written out because V8 then skips most of a text; with `{15}` it looks at every character.
+ * others. The pattern repeats its digit class 15 times, because V8 then skips most of a text. With `{15}`, V8 looks at
+ * every character.
  */
 const mayBeImprecise = new RegExp(`\\d${"[\\d.]".repeat(15)}[\\d.eE]|9${"\\d".repeat(15)}|\\d[eE][+-]?\\d{3}`)
 
-/** The significant digits of a number literal. Without the lookbehind, a long inner run of zeros takes quadratic time. */
+/**
+ * The significant digits of a number literal. Without the lookbehind, a long inner run of zeros takes quadratic time.
+ */
 const digitsOf = (number: string): string =>
   number
     .replace(/e.*/i, "")
     .replaceAll(/[-+.]/g, "")
     .replaceAll(/^0+|(?<!0)0+$/g, "")
 
-/** The most digits that JavaScript can print of a float. */
+/** The maximum number of digits that are compared. JavaScript cannot print a float with many more. */
 const maxDigits = 100
 
 /** Whether a float preserves all digits of a literal: no other number with as many digits is nearer to the float. */
@@ -35,9 +38,12 @@ export const isPreserved = (literal: string): boolean => {
   if (digits === "") return true
   if (digits.length > maxDigits) return false
   const printed = (count: number) => digitsOf(Number(literal).toExponential(count - 1))
-  // Below a power of two, floats are closer together, so the shortest form of one may not be the nearest with its digits.
+  // The literal may be the float's shortest form, which is always accepted. The check below could miss that case:
+  // floats are closer together below a power of two, so the shortest form may not be the nearest number with as many
+  // digits.
   if (digitsOf(String(Number(literal))) === digits) return true
-  // On a tie JavaScript rounds up, while other languages may round down.
+  // If the float lies exactly between two such numbers, JavaScript rounds up, while other languages may round down.
+  // Both results are accepted.
   return printed(digits.length) === digits || printed(maxDigits) === `${digits}5`
 }
 
@@ -46,7 +52,7 @@ const precisionProblem = (literal: string): string | undefined => {
   return isPreserved(literal) ? undefined : "a 64-bit float cannot hold the number to its last digit"
 }
 
-/** Marks a string that replaces a refused number. The reason follows it. */
+/** The prefix of a string that stands in for a refused number. The rest of the string is the reason for the refusal. */
 const mark = "\u0000refused: "
 
 /** Finds the first marked string in a value, and formats its path and its reason. */
@@ -60,7 +66,10 @@ const findMark = (value: unknown, path: ReadonlyArray<string>): string | undefin
   return undefined
 }
 
-/** Replaces each number literal that `findProblem` objects to. Default: those that a float does not preserve. */
+/**
+ * Replaces each number literal for which `findProblem` returns a reason. By default, these are the literals that a
+ * float does not preserve.
+ */
 const replaceNumbers = (
   text: string,
   replace: (literal: string, reason: string, at: number) => string,
@@ -89,8 +98,8 @@ const mayHaveIntegralFloat = /\.0|\d[eE]/
 const isIntegralFloat = (literal: string): boolean => /[.eE]/.test(literal) && /^-?\d+$/.test(String(Number(literal)))
 
 /**
- * Like {@link precisionProblem}, but also objects to 1.0, which Clojure (Maelstrom) and many other languages
- * distinguish from 1.
+ * Like {@link precisionProblem}, but also reports an integer that is written as a float, such as 1.0. Clojure, in which
+ * Maelstrom is written, and many other languages distinguish 1.0 from 1. JavaScript does not.
  */
 const identityProblem = (literal: string): string | undefined =>
   isIntegralFloat(literal) ? "the integer is a float" : precisionProblem(literal)
@@ -100,8 +109,9 @@ const replaceAmbiguous = (text: string, replace: (literal: string, reason: strin
   mayBeImprecise.test(text) || mayHaveIntegralFloat.test(text) ? replaceNumbers(text, replace, identityProblem) : text
 
 /**
- * Quotes the number literals that JavaScript would confuse with others: imprecise ones, and 1.0 for 1. So distinct
- * numbers stay distinct after parsing. An integer `msg_id` stays a number, because it is never compared.
+ * Quotes the number literals that JavaScript would confuse with others: imprecise numbers, and floats such as 1.0,
+ * which it would parse as the integer 1. So distinct numbers stay distinct after parsing. An integer `msg_id` stays a
+ * number, because it is never compared.
  */
 export const keepDigits = (text: string): string =>
   replaceAmbiguous(text, (literal, _, at) =>
@@ -110,12 +120,12 @@ export const keepDigits = (text: string): string =>
       : JSON.stringify(literal)
   )
 
-/** Marks a number that is carried as a string. Its digits follow. */
+/** The prefix of a string that stands in for a number. The rest of the string is the number's literal. */
 const seal = "\u0000number: "
 
 /**
- * Like {@link keepDigits}, but reversible: {@link unseal} restores the numbers, in whichever message they end up. 1.00 and 1e0
- * become 1.0, because they are the same float.
+ * Like {@link keepDigits}, but reversible: {@link unseal} restores the numbers, in whichever message they end up. 1.00
+ * and 1e0 become 1.0, because they are the same float.
  */
 export const sealNumbers = (text: string): string =>
   replaceAmbiguous(text, (literal) =>
@@ -126,20 +136,20 @@ export const sealNumbers = (text: string): string =>
 export const unseal = (text: string): string => text.replaceAll(/"\\u0000number: ([^"]*)"/g, "$1")
 
 /**
- * Describes what a message would lose in parsing, field first; undefined if nothing. `text` must be valid JSON, and
- * `body` its parsed body.
+ * Describes why a message cannot be parsed exactly, beginning with the path of the field. Returns undefined if there is
+ * no such flaw. `text` must be valid JSON, and `body` its parsed body.
  */
 export const findFlaw = (text: string, body: { readonly [name: string]: unknown }): string | undefined => {
-  // Each level takes two brackets, so a short text cannot be too deep. One extra level, because a field may be a list
-  // of values.
+  // Each level takes two brackets, so a short text cannot be too deep. A field may nest one level deeper than a value,
+  // because the field may be a list of values.
   const deep = text.length > 2 * maxDepth && Object.keys(body).find((name) => !nestsWithin(body[name], maxDepth + 1))
   if (Predicate.isString(deep)) return Issue.withPath([deep], `nested deeper than ${maxDepth} levels`)
   return mayBeImprecise.test(text) ? findImpreciseNumber(text) : undefined
 }
 
 /**
- * Parses a value that a user typed. Fails with `hint` if it is not JSON, or with what it would lose in parsing; that
- * message calls the value `name`.
+ * Parses a value that a user typed. If the text is not JSON, it fails with `hint`. If the text cannot be parsed
+ * exactly, it fails with the description from {@link findFlaw}, in which the value is called `name`.
  */
 export const readValue = (text: string, name: string, hint: string): Result.Result<Schema.Json, string> =>
   Result.flatMap(Result.try({ try: (): Schema.Json => JSON.parse(text), catch: () => hint }), (value) => {

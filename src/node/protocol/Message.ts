@@ -1,10 +1,10 @@
 /**
- * What a message is: an envelope with the names of its sender and its receiver, and a body that is one member of a union
- * tagged by `type`.
+ * What a message is: an envelope with the names of its sender and its receiver, and a body that is one member of a
+ * union tagged by `type`.
  *
  * {@link body} makes the schema of one member, for the messages of this package and for those that users add.
- * {@link union} makes the tagged union of several. The ids of messages (`msg_id`, `in_reply_to`) are no part of a body:
- * `Wire` reads them from a line and the node adds them to what it sends.
+ * {@link union} makes the tagged union of several such schemas. The ids of messages (`msg_id`, `in_reply_to`) are not
+ * part of a body's schema: `Wire` reads them from a line and the node adds them to what it sends.
  *
  * @module
  * @since 0.1.0
@@ -79,7 +79,7 @@ export interface WireBody extends Tagged {
 export type BodySchema<Body extends Tagged = Tagged> = Schema.Codec<Body, WireBody>
 
 /**
- * The schema of one body whose type is known, as {@link body} makes it.
+ * The schema of one body, as {@link body} makes it. Unlike with a `BodySchema`, {@link typeOf} can read its `type`.
  *
  * @category models
  * @since 0.1.0
@@ -89,7 +89,7 @@ export interface MessageSchema<Body extends Tagged = Tagged> extends BodySchema<
 }
 
 /**
- * The type of the bodies of a schema.
+ * The value of the `type` field in the bodies that a schema describes, such as `"echo"`.
  *
  * @category getters
  * @since 0.1.0
@@ -97,7 +97,7 @@ export interface MessageSchema<Body extends Tagged = Tagged> extends BodySchema<
 export const typeOf = ({ fields }: MessageSchema): string => fields.type.schema.literal
 
 /**
- * A union of bodies, each of its own type. `cases` has the schema of each type.
+ * A union of bodies, each with a different `type`. `cases` has the schema of each type.
  *
  * @category models
  * @since 0.1.0
@@ -131,7 +131,7 @@ export const union = <const Members extends ReadonlyArray<BodySchema>>(...member
   Schema.Union(members).pipe(Schema.toTaggedUnion("type"))
 
 /**
- * The first message to a node: its own name, and the names of all nodes.
+ * The first message to a node. It tells the node its own name, and the names of all nodes.
  *
  * @category schemas
  * @since 0.1.0

@@ -1,9 +1,10 @@
 /**
- * The values that gossip spreads: any JSON, either carried unaltered or refused.
+ * The values that gossip spreads: any JSON. A node never alters a value: it refuses a value that it cannot carry
+ * exactly.
  *
  * Two values are the same if they are equal as JSON: the order of an object's keys does not matter, and 1, 1.0 and 1e0
- * are one number, as are 0 and −0. So a set of values stores each one under its {@link key}: equal values have the same
- * key. Nesting depth is bounded, so that no traversal can overflow the stack.
+ * are the same number, as are 0 and −0. So a set of values stores each one under its {@link key}: equal values have the
+ * same key. Nesting depth is bounded, so that no traversal can overflow the stack.
  *
  * @module
  * @since 0.1.0
@@ -44,13 +45,19 @@ export const isComposite = (value: Value): value is Composite => typeof value ==
 
 const isArray = (value: Composite): value is Schema.JsonArray => Array.isArray(value)
 
-/** Whether an object is no instance of a class. A plain object of another realm has another `Object.prototype`. */
+/**
+ * Whether an object is plain, and not an instance of a class. A plain object from another realm, such as a `vm`
+ * context, has a different `Object.prototype`, so any prototype that ends the chain is accepted.
+ */
 const isPlain = (object: object): boolean => {
   const prototype = Object.getPrototypeOf(object)
   return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null
 }
 
-/** `Schema.Json` and the depth in one traversal. It keeps no record of what it has visited, because a cycle is too deep. */
+/**
+ * Checks in one traversal that a value is JSON, as `Schema.Json` does, and that it nests at most `depth` deep. It needs
+ * no set of visited objects, because a cyclic value exceeds the depth limit.
+ */
 const isJsonWithin = (u: unknown, depth: number): boolean => {
   if (typeof u !== "object") return typeof u === "string" || typeof u === "boolean" || Number.isFinite(u)
   if (u === null) return true
@@ -78,7 +85,7 @@ export const Value = Schema.Unknown.pipe(
  * @since 0.1.0
  */
 export const areValues = (list: ReadonlyArray<unknown>): list is ReadonlyArray<Value> => {
-  // An index loop, because a read lists all values and `every` takes ten times as long in V8.
+  // An index loop, because this list may be a read's reply with all values, and `every` takes ten times as long in V8.
   for (let index = 0; index < list.length; index++) if (!isValue(list[index])) return false
   return true
 }
@@ -96,7 +103,7 @@ export const Values = Schema.Array(Schema.Unknown).pipe(
 
 /**
  * The canonical form of a value, the same for all values that are equal as JSON: keys sorted by UTF-16 code units, no
- * white space, numbers in JavaScript's shortest form (after RFC 8785, JSON Canonicalization Scheme).
+ * white space, numbers in JavaScript's shortest form (modelled on RFC 8785, JSON Canonicalization Scheme).
  *
  * @category converting
  * @since 0.1.0

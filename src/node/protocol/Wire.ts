@@ -2,9 +2,9 @@
  * The wire format: one line of text ↔ one message.
  *
  * {@link reader} parses a line as JSON and decodes it with one schema, whose body is the union of all requests. It
- * returns {@link Received}, or the reason why there is no such message. {@link encoder} and {@link printer} do the
- * reverse: a body is encoded with the schema of its type, and a message is printed in the key order of Maelstrom's own
- * nodes.
+ * returns {@link Received}, or another {@link Reading} if the line is not a valid request. {@link encoder} and
+ * {@link printer} do the reverse: a body is encoded with the schema of its type, and a message is printed in the key
+ * order of Maelstrom's own nodes.
  *
  * @module
  * @since 0.1.0
@@ -32,7 +32,10 @@ export interface Header {
   readonly id: MessageId | undefined
   /** Whether the message is itself a reply. A reply is never answered with an error. */
   readonly isReply: boolean
-  /** The reply deadline, in ms of `Env.now`; set from `Node.LatestReply`. Default: none. */
+  /**
+   * The time after which a reply is no longer sent, in ms of `Env.now`. The node computes it from `Node.LatestReply`.
+   * Default: no deadline.
+   */
   readonly replyBy?: number
 }
 
@@ -64,7 +67,7 @@ export class Refused implements Header {
   readonly type: string | undefined
   /** One of `Message.ErrorCode`. */
   readonly code: number
-  /** What is wrong, the field first. */
+  /** What is wrong with the message. The text begins with the message's type or the faulty field. */
   readonly text: string
   constructor({ from, id, isReply, to }: Header, type: string | undefined, code: number, text: string) {
     this.from = from
@@ -123,7 +126,10 @@ export type Envelope = typeof Envelope.Type
 
 const isName = (u: unknown): u is NodeId => typeof u === "string" && u !== ""
 
-/** Whether JSON is an {@link Envelope}. Written by hand, because the schema would take as long as decoding the body. */
+/**
+ * Whether parsed JSON is an {@link Envelope}. The check is written by hand, because running the schema would take as
+ * long as decoding the body.
+ */
 const isEnvelope = (json: unknown): json is Envelope =>
   isRawBody(json) && isRawBody(json["body"]) && isName(json["src"]) && isName(json["dest"])
 
@@ -154,7 +160,10 @@ export const envelope = (line: string): Result.Result<Envelope, Unreadable> => {
   return message instanceof Unreadable ? Result.fail(message) : Result.succeed(message)
 }
 
-/** Refuses a message. `issue` is what is wrong with it, if its type is known. */
+/**
+ * Makes the refusal of a message. `issue` says what is wrong with the body. It is used only if the node knows the
+ * message's type.
+ */
 const refuse = (header: Header, type: unknown, isKnown: (type: string) => boolean, issue: string): Refused => {
   if (typeof type !== "string") {
     return new Refused(header, undefined, ErrorCode.malformedRequest, "type: is required and must be a string")
@@ -171,7 +180,7 @@ const refuse = (header: Header, type: unknown, isKnown: (type: string) => boolea
 }
 
 /**
- * The reply to a call of this node. Its body has not been checked with a schema.
+ * The reply to a call (an RPC) that this node has made. Its body has not been checked with a schema.
  *
  * @category models
  * @since 0.1.0
@@ -183,12 +192,16 @@ export interface Answer {
   /** The `msg_id` of the call. */
   readonly id: MessageId
   readonly body: RawBody
-  /** What the body would lose in parsing; undefined if nothing. */
+  /**
+   * Why the body cannot be parsed exactly: it has a number that a 64-bit float cannot hold, or is nested too deeply.
+   * Undefined if the body has no such flaw.
+   */
   readonly flaw: string | undefined
 }
 
 /**
- * The result of reading a line: a message to handle, one to refuse, the reply to a call, or no message.
+ * The result of reading a line: a message to handle (`Received`), a message to refuse (`Refused`), the reply to a call
+ * (`Answer`), or a line that is not a message (`Unreadable`).
  *
  * @category models
  * @since 0.1.0
@@ -206,9 +219,9 @@ export interface Cases {
 }
 
 /**
- * Makes the function that reads a line as one of these requests. It parses the line as JSON, then decodes the
- * body with one schema, the union of all requests. The reply to a call may be of any type; its body is
- * not decoded here.
+ * Makes the function that reads a line as one of the requests in `cases`. It parses the line as JSON, then decodes the
+ * body with one schema, the union of all requests. The reply to a call may be of any type; its body is not decoded
+ * here.
  *
  * @category decoding
  * @since 0.1.0
@@ -257,7 +270,7 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
   }
 }
 
-/** Prints an argument only if it is not the same as the one before. */
+/** Wraps a print function so that it reuses the last text if it gets the same argument twice in a row. */
 const cacheLast = <A>(printOne: (argument: A) => string): ((argument: A) => string) => {
   let last: A | undefined
   let text = ""
@@ -269,8 +282,8 @@ const cacheLast = <A>(printOne: (argument: A) => string): ((argument: A) => stri
 }
 
 /**
- * Makes the function that serializes messages. It caches the text of the last body and names, because one body often goes to many
- * nodes, and many replies to one client.
+ * Makes the function that serializes messages. It caches the text of the last body, sender and destination, because one
+ * body often goes to many nodes, and many replies go to the same client.
  *
  * @category encoding
  * @since 0.1.0
