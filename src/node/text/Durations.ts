@@ -11,10 +11,16 @@ const units: ReadonlyArray<readonly [names: RegExp, ms: number]> = [
   [/^(w|weeks?)$/, 604_800_000]
 ]
 
-/** One term of a sum such as `1h30m`. Sticky, so that the terms leave no gap. */
+/**
+ * One term of a duration, such as `1h` or `30m` in `1h30m`. The pattern is sticky, so each term must begin where the
+ * previous term ends.
+ */
 const term = /(\d+(?:\.\d+)?) ?([a-z]+)(?: (?=\d))?/gy
 
-/** The ms that a text such as `30s`, `1h30m` or `1 hour` means; undefined if it is no duration. A bare number could mean seconds or ms, so it is none. */
+/**
+ * Parses a duration such as `30s`, `1h30m` or `1 hour` to ms. Returns undefined if the text is not a positive duration.
+ * A number without a unit is rejected too, because it could mean seconds or ms.
+ */
 export const parseMs = (text: string): number | undefined => {
   if (text.replaceAll(term, "") !== "") return undefined
   const termsMs = Array.from(

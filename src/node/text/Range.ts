@@ -24,13 +24,13 @@ export const format = (value: number): string => value.toLocaleString("en-US")
 /** Formats a range: "1 to 1,000". */
 export const describe = ({ maximum, minimum }: Range): string => `${format(minimum)} to ${format(maximum)}`
 
-/** The schema of a range. Its error always names the range. */
+/** The schema of the numbers in a range. Its error message always states the range. */
 export const schema = ({ isInteger, maximum, minimum }: Range) => {
   const isKind: (n: number) => boolean = isInteger ? Number.isInteger : Number.isFinite
   // Lazy, because the first `toLocaleString` takes 13 ms, which would delay the start of a node.
   const expected = () =>
     `must be ${isInteger ? "an integer" : "a number"} from ${format(minimum)} to ${format(maximum)}`
-  // @effect-diagnostics-next-line schemaNumber:off -- the check refuses NaN and infinities, with the range in its message
+  // @effect-diagnostics-next-line schemaNumber:off -- the check refuses NaN and infinities, and states the range
   return Schema.Number.check(
     Schema.makeFilter((n: number) => (isKind(n) && n >= minimum && n <= maximum) || expected())
   )
@@ -42,6 +42,7 @@ const numberFromText = SchemaTransformation.transform({
 })
 
 /**
- * The schema of a range given as text, as in flags and environment variables. Non-numeric text gives the same error.
+ * The schema of a number in a range that is given as text, as in flags and environment variables. Text that is not a
+ * number gives the same error as a number outside the range.
  */
 export const fromText = (range: Range) => Schema.String.pipe(Schema.decodeTo(schema(range), numberFromText))

@@ -1,10 +1,11 @@
 /**
- * What a setting picks up on its way: a line end from a secret or from a file of Windows, or the quotes that `docker --env-file` keeps.
+ * Finds stray characters, which get into the value of a setting by accident. Examples are the line end of a secret or
+ * of a Windows file, and the quotes that `docker --env-file` does not remove.
  */
 
 const quoted = /^["'“”‘’](.*)["'“”‘’]$/s
 
-/** The value that was meant. */
+/** Removes the white space and the quotes around a value. */
 export const strip = (text: string): string => text.trim().replace(quoted, "$1").trim()
 
 const kinds: ReadonlyArray<readonly [RegExp, string]> = [
@@ -16,10 +17,16 @@ const kinds: ReadonlyArray<readonly [RegExp, string]> = [
   [/\$[({]\w+[)}]/, "a variable that was not expanded"]
 ]
 
-/** Names what a value has that was probably not meant, without showing the value; undefined if nothing. */
+/**
+ * Describes the stray characters in a value, such as "a line end", without revealing the value. Returns undefined if
+ * the value has none.
+ */
 export const describe = (text: string): string | undefined => kinds.find(([pattern]) => pattern.test(text))?.[1]
 
-/** The warning about a name or a path that is taken as it is, because an earlier version did so and its data is there. Undefined if it is clean. */
+/**
+ * The warning for a name or a path with stray characters; undefined if it has none. Such a setting is not stripped,
+ * because earlier versions used it verbatim, and may have stored data under that exact name or path.
+ */
 export const warningOf = (setting: string, text: string | undefined): string | undefined => {
   const stray = text === undefined ? undefined : describe(text)
   return (

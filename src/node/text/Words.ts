@@ -14,7 +14,7 @@ export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase
 export const plural = (count: number, one: string, many: string): string =>
   `${number(count)} ${count === 1 ? one : many}`
 
-/** Formats a fraction as a percentage with one decimal. Less than all is never rounded up to 100 %. */
+/** Formats a fraction as a percentage with one decimal. A fraction below 1 is never rounded up to 100 %. */
 export const percent = (fraction: number): string =>
   `${number(fraction < 1 ? Math.min(100 * fraction, 99.9) : 100 * fraction, 1)} %`
 
