@@ -67,7 +67,8 @@ const printEdn = (value: Value): string => {
   return `{${members.join(", ")}}`
 }
 
-// Both texts are Maelstrom's, because nodes compare them, and take the current value from the second.
+// Both error texts are exactly Maelstrom's. Some nodes match on these texts, and parse the key's current value out of
+// the second text.
 const missing = refuse(ErrorCode.keyDoesNotExist, "key does not exist")
 const differs = (current: Value, from: Value): Outcome =>
   refuse(ErrorCode.preconditionFailed, `current value ${printEdn(current)} is not ${printEdn(from)}`)
@@ -85,7 +86,7 @@ export const respond = (current: Value | undefined, request: Request): Outcome =
     }
   })
 
-/** Values by the canonical JSON of their keys. */
+/** The values of a store, indexed by the canonical JSON of their keys. */
 export type Store = HashMap.HashMap<string, Value>
 
 /** An empty store. */

@@ -48,13 +48,14 @@ export interface Kv<K, V> {
    * retries after a concurrent write or a stale read. A missing key counts as `initial` and is created; without
    * `initial`, it fails with `KeyDoesNotExist`.
    *
-   * `f` runs again in every attempt, and may return an Effect. If that fails, so does `update`, and nothing has
-   * changed.
+   * `f` runs again in every attempt, and may return an Effect. If that Effect fails, `update` fails with the same error
+   * and writes nothing.
    *
    * Stale reads of `seq-kv` cost extra attempts, but lose no update. The result can be based on a stale value only if
    * `f` changes nothing or fails.
    */
-  // Declared as a method (bivariant), so that a custom store whose `update` takes no Effect is still assignable.
+  // Declared as a method, whose parameters TypeScript compares bivariantly. So a user's own implementation of `Kv`
+  // still compiles if its `update` does not accept an `f` that returns an Effect.
   update<E = never, R = never>(
     key: K,
     f: (value: V) => V | Effect.Effect<V, E, R>,
@@ -156,7 +157,8 @@ export const make = (dest: NodeId): Effect.Effect<Kv<Value, Value>, never, Rpc.R
   })
 
 /**
- * Failing to encode is this program's bug, so it is a defect. Failing to decode is an error: others may store anything.
+ * Makes a codec from a schema. A value that cannot be encoded is a bug in this program, so that is a defect. A value
+ * that cannot be decoded is an ordinary error, because other clients may store anything.
  */
 const codec = <A>(name: NodeId, schema: Schema.Codec<A, unknown>): Codec<A> => {
   const json = Schema.toCodecJson(schema)
@@ -171,7 +173,7 @@ const codec = <A>(name: NodeId, schema: Schema.Codec<A, unknown>): Codec<A> => {
 
 /**
  * A typed client whose keys and values have these schemas. A schema may map JSON to anything, such as dates. Reading a
- * value that does not match fails with `BadReply`; writing one is a defect.
+ * value that does not match its schema fails with `BadReply`. Writing such a value is a defect.
  *
  * @example
  * ```ts

@@ -6,7 +6,8 @@
  * So reads may be stale and non-monotonic, and `cas` does not guard against writes at the other replica. As in
  * Maelstrom, `create_if_not_exists` is ignored: a `cas` of a missing key is error 20.
  *
- * Maelstrom's implementation discards the merges. So does `serviceUnmerged`, which the command `test` runs.
+ * That is how Maelstrom documents the service. Its actual implementation discards the result of each merge.
+ * `serviceUnmerged` does the same, and is what the command `test` runs.
  *
  * @module
  * @since 0.1.0
@@ -41,7 +42,7 @@ export interface Entry {
 export interface Replica {
   /** The Lamport timestamp of the next write. */
   readonly clock: number
-  /** Entries by the canonical JSON of their keys. */
+  /** The entries, indexed by the canonical JSON of their keys. */
   readonly entries: HashMap.HashMap<string, Entry>
 }
 
@@ -139,8 +140,8 @@ export class LwwKv extends Context.Service<LwwKv, Kv.Kv<Value, Value>>()("maelst
   /** Calls the service over the network. */
   static readonly layer = Layer.effect(LwwKv, Kv.make(service.name))
   /**
-   * A private in-memory service, initially empty, for tests of at most one node. It draws from `Random`. `TestCluster`
-   * and the simulator share one service among all nodes: use `layer` there.
+   * A private in-memory service, initially empty, for tests of at most one node. It takes its randomness from `Random`.
+   * `TestCluster` and the simulator share one service among all nodes: use `layer` there.
    */
   static readonly layerMemory = Layer.provide(LwwKv.layer, Service.layerRpc(service))
 }

@@ -1,13 +1,16 @@
 /**
  * Maelstrom's `seq-kv`: a sequentially consistent key-value store, whose reads may be stale.
  *
- * The store keeps its last 32 states. A request is first tried on a random state between the last one that its sender
- * saw and the newest, inclusive. If it changes nothing there, that result is the reply, even for a failed `cas` or a
- * `write` of the value that the key had then. Otherwise the request is applied to the newest state.
+ * The store keeps its last 32 states. It handles a request as follows:
+ *
+ * 1. It chooses a state at random, from the last state that the sender saw up to the newest state, inclusive.
+ * 2. It tries the request on that state. If the request changes nothing there, the store replies with that result. This
+ *    holds for a read, but also for a failed `cas`, and for a `write` of the value that the key had in that state.
+ * 3. Otherwise it applies the request to the newest state.
  *
  * So clients read their own writes. Reads are also monotonic, unless the client is 32 or more states behind: as in
- * Maelstrom, a read may then return an older state than the previous one. To force a fresh read, first write a value to
- * a key of your own that this key has never had.
+ * Maelstrom, a read may then return an older state than the client's previous read did. To force a fresh read, first
+ * write to a key that only you use, with a value that this key has never had.
  *
  * @module
  * @since 0.1.0
@@ -58,7 +61,8 @@ export const service = Service.make({
   step: ({ newest, seen, states }: State, { body, from }, random): readonly [State, KeyValue.Reply] => {
     const earliest = Option.getOrElse(HashMap.get(seen, from), () => 0)
     const age = Math.floor(random.nextDoubleUnsafe() * (newest - earliest + 1))
-    // Maelstrom keeps the versions in a ring buffer, so an evicted one resolves to the version that overwrote it.
+    // Maelstrom keeps the versions in a ring buffer. If the chosen version has been evicted, the request sees the
+    // version that overwrote its slot.
     const drawn = states.at(-1 - (age % states.length)) ?? KeyValue.empty
     const [tried, reply] = KeyValue.step(drawn, body)
     if (tried === drawn) return [{ states, newest, seen: HashMap.set(seen, from, newest - age) }, reply]
@@ -92,7 +96,7 @@ export const service = Service.make({
  *   assert.equal(yield* kv.update("visits", (n) => Number(n) + 1, { initial: 0 }), 1)
  * })
  *
- * // A node reaches the service by `SeqKv.layer`. A test has one in memory.
+ * // In a node, `SeqKv.layer` calls the real service. This test uses a service in memory.
  * await Effect.runPromise(Effect.provide(program, SeqKv.SeqKv.layerMemory))
  * ```
  *
@@ -103,8 +107,8 @@ export class SeqKv extends Context.Service<SeqKv, Kv.Kv<Value, Value>>()("maelst
   /** Calls the service over the network. */
   static readonly layer = Layer.effect(SeqKv, Kv.make(service.name))
   /**
-   * A private in-memory service, initially empty, for tests of at most one node. It draws from `Random`. `TestCluster`
-   * and the simulator share one service among all nodes: use `layer` there.
+   * A private in-memory service, initially empty, for tests of at most one node. It takes its randomness from `Random`.
+   * `TestCluster` and the simulator share one service among all nodes: use `layer` there.
    */
   static readonly layerMemory = Layer.provide(SeqKv.layer, Service.layerRpc(service))
 }

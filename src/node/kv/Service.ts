@@ -1,8 +1,8 @@
 /**
  * The server side of a service such as Maelstrom's `seq-kv`. It answers nodes and clients, but is not a node itself.
  *
- * A service is a pure state machine: (state, request, random) → (state, reply). {@link start} holds its state, both in
- * the simulated world and in the in-memory layers for tests.
+ * A service is a pure state machine: (state, request, random) → (state, reply). {@link start} runs that machine and
+ * holds its state, both in the simulated world and in the in-memory layers for tests.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -27,7 +27,7 @@ export interface Definition<State, Body extends Tagged, Reply extends WireBody> 
   /** The requests that it accepts: `Message.union(…)`. */
   readonly requests: Bodies<Body>
   readonly initial: State
-  /** Answers a request. It must be pure, apart from drawing from `random`. */
+  /** Answers a request. It must be pure, except that it may take numbers from `random`. */
   readonly step: (state: State, request: Request<Body>, random: Random.Random) => readonly [state: State, reply: Reply]
 }
 
@@ -65,7 +65,8 @@ export const make = <State, Body extends Tagged, Reply extends WireBody>(
       onFailure: () => [state, undefined],
       onSuccess: (request) => step(state, { from, body: request }, random)
     })
-  // Released programs force this cast: some read the reply of `answer` unchecked, others compare it with undefined.
+  // The cast keeps programs compiling that were written for earlier releases. Some of them use the reply of `answer`
+  // without a check, and others compare it with undefined.
   return { name, initial, handle, answer: handle as Service<State>["answer"] }
 }
 
@@ -82,7 +83,10 @@ export const start = <State>({ handle, initial }: Service<State>, random: Random
   }
 }
 
-/** An `Rpc` layer that routes every call to this service, in memory and without delay. It draws from `Random`. */
+/**
+ * An `Rpc` layer that routes every call to this service, in memory and without delay. The service takes its randomness
+ * from `Random`.
+ */
 export const layerRpc = <State>(service: Service<State>): Layer.Layer<Rpc.Rpc> =>
   Layer.unwrap(
     Effect.map(Random.Random, (random) => {

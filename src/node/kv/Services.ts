@@ -30,7 +30,10 @@ const withLwwKv = (lwwKv: Service.Service<LwwKv.State>): ReadonlyArray<Startable
 /** The services as Maelstrom documents them. */
 export const all = withLwwKv(LwwKv.service)
 
-/** The services as Maelstrom implements them, for runs of real processes. */
+/**
+ * The services as Maelstrom implements them, for runs of real processes. They differ from {@link all} in one point:
+ * `lww-kv` never merges its replicas.
+ */
 export const asImplemented = withLwwKv(LwwKv.serviceUnmerged)
 
 /** The names of the services. */
