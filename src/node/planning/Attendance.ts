@@ -2,8 +2,9 @@
  * A mean-value model of a meeting (a gossip round): how many nodes attend as guests, how long the host (its
  * coordinator) waits, and how many guests are late.
  *
- * The inputs are the meeting interval, the request rate and the latency distribution. Every forecast is derived from
- * this model.
+ * A guest is a node that sends its new values to the host. After its wait, the host sends all values to all nodes, in a
+ * message called the list. The model's inputs are the meeting interval, the request rate and the latency distribution.
+ * Every forecast is derived from this model.
  */
 import * as Latency from "./Latency.ts"
 import type { SettingsShape } from "../gossip/Settings.ts"
@@ -28,7 +29,10 @@ export interface Attendance {
   readonly latency: Latency.Latency
   /** The share of nodes that get a broadcast between two meetings. */
   readonly freshShare: number
-  /** The share of nodes that attend: those with a new broadcast, and those that resend unlisted values. */
+  /**
+   * The share of nodes that attend: nodes with a new broadcast, and nodes that resend values which no list has carried
+   * yet.
+   */
   readonly guestShare: number
   /** How long a host waits. */
   readonly waitMs: number
@@ -36,7 +40,7 @@ export interface Attendance {
    * The waits of a run's first meetings, in order, while they are still too short because the latencies are unknown.
    */
   readonly earlyWaitsMs: ReadonlyArray<number>
-  /** How long after a meeting a node resends its values if no list has named them. */
+  /** How long after a meeting a node resends its values if no list has carried them. */
   readonly resendMs: number
   /** The probability that a host sends a second list, given its wait. */
   readonly secondListProbability: (waitMs: number) => number
@@ -48,7 +52,10 @@ export interface Attendance {
   readonly late: number
   /** The share of guests that are too late for all hosts. */
   readonly lost: number
-  /** The same share at the second meeting, whose hosts know only what the hosts of the first one have measured. */
+  /**
+   * Like `lost`, but for a run's second meeting, whose hosts know only what the hosts of the first meeting have
+   * measured.
+   */
   readonly lostAtStart: number
   /**
    * The share of guests that reach no host in time: they are late, or a late first guest blocks the inbox ahead of
@@ -76,7 +83,10 @@ export const requestsPerNode = ({ node_count, rate }: Cluster, ms: number): numb
 export const freshShareIn = (cluster: Cluster, ms: number): number =>
   1 - probabilityOfNone(requestsPerNode(cluster, ms))
 
-/** The share of guests that arrive first at their meeting. All others find it already open, however late that was. */
+/**
+ * The share of guests that are the first to arrive at their meeting. Any other guest arrives behind a first guest,
+ * which has opened the meeting even if it was late.
+ */
 const firstShare = (guests: number): number => (guests === 0 ? 1 : -Math.expm1(-guests) / guests)
 
 /**
@@ -97,11 +107,13 @@ const iterate = (cluster: Cluster, { attendance, hosts, meeting_ms }: SettingsSh
   const settled = Waits.stationary(latency, measurements, attendance)
   const expected = (figure: (waitMs: number) => number) =>
     settled.reduce((sum, [waitMs, probability]) => sum + probability * figure(waitMs), 0)
-  // A host that waits for all guests sends a second list for the late ones, which always includes the first of them.
-  // Once more guests have been late than on time, the host waits for the rest.
+  // With attendance 1, a host sends a second list for late guests. That list always includes the first late guest. Once
+  // more guests have been late than on time, the host waits for the remaining guests too. `missesSecond` is the share
+  // of the late guests that no second list includes.
   const missesSecond = (late: number) =>
     attendance < 1 ? 1 : Math.min(1, 1 / late - 1) * (1 - firstShare(guests * late))
-  // If the first guest is late, all are. The host then sends another list, so none of them is lost.
+  // If the first guest is late, it blocks the host's inbox, so all guests are late. The host then sends another list,
+  // so these guests do not count as `lost`.
   const lateFor = (waitMs: number, others: number) => {
     const late = latency.survival(waitMs)
     return late * others * (1 - late) * missesSecond(late)
@@ -123,7 +135,8 @@ const iterate = (cluster: Cluster, { attendance, hosts, meeting_ms }: SettingsSh
     freshShare,
     guestShare: brings / (1 - (1 - brings) * isUnanswered),
     waitMs,
-    // A run ends before reads can miss the values that are late for its last two meetings.
+    // The last two meetings of a run are left out: the run ends before reads can miss the values that are late for
+    // those meetings.
     earlyWaitsMs: Waits.earlyWaits(waitMs, hosts).slice(0, Math.max(0, Math.floor(time_limit / meeting_ms) - 1)),
     resendMs,
     slow: expected(latency.survival),

@@ -18,7 +18,7 @@ export interface Forecast extends Staleness.Staleness {
   readonly messages: number
   /** How long a host waits for its guests. */
   readonly wait: number
-  /** How many messages a host receives in a meeting; it sends one to each of the other nodes. */
+  /** How many guests' messages a host receives in a meeting. The host itself sends one message to each other node. */
   readonly guests: number
   /** The extra delay of a value whose hosts are all down. */
   readonly delayIfDown: number
@@ -31,8 +31,9 @@ export const quietMs = 10_000
 const gapCount = 16
 
 /**
- * How many anti-entropy comparisons a node starts during `ms` without new values. For each one that it starts, a peer
- * starts one with it, and both advance its backoff. So the interval doubles with each.
+ * How many anti-entropy comparisons a node starts during `ms` without new values. For each comparison that the node
+ * starts, it also receives one from a peer, and both advance the node's backoff. So the interval doubles from one of
+ * the node's own comparisons to the next.
  */
 const comparisons = (ms: number, interval: number): number => {
   const intervals = ms / interval
@@ -43,8 +44,9 @@ const comparisons = (ms: number, interval: number): number => {
 }
 
 /**
- * The expected number of occurrences in a run, where `probability(ms)` is that of one in an interval of `ms` before a
- * meeting. A run starts and ends between two meetings, so its first and last intervals are shorter.
+ * The expected number of times that an event happens in a run, if it happens at most once per meeting.
+ * `probability(ms)` is the probability of the event if `ms` have passed before the meeting. A run starts and ends
+ * between two meetings, so its first and last intervals are shorter than `meetingMs`.
  */
 const expectedCount = (runMs: number, meetingMs: number, probability: (ms: number) => number): number =>
   (runMs / meetingMs - 1) * probability(meetingMs) +
@@ -63,7 +65,7 @@ const expectedMessages = (
   const meetings = expectedCount(time_limit, meeting_ms, meetingProbability)
   const arrivals =
     expectedCount(time_limit, meeting_ms, (ms) => Attendance.freshShareIn(cluster, ms)) * (guestShare / freshShare)
-  // A host without values of its own sends no list if the lists of other hosts arrive before its guests.
+  // A host without values of its own sends no list if the lists of other hosts reach it before any guest does.
   const never = hosts > 1 ? (1 - guestShare) * Latency.expected(latency, (ms) => latency.survival(waitMs + ms)) : 0
   const batches = Math.ceil(((rate / 2) * meeting_ms) / 1000 / message_values)
   const atStart = earlyWaitsMs.reduce((sum, ms) => sum + secondListProbability(ms), 0)
@@ -83,7 +85,7 @@ const expectedMessages = (
 export const of = (cluster: Attendance.Cluster, settings: SettingsShape): Forecast => {
   const { node_count, rate, time_limit } = cluster
   const meeting = Attendance.of(cluster, settings)
-  // Every node is read once more at the end.
+  // Maelstrom counts the final read of each node as a request.
   const requests = (rate * time_limit) / 1000 + node_count
   return {
     ...Staleness.of(cluster, settings, meeting),

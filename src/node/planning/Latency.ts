@@ -14,7 +14,7 @@ export interface Latency {
   readonly quantile: (p: number) => number
   /** The survival function: the share of messages that take longer than `ms`. */
   readonly survival: (ms: number) => number
-  /** The mean excess: how much longer than `ms` the messages take that exceed it. */
+  /** The mean excess: among the messages that take longer than `ms`, by how much they exceed it on average. */
   readonly excess: (ms: number) => number
   /** Evenly spaced quantiles, each of which represents an equal share of the messages. */
   readonly samples: ReadonlyArray<number>

@@ -1,8 +1,10 @@
 /**
  * Finds the settings that meet given latency limits with the fewest messages.
  *
- * A longer meeting interval means fewer messages and higher latencies. So for several host counts and attendances, a
- * binary search finds the longest interval that meets the limits. The plan is the cheapest of these.
+ * The settings are those of meetings: gossip rounds in which a coordinator, the host, collects new values from its
+ * guests. A longer meeting interval means fewer messages and higher latencies. The planner tries several host counts
+ * and attendances (the share of its guests that a host waits for). For each pair, a binary search finds the longest
+ * interval that meets the limits. Of these candidates, the plan is the one with the fewest messages.
  */
 import type { Cluster } from "./Attendance.ts"
 import * as Forecast from "./Forecast.ts"
@@ -14,13 +16,16 @@ export interface Limits {
   readonly median: number
   /** The limit on a run's maximum stable latency, averaged over runs. */
   readonly maximum: number
-  /** How many nodes may be down at once: fewer than the node count. A meeting gets more hosts than this. */
+  /**
+   * How many nodes may be down at once. It must be less than the node count. The plan gives each meeting at least one
+   * host more than this.
+   */
   readonly down: number
 }
 
 /** Settings and their forecast. */
 export interface Plan {
-  /** Whether the forecast meets the limits. If no settings do, this is the closest plan. */
+  /** Whether the forecast meets the limits. If no settings do, this is the plan that comes closest to the limits. */
   readonly meetsLimits: boolean
   /** The overrides of the default settings. */
   readonly settings: Pick<Settings.SettingsShape, "fanout" | "meeting_ms" | "hosts" | "attendance">
@@ -40,8 +45,8 @@ const utilization = ({ forecast, settings }: Omit<Plan, "meetsLimits">, { maximu
   Math.max(
     forecast.median / median,
     forecast.maximum / maximum,
-    // Worst case: a value arrives just after a meeting began, and waits for the next one and its host. This bound holds
-    // however rare reads are.
+    // Worst case: a value arrives just after a meeting began, so it waits a whole interval and then the host's wait.
+    // The forecast maximum shrinks if reads are rare, but this bound does not.
     (settings.meeting_ms + forecast.wait) / maximum
   )
 
@@ -67,8 +72,9 @@ const searchInterval = (
     const plan = { settings, forecast: Forecast.of(cluster, Settings.change(Settings.defaults, settings)) }
     return { ...plan, meetsLimits: utilization(plan, limits) <= maxUtilization }
   }
-  // The interval cannot be shorter than the wait, or a meeting would begin before the previous host has sent its list.
-  // A shorter interval means fewer guests and a shorter wait, so the bound is iterated twice.
+  // The interval cannot be shorter than the host's wait, or a meeting would begin before the previous host has sent its
+  // list. But the wait itself depends on the interval: a shorter interval means fewer guests and a shorter wait. So
+  // this lower bound is computed twice, the second time for the interval that the first time gave.
   const waitAt = (meeting_ms: number): number => Math.max(lowest, 1, Math.ceil(planFor(meeting_ms).forecast.wait))
   const soonest = Math.min(highest, waitAt(waitAt(Math.ceil(limits.maximum))))
   let best = planFor(soonest)
@@ -85,7 +91,7 @@ const searchInterval = (
   return best
 }
 
-/** The cheapest plan that meets the limits, or else the closest one. */
+/** The plan that meets the limits with the fewest messages. If no plan meets them, the plan that comes closest. */
 export const make = (cluster: Cluster, limits: Limits): Plan => {
   const isConstant = cluster.latency_dist === "constant"
   const fewest = limits.down + 1

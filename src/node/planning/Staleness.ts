@@ -3,8 +3,8 @@
  *
  * A value waits for the next meeting, and then for the host to send its list. From then on no read misses it: in
  * Maelstrom's network a node's inbox delivers one message at a time (head-of-line blocking), so a read waits behind the
- * list and shows its contents. A value is stable from the last read that missed it. So its stable latency is the time
- * until the list is sent, minus the time between that read and the list.
+ * list and shows its contents. A value counts as stable from the start of the last read that missed it. So its stable
+ * latency is the time until the list is sent, minus the time between that read and the list.
  */
 import * as Attendance from "./Attendance.ts"
 import * as Latency from "./Latency.ts"
@@ -49,9 +49,10 @@ const listDelays = (
       const weight = 1 / sampleCount / latency.samples.length
       const own = at < waitMs ? (weight * hosts) / node_count : 0
       const listed: Share = [sent - Math.max(at, Math.min(delay, waitMs)), own]
-      // The oldest list that may still be in flight.
+      // The time at which the oldest list was sent that may still be in flight.
       const list = (Math.floor((at - waitMs - delay) / meeting_ms) + 1) * meeting_ms + waitMs
-      // A single host sends itself no list. Each client waits for its reply, so once all wait, only the host gets requests.
+      // With a single host, no list is in flight to the host itself, so only requests to the other nodes are blocked.
+      // Each client waits for its reply, so once all clients of those nodes are blocked, only the host gets requests.
       const others = ((at - list) * rate) / 1000 < node_count ? 1 - 1 / node_count : 0
       const held = list > at ? 0 : listProbability * (hosts > 1 ? 1 : others)
       const rest = weight - own
@@ -74,13 +75,13 @@ const shorterOfTwo = ({ quantile, samples }: Latency.Latency): ReadonlyArray<num
 type OfTime = (ms: number) => number
 
 /**
- * The rate per ms of reads that miss a value, as a function of the time until its list is sent. If that is negative,
- * the list has been sent, and nodes miss the value only while their inboxes are blocked by another message. `delays`
- * are equally likely durations of that blocking, in ms.
+ * The rate per ms of reads that miss a value, as a function of the time until the value's list is sent. If that time is
+ * negative, the list has been sent, and nodes miss the value only while their inboxes are blocked by another message.
+ * `delays` are equally likely durations of that blocking, in ms.
  *
- * Requests arrive at intervals uniform in 0 … 2i. If a share p of them misses the value, the last one to do so was on
- * average i (1/p − 1/3) ago. This is half the second moment of the time between two such requests, divided by the first
- * (renewal theory).
+ * The time between two requests is uniform in 0 … 2i, where i is its mean. If a share p of the requests misses the
+ * value, the last request that missed it was on average i (1/p − 1/3) ago. By renewal theory, this is E[X²] / (2 E[X]),
+ * where X is the time between two such requests.
  */
 const missRate = (
   cluster: Attendance.Cluster,
@@ -111,8 +112,8 @@ const tabulate = (shares: ReadonlyArray<Share>, missed: OfTime, end: number): Of
     const bin = Math.round(ms / step)
     values[bin] = (values[bin] ?? 0) + share
   }
-  // At index i: the probability that some read misses the value within the last i − `steps` steps before its list is
-  // sent, or after that.
+  // `misses[i]` is the probability that some read misses the value after a certain time. That time is i − `steps` steps
+  // before the value's list is sent.
   let expected = 0
   const misses = Float64Array.from({ length: 2 * steps + 1 }, (_, index) => {
     expected += step * missed((index - 0.5 - steps) * step)
@@ -133,10 +134,13 @@ const tabulate = (shares: ReadonlyArray<Share>, missed: OfTime, end: number): Of
   }
 }
 
-/** One outcome for values at their hosts, with the share of values that have it. */
+/**
+ * One thing that can happen to a value at its hosts, such as arriving too late, and the share of values that it happens
+ * to.
+ */
 interface Outcome {
   readonly share: number
-  /** How much later their list is sent than that of values that arrive on time. */
+  /** How much later the list with these values is sent than the list with the values that arrive on time. */
   readonly delayMs: number
   /** The survival function of their stable latency, without that delay. */
   readonly longerThan: OfTime
@@ -149,10 +153,12 @@ const outcomes = (
   plain: OfTime,
   behind: OfTime
 ): ReadonlyArray<Outcome> => {
-  // If the first guest is late, all are. A host that has sent a list of its own values then sends another one, later.
+  // If the first guest is late, it blocks the host's inbox, so all guests are late. A host that has already sent a list
+  // with its own values then sends a second list later.
   const excess = latency.excess(waitMs)
   const reopened = guestShare * (Wait.extendInitial(waitMs + excess) - waitMs) + (1 - guestShare) * excess
-  // Hosts carry late values to the next meeting. So does the value's own node, if it has stopped waiting for a list.
+  // A host brings values that arrived too late to the next meeting. The value's own node brings it too, if that node
+  // has stopped waiting for a list by then.
   const isBrought = resendMs === meeting_ms
   const missedNext = isBrought || lost === 0 ? 0 : Math.min(1, latency.survival(meeting_ms) / slow)
   const lostAgain = missedNext + (1 - missedNext) * late ** (isBrought ? 2 * hosts : hosts)
@@ -166,7 +172,8 @@ const outcomes = (
 }
 
 /**
- * The probability that at least one of `values` independent values exceeds a latency, if each does with `probability`.
+ * The probability that at least one of `values` independent values exceeds a latency, if each value exceeds it with
+ * `probability`.
  */
 const anyOf = (values: number, probability: number): number => 1 - (1 - Math.min(1, probability)) ** values
 
@@ -187,8 +194,11 @@ const medianOf = (all: ReadonlyArray<Outcome>, longest: number): number => {
  * The probability that a value of the first meetings exceeds a given latency.
  *
  * A run starts anywhere between two meetings, with no list in flight, and the first host does not know the latencies.
- * The first value and the last read each fall some way short of their worst-case times. In the next meetings the wait
- * may be known but too short: all guests are late, and their host sends a second list.
+ * The worst case needs a value at the very start of the run, and a read just before the list is sent. In practice the
+ * first value comes somewhat later, and the last read somewhat earlier.
+ *
+ * In the next meetings the hosts have a measurement, but their wait may still be too short. Then all guests are late,
+ * and the host sends a second list.
  */
 const startIsLonger = (
   { rate }: Attendance.Cluster,
@@ -198,7 +208,8 @@ const startIsLonger = (
 ): OfTime => {
   const sent = Wait.extendInitial(waitMs - Wait.marginMs) + busy
   const beginnings = Latency.midpoints(startSampleCount)
-  // The probability that a value arrives in the first `ms`, and a read that misses it in the last.
+  // The probability that both happen: a value arrives within the first `ms` / 2, and a read misses it within the last
+  // `ms` / 2.
   const comesWithin = (ms: number) => (1 - Attendance.probabilityOfNone((ms * rate) / 2000)) ** 2
   return (ms) => {
     const first = Latency.mean(beginnings.map((share) => comesWithin(share * meeting_ms + sent - ms)))
@@ -208,8 +219,8 @@ const startIsLonger = (
 }
 
 /**
- * The expected number of guest messages in a run with a value that exceeds a given latency. All values of one message
- * share its outcome.
+ * The expected number of arrivals (messages from a guest to a host) in a run that carry a value which exceeds a given
+ * latency. All values of one message have the same outcome.
  */
 const arrivalsLonger = (
   cluster: Attendance.Cluster,

@@ -1,9 +1,10 @@
 /**
- * The distribution of the hosts' adaptive wait, which {@link Wait.adapt} derives from their measurements.
+ * The distribution of a host's wait: how long the host (coordinator) of a meeting waits for its guests.
+ * {@link Wait.adapt} derives the wait from the guests' delays that earlier hosts have measured.
  *
  * Measurements vary, so the wait varies from meeting to meeting. In some meetings it is too short for the slowest
- * guests, and those guests determine the slowest values. So a forecast needs the distribution of waits, not their mean.
- * It is the stationary distribution of a Markov chain whose transition is `Wait.adapt`.
+ * guests, and the values of those guests have the highest latencies. So a forecast needs the distribution of waits, not
+ * their mean. It is the stationary distribution of a Markov chain whose transition is `Wait.adapt`.
  */
 import * as Latency from "./Latency.ts"
 import * as Wait from "../gossip/data/Wait.ts"
@@ -12,8 +13,8 @@ import * as Wait from "../gossip/data/Wait.ts"
 export const timerLatenessMs = 1.2
 
 /**
- * How long one node's write takes. All nodes share one machine and write one after another. This too was measured under
- * Maelstrom, and is the simulator's default.
+ * How long one node takes to write its outgoing messages. All nodes share one machine and write one after another. This
+ * too was measured under Maelstrom, and is the simulator's default.
  */
 export const scatterMs = 0.9
 /** The maximum number of other nodes behind which a write queues. */
@@ -26,9 +27,9 @@ export const scatterDelayMs = (nodes: number): number => scatterMs * Math.min(no
 interface Measurement {
   /** How many guests attend. */
   readonly guests: number
-  /** The share of guests that the host waits for: Q, rounded up to whole guests. */
+  /** The share of guests that the host waits for: the setting `attendance`, rounded up to whole guests. */
   readonly reach: number
-  /** The quantile, in the latency distribution, of the slowest guest that it waits for. */
+  /** The latency of the slowest guest that the host waits for, as a quantile of the latency distribution. */
   readonly share: number
 }
 
@@ -47,16 +48,16 @@ const maxQuantile = 0.999
  */
 const spread = Math.sqrt(1.5)
 
-/** The logistic distribution, divided by this, is nearly the standard normal one. */
+/** A logistic variable, divided by this factor, has nearly the standard normal distribution. */
 const logistic = 1.702
 
 /**
- * The quantile, in the latency distribution, of the guest with this rank, where the fastest has rank 1. Returns
- * {@link measurementCount} equally likely samples.
+ * The latency of the guest with this rank, as a quantile of the latency distribution. The fastest guest has rank 1.
+ * Returns {@link measurementCount} equally likely samples.
  *
  * It is an order statistic. The k-th of m uniform numbers is e^−(E_k/k + … + E_m/m), where the E are exponential with
- * mean 1 (Rényi 1953). A gamma distribution with the same mean and variance replaces the sum. Its cube root is nearly
- * normal (Wilson and Hilferty 1931).
+ * mean 1 (Rényi 1953). A gamma distribution with the same mean and variance replaces the sum. The cube root of a gamma
+ * variable is nearly normal (Wilson and Hilferty 1931).
  */
 const neededShares = (guests: number, rank: number): ReadonlyArray<number> => {
   let [mean, variance] = [0, 0]
@@ -72,8 +73,8 @@ const neededShares = (guests: number, rank: number): ReadonlyArray<number> => {
 }
 
 /**
- * Equally likely measurements of a host, if the share `guestShare` of the `others` attends and the host waits for the
- * share Q (`attendance`) of those.
+ * Equally likely samples of what a host measures. `others` is the number of other nodes, and the share `guestShare` of
+ * them attend as guests. The host waits for the share `attendance` of these guests.
  */
 export const measurements = (others: number, guestShare: number, attendance: number): ReadonlyArray<Measurement> => {
   const deviation = Math.sqrt(others * guestShare * (1 - guestShare))
@@ -85,17 +86,24 @@ export const measurements = (others: number, guestShare: number, attendance: num
 }
 
 /**
- * When the message of a guest arrives at its host, in whole ms after the meeting began, if its latency is at the quantile `share`.
+ * When the message of a guest arrives at its host, in whole ms after the meeting began, if its latency is at the
+ * quantile `share`.
  *
- * Two delays are added. The latest of the guests' timers is late by a known mean. And if all latencies are equal, the last message to
- * arrive is the last one that was written, so it has waited longer than the mean that `latency` includes.
+ * Two delays are added to the latency:
+ *
+ * - The guests' timers fire late. The model adds the expected lateness of the latest of these timers.
+ * - If all latencies are equal, the last message to arrive is the last one that was written. It has queued behind all
+ *   other writers, whereas `latency` includes only the mean time in that queue.
  */
 const lateness = (latency: Latency.Latency, share: number, guests: number): number => {
   const last = Latency.isConstant(latency) ? scatterDelayMs(guests) / 2 : 0
   return Math.ceil(latency.quantile(share) + (timerLatenessMs * guests) / (guests + 1) + last)
 }
 
-/** Equally likely waits of the second meeting. Its hosts know only what the hosts of the first one have measured. */
+/**
+ * Equally likely waits of a run's second meeting. Its hosts know only what the hosts of the first meeting have
+ * measured.
+ */
 export const secondMeetingWaits = (
   latency: Latency.Latency,
   all: ReadonlyArray<Measurement>,
@@ -132,12 +140,14 @@ const firstCount = 4
 const firsts = Latency.midpoints(firstCount)
 
 /**
- * The stationary distribution of waits.
+ * The stationary distribution of waits. The transitions model what a host measures:
  *
- * A host measures the guests that are on time. It reports the lateness of the others to the next host, which takes the
- * mean of both measurements. In Maelstrom's network an inbox waits for the message that was sent first, so all guests
- * arrive after the first one. If the first guest is slower than those that the host waits for, the host measures its
- * latency. If it arrives after the wait, the host starts waiting again.
+ * - A host measures the guests that are on time. It reports the lateness of the other guests to the next host, which
+ *   takes the mean of its own measurement and the reported one. With attendance 1 it takes the longer of the two.
+ * - In Maelstrom's network an inbox waits for the message that was sent first, so no guest arrives before the guest
+ *   that sent first. If this first guest is slower than the guests that the host waits for, the host measures the first
+ *   guest's latency.
+ * - If the first guest arrives after the wait has ended, the host starts waiting again.
  */
 export const stationary = (latency: Latency.Latency, all: ReadonlyArray<Measurement>, attendance: number): Waits => {
   const latest = all.map(({ guests }) => lateness(latency, maxQuantile, guests))
@@ -146,8 +156,8 @@ export const stationary = (latency: Latency.Latency, all: ReadonlyArray<Measurem
     return [[Latency.mean(latest.map((last) => Wait.extend(longest, last, attendance))), 1]]
   }
   const step = longest / waitCount
-  // The measurements that do not depend on the wait: of all guests, and of a guest slower than those that the host
-  // waits for.
+  // Two measurements do not depend on the wait, and are computed once. `ofAll` is the result if all guests are
+  // measured. `slower` has the results if the first guest is slower than the guests that the host waits for.
   const known = all.map((measurement) => {
     const { guests, share } = measurement
     const slower = firsts.map((part) => lateness(latency, share + (1 - share) * part, guests))
