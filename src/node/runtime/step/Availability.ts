@@ -1,29 +1,36 @@
 /**
- * Decides whether a node is readable, ready and current. The probes, the gate for requests, `join` and the simulator
- * all read this one decision, and docs/MAP.md has it as a table. A replica that refuses a read over NATS goes by its
- * own share of the same initial sync.
+ * Decides whether a node answers all reads (readable), should be sent requests (ready), and is up to date (current).
+ * The probes, the HTTP gate, `join` and the simulator all use this one decision, and docs/MAP.md has it as a table.
+ * Reads over NATS are the exception: the set and the map each refuse them only until their own initial sync is done.
  *
- * **A node leaves service for a reason of its own, or when another can do better.** A peer that does better is current,
- * and so it is ready: nodes that yield to each other cannot all be out of service.
+ * A node is not ready while it is starting, disconnected or shutting down. A readable node that is merely behind, or at
+ * its memory limit, **fails the readiness probe only if an up-to-date peer is available**. That peer is itself ready,
+ * so this rule cannot take all nodes out of service at once.
  */
 import * as Readiness from "../transport/Readiness.ts"
 
 /** What the decision depends on. */
 export interface Facts {
-  /** What the node's parts say of their data: the readiness that it would have if another node did better. */
+  /** The readiness that the node's parts report. It becomes the node's readiness if an up-to-date peer is available. */
   readonly assessed: Readiness.Readiness
-  /** Whether a peer is current and answers. */
+  /** Whether some peer is up to date and answers this node's pulls. */
   readonly hasBetterPeer: boolean
-  /** Whether the node has ever had its cluster's data. Until then it denies no key. */
+  /** Whether the node has finished its initial sync. Until then it never answers "not found" for a key. */
   readonly isInitialSyncDone: boolean
-  /** Since when requests wait for it to catch up, in ms of `Env.now`; undefined once this grace period is over. */
+  /**
+   * When the grace period began, in ms of `Env.now`; undefined once it is over. During the grace period, requests wait
+   * for the node to catch up.
+   */
   readonly graceSinceMs: number | undefined
 }
 
 /** The facts, and what follows from them. */
 export interface Availability extends Facts {
   readonly readiness: Readiness.Readiness
-  /** Whether the node answers all reads from its cluster's data, however old that is, and will go on doing so. */
+  /**
+   * Whether the node answers all reads, even if its data is stale. That requires that the initial sync and the grace
+   * period are over, and that the node is not shutting down.
+   */
   readonly isReadable: boolean
 }
 
@@ -35,7 +42,10 @@ export const decide = ({ assessed, graceSinceMs, hasBetterPeer, isInitialSyncDon
   return { assessed, graceSinceMs, hasBetterPeer, isInitialSyncDone, isReadable, readiness }
 }
 
-/** A node that replays its journal. That takes as long as it takes, so its grace period has yet to begin. */
+/**
+ * The availability of a node that is replaying its journal. The replay has no time limit, so the grace period begins
+ * only after it.
+ */
 export const starting: Availability = decide({
   assessed: Readiness.starting,
   hasBetterPeer: true,
@@ -43,7 +53,7 @@ export const starting: Availability = decide({
   graceSinceMs: Infinity
 })
 
-/** A node without a link, as under Maelstrom. */
+/** The availability of a node whose transport reports no `link`, as under Maelstrom. */
 export const current: Availability = decide({
   assessed: Readiness.current,
   hasBetterPeer: false,
@@ -51,10 +61,16 @@ export const current: Availability = decide({
   graceSinceMs: undefined
 })
 
-/** Whether the node has all that it can get from its peers. One that is ready for want of a better one may not. */
+/**
+ * Whether the node has all the data that it can get from its peers. This is stricter than being ready: a node that is
+ * behind is ready too if no up-to-date peer is available.
+ */
 export const hasCaughtUp = ({ assessed }: Facts): boolean => Readiness.isReady(assessed)
 
-/** How long the grace period lasts in each state. To find that it is alone takes a node up to 5 s. */
+/**
+ * How long the grace period lasts in each state. A node needs up to 5 s to find that it has no peers, so the longest
+ * period is 6 s.
+ */
 const graceMs: Readonly<Record<Readiness.Readiness["state"], number>> = {
   starting: 6000,
   "catching-up": 6000,
@@ -70,8 +86,9 @@ export const dueMs = ({ assessed, graceSinceMs = Infinity }: Pick<Facts, "assess
   graceSinceMs + graceMs[assessed.state]
 
 /**
- * The availability after a step. A grace period follows the replay, and the end of the initial sync: the data may be
- * old then, and is likely to be fresh in a moment. The object is reused while nothing changes.
+ * The availability after a step. A grace period begins after the journal's replay, and again when the initial sync
+ * ends. At both times the data may be stale, but is likely to be up to date in a moment. Returns `before` itself if
+ * nothing has changed.
  */
 export const advance = (before: Availability, facts: Omit<Facts, "graceSinceMs">, nowMs: number): Availability => {
   const { assessed, hasBetterPeer, isInitialSyncDone } = facts

@@ -1,6 +1,9 @@
 /**
- * The first node of a cluster needs a second or two to find that the cluster is new. The reads that it would refuse
- * meanwhile wait instead, as all HTTP requests do in the grace period.
+ * Holds reads back while a starting node finds out whether its cluster is new.
+ *
+ * During its initial sync, a node refuses with error 11 the reads that it cannot answer yet. But the first node of a
+ * cluster needs only a second or two to find that there is no data to copy. So while the node knows of no peer with
+ * data, and its grace period lasts, such reads wait instead. HTTP requests wait in the grace period too.
  */
 import * as HeapSize from "../../protocol/HeapSize.ts"
 import { ErrorCode, type Tagged } from "../../protocol/Message.ts"
@@ -9,7 +12,7 @@ import type { Part, Stepped } from "../parts/Registry.ts"
 import type { State } from "./State.ts"
 import type { Draft } from "./Turn.ts"
 
-/** Further or larger ones are refused at once. */
+/** How many reads may wait, and how large each may be. A read beyond these limits is refused at once. */
 const limits = { count: 1024, bytesEach: 8192 }
 
 const mayBeNewCluster = ({ availability, initialSync }: State): boolean =>
@@ -18,7 +21,10 @@ const mayBeNewCluster = ({ availability, initialSync }: State): boolean =>
 const isRefusal = (output: Stepped["outputs"][number]): boolean =>
   output._tag === "Reply" && output.body.type === "error" && output.body["code"] === ErrorCode.temporarilyUnavailable
 
-/** Holds a request back if it is such a read. Returns the outputs to send. */
+/**
+ * If a part has refused a read that may wait, stores the read in the state and drops the refusal. Returns the outputs
+ * to send.
+ */
 export const hold = (
   { state }: Draft,
   part: Part,
@@ -33,7 +39,7 @@ export const hold = (
   return outputs.filter((output) => !isRefusal(output))
 }
 
-/** Takes the reads whose wait is over out of the state. */
+/** Once the wait is over, removes the waiting reads from the state and returns them, so that they are handled again. */
 export const release = ({ state }: Draft): ReadonlyArray<Received<Tagged>> => {
   const { earlyReads } = state
   if (earlyReads === undefined || mayBeNewCluster(state)) return []

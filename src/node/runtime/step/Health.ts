@@ -1,5 +1,6 @@
 /**
- * Sums up the health of a node's parts after a step, and has its availability decided.
+ * After a step, combines the health that the node's parts report, and passes it to `Availability`, which decides
+ * whether the node is readable, ready and current.
  */
 import type { Resolved } from "../parts/Registry.ts"
 import * as InitialSync from "../persistence/InitialSync.ts"
@@ -16,10 +17,16 @@ const logChange = (next: Draft, before: Readiness.Readiness, after: Readiness.Re
   if (isStale(before) && Readiness.isCurrent(after)) log("Info", "this node is current")
 }
 
-/** A node that loses its connection or shuts down logs that elsewhere. */
+/**
+ * Whether the node may be behind its peers. `disconnected` and `shutting-down` do not count, because other code logs
+ * those changes.
+ */
 const isStale = ({ state }: Readiness.Readiness): boolean => state === "isolated" || state === "catching-up"
 
-/** Updates the state. Its `health` is reused while nothing changes, so that the transport hears of changes only. */
+/**
+ * Updates the health, the availability and the initial sync in the state. The `health` object is reused while nothing
+ * changes, because the transport is notified whenever that object is replaced.
+ */
 export const update = (next: Draft, { parts }: Resolved): void => {
   const { availability: before = Availability.starting, health, identity, slices, time } = next.state
   let assessed = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current

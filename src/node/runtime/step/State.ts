@@ -1,9 +1,9 @@
 /**
  * The state of a node: one immutable value, in one `Ref`.
  *
- * Besides what every node has (its identity, its next message id) there is one slice per component. Only `Ref.modify`
- * and `Ref.update` change the `Ref`, and no value in it is ever mutated: stepping again from an old state gives the
- * same outputs.
+ * Besides what every node has (its identity, its next message id) the state has one slice per component, which holds
+ * that component's own state. Only `Ref.modify` and `Ref.update` change the `Ref`, and no value in it is ever mutated:
+ * stepping again from an old state gives the same outputs.
  *
  * @module
  * @since 0.1.0
@@ -24,7 +24,8 @@ import * as Slices from "../parts/Slices.ts"
 import * as Availability from "./Availability.ts"
 
 /**
- * The node's name and the cluster's members. They come from `init`, once, or from the transport, after each change.
+ * The node's name and the cluster's members. Either they come once, from `init`, or the transport reports them, and
+ * reports them again after each change.
  *
  * @category models
  * @since 0.1.0
@@ -34,7 +35,8 @@ export interface Identity {
   /** All nodes of the cluster, this one included, in the order given. */
   readonly nodes: ReadonlyArray<NodeId>
   /**
-   * The state of the connection to them. Only a transport with a membership of its own has one.
+   * The state of the connection to the other nodes. It is present only if the transport tracks the cluster's membership
+   * itself, as the NATS transport does.
    *
    * @since 0.3.0
    */
@@ -45,7 +47,10 @@ export interface Identity {
 interface PendingCall {
   /** The callee. Replies from any other node are ignored. */
   readonly dest: NodeId
-  /** The state only stores the waiter; the node's loop completes it. */
+  /**
+   * The `Deferred` on which the caller waits. The step is pure, so the state only stores it, and the node's loop
+   * completes it.
+   */
   readonly waiter: Waiter
 }
 
@@ -87,17 +92,17 @@ export interface State {
    */
   readonly time: number
   /**
-   * When the node became active, in ms of `Env.now`: at its first message other than `init`, or its first membership
-   * update; undefined before. Until then it only replies, because Maelstrom treats a peer that has not started yet as a
-   * nonexistent address. A node that restarts later already has running peers, so it is awake as soon as it knows its
-   * identity.
+   * When the node became active ("awake"), in ms of `Env.now`; undefined if it is not awake yet. A node wakes at its
+   * first message other than `init`, or at its first membership update. Until then it sends only replies, because
+   * Maelstrom treats a peer that has not started yet as a nonexistent address. A node that restarts later already has
+   * running peers, so it is awake as soon as it knows its identity.
    */
   readonly awake: number | undefined
   /** The time of the next tick, in ms of `Env.now`; `Infinity` if none is scheduled. */
   readonly alarm: number
   /**
-   * Suspended components: until when each gets no ticks, in ms of `Env.now`, after a defect in its tick or its `due`.
-   * Without the pause it would fail in a busy loop.
+   * The suspended components, by name, each with the end of its suspension in ms of `Env.now`. After a defect in its
+   * tick or its `due`, a component gets no ticks for a while. Otherwise it would fail in a busy loop.
    */
   readonly resting: ReadonlyMap<string, number>
   /** The log rate limit for warnings about skipped lines. */
@@ -105,25 +110,27 @@ export interface State {
   /** The states of the components. */
   readonly slices: Slices.Slices
   /**
-   * The combined health of all components. Undefined without a link.
+   * The combined health of all components. Undefined if `identity` has no `link`, as under Maelstrom.
    *
    * @since 0.3.0
    */
   readonly health?: Health | undefined
   /**
-   * What was decided from that at the last step. Undefined without a link.
+   * Whether the node was readable, ready and current at its last step, as decided from the components' health.
+   * Undefined if `identity` has no `link`.
    *
    * @since 0.7.0
    */
   readonly availability?: Availability.Availability | undefined
   /**
-   * Whether the node has ever had its cluster's data. Undefined until its journal or one of its components says.
+   * The progress of the node's initial sync, in which it first copies its cluster's data. Undefined until the journal
+   * is replayed or a component reports the progress.
    *
    * @since 0.7.0
    */
   readonly initialSync?: InitialSync | undefined
   /**
-   * The reads that wait until the node knows whether its cluster is new.
+   * Reads that the node holds back at the start of its initial sync, until it knows whether its cluster is new.
    *
    * @since 0.7.0
    */
@@ -166,9 +173,9 @@ type Changes = { readonly [Name in keyof State]?: NonNullable<State[Name]> }
 export const update = (state: State, changes: Changes): State => ({ ...state, ...changes })
 
 /**
- * The state that a node restarts with after a crash. Its time and message ids continue, so that none is reused. Pending
- * calls are dropped, and new calls get fresh ids. Its identity comes with the next `init`. Each component decides what
- * survives of its slice.
+ * The state that a node restarts with after a crash. Its time and message ids continue, so that no id is reused.
+ * Pending calls are dropped, and new calls get fresh ids. Its identity comes with the next `init`. Each component
+ * decides what survives of its slice.
  *
  * @category transforming
  * @since 0.1.0
@@ -183,8 +190,12 @@ export const recover = ({ awake, initialSync, nextId, slices, time }: State): St
 })
 
 /**
- * Whether a node is readable, ready and current. The times are those of {@link readiness}: after a pause, its proof
- * that it is current may have run out before it takes a step.
+ * Decides three things about a node: whether it answers all reads (readable), whether it should be sent requests
+ * (ready), and whether it is up to date (current).
+ *
+ * `nowMs` and `wallMs` are the times at which to decide, as for {@link readiness}. They matter because a node counts as
+ * up to date only for a limited time after a peer has confirmed its data. If the process was paused, that time may have
+ * run out since the node's last step.
  *
  * @category accessors
  * @since 0.7.0
@@ -196,7 +207,7 @@ export const availability = (
 ): Availability.Availability => {
   const { health, identity } = state
   if (health === undefined) return identity === undefined ? Availability.starting : Availability.current
-  // A program may have made the state itself.
+  // A state that a user's program has built may have `health` but no `availability`.
   const last =
     state.availability ??
     Availability.decide({ ...Availability.current, assessed: readinessOf(health), hasBetterPeer: true })
@@ -206,8 +217,13 @@ export const availability = (
 }
 
 /**
- * The readiness of a node at a time in ms of `Env.now`, by default that of its last step, and at a time of the wall
- * clock, if that is given. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
+ * The readiness of a node at a given time.
+ *
+ * - `nowMs` is the time in ms of `Env.now`. Default: the time of the node's last step.
+ * - `wallMs` is the time of the wall clock, which also advances while the machine is suspended. Default: the wall clock
+ *   is not checked.
+ *
+ * A node whose transport reports no `link`, as under Maelstrom, is `current` as soon as it knows its identity.
  *
  * @category accessors
  * @since 0.4.0

@@ -1,8 +1,9 @@
 /**
  * The pure step of a node: (state, input, env) → (next state, effects).
  *
- * Identity, the order of checks and the error codes live here; what a message means is up to the component or handler
- * of its type. No line can crash the node, and an input that ends in an error leaves every component's state unchanged.
+ * This module handles `init`, checks each incoming message, and chooses the error code if a check fails. What a valid
+ * message means is up to the part (the component or handler) that handles its type. No line can crash the node, and an
+ * input that ends in an error leaves every component's state unchanged.
  */
 import * as Result from "effect/Result"
 import * as HeapSize from "../../protocol/HeapSize.ts"
@@ -35,7 +36,7 @@ export interface Lines {
   readonly lines: ReadonlyArray<Line>
 }
 
-/** A membership update from the transport. The node is awake from then on. */
+/** A membership update from the transport. The first update wakes the node: see `State.awake`. */
 export interface Members {
   readonly _tag: "Members"
   readonly identity: Identity
@@ -77,7 +78,9 @@ export interface LocalEvent {
   readonly step: (slices: Slices, env: Env) => Stepped
 }
 
-/** Local events that came in one turn of the event loop. They share a step, as the lines of a chunk do. */
+/**
+ * Local events that arrived in one turn of the event loop. One step handles them all, as it does the lines of a chunk.
+ */
 export interface LocalEvents {
   readonly _tag: "OwnBatch"
   readonly events: ReadonlyArray<LocalEvent>
@@ -100,7 +103,7 @@ export const awakeSince = ({ awake, identity }: State): number | undefined =>
   identity === undefined ? undefined : awake
 
 const initType = Init.fields.type.schema.literal
-// The decoder has checked its fields.
+// Checking the type is enough, because the decoder has already checked the fields.
 const isInit = (body: Tagged): body is typeof Init.Type => body.type === initType
 const initOk = Output.of<typeof InitOk.Type>().reply({ type: "init_ok" })
 const countSkipped = Output.count(Metrics.linesSkipped, 1)
@@ -118,7 +121,10 @@ const skip = (next: Draft, lineNumber: number, reason: string): void => {
   next.state.complaints = after
 }
 
-/** Answers a message with an error. If the message cannot take one, skips the line with a warning instead. */
+/**
+ * Answers a message with an error. If the message has no `msg_id` or is itself a reply, skips the line with a warning
+ * instead.
+ */
 const refuse = (next: Draft, read: Header, { code, text }: Pick<Refused, "code" | "text">, lineNumber: number): void =>
   wantsNoError(read) ? skip(next, lineNumber, text) : next.refuse(read, code, text)
 
@@ -187,7 +193,7 @@ const envForParts = (
 const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Identity, env: StepEnv): void => {
   const { latestReplyMs = Infinity, now } = env
   const { from, id, isReply, message, to } = read
-  // Written out, because a spread would cost as much as all the other handling of a message.
+  // The fields are copied one by one, because a spread would cost as much as all the other handling of a message.
   const received: Received<Tagged> =
     latestReplyMs === Infinity
       ? read
@@ -303,7 +309,8 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
     })
     if (defect !== undefined) suspend(next, part, defect)
     else if (input._tag === "Tick" && dueOf(next, part) <= env.now) {
-      // Otherwise it would be ticked in a busy loop, and virtual time would never advance.
+      // The part is due again at once. Without a suspension it would get ticks in a busy loop, and virtual time would
+      // never advance.
       suspend(next, part, new Defect(`${name}, due`, new Error("after a tick, due is not later than that tick")))
     }
   }
@@ -317,17 +324,23 @@ const onLocalEvent = (next: Draft, { step, what }: LocalEvent, env: StepEnv): vo
   if (defect !== undefined) next.actions.push(defect)
 }
 
-/** Handles the lines or events of one step. All but the last are told that more follow. */
+/** Handles the lines or events of one step. If the transport allows batching, all but the last get `env.more`. */
 const forEachInStep = <A>(inputs: ReadonlyArray<A>, env: StepEnv, onInput: (input: A, env: StepEnv) => void): void => {
   let remaining = inputs.length
   const envWithMore = env.batches === true ? { ...env, more: true } : env
   for (const input of inputs) onInput(input, --remaining > 0 ? envWithMore : env)
 }
 
-/** A thousand short requests may each ask for a megabyte. */
+/**
+ * Limits the size of the messages that one step produces. A chunk may hold a thousand short requests that each ask for
+ * a megabyte.
+ */
 const maxMessageBytesPerStep = 4 * 1024 * 1024
 
-/** Handles a chunk. Where the transport batches, it leaves the rest unread once the messages to send are large. */
+/**
+ * Handles a chunk of lines. If the transport allows batching, it stops once the messages to send exceed
+ * {@link maxMessageBytesPerStep}, and leaves the remaining lines in `unread` for the next step.
+ */
 const onLines = (next: Draft, lines: ReadonlyArray<Line>, env: StepEnv): void => {
   const { messages, state, unread } = next
   let [measured, bytes] = [0, 0]

@@ -50,7 +50,7 @@ export interface Turn {
   readonly counts: ReadonlyArray<Output.Count>
   /** Performed in order, after the messages are sent. Most steps have none. */
   readonly actions: ReadonlyArray<Action>
-  /** The lines of the input that are left for another step. */
+  /** The input lines that this step has not handled, and leaves for the next step. */
   readonly unread?: ReadonlyArray<Line>
 }
 
@@ -62,7 +62,10 @@ const errorType = ErrorReply.fields.type.schema.literal
 /** Whether a message must not be answered with an error: it has no `msg_id`, or is itself a reply. */
 export const wantsNoError = ({ id, isReply }: Header): boolean => id === undefined || isReply
 
-/** The mutable builder of a step's result. Each step makes its own, and it does not escape before the step returns. */
+/**
+ * The mutable builder of a step's result. Each step makes its own draft, and nothing else sees that draft before the
+ * step returns.
+ */
 export class Draft implements Turn {
   /** The next state. */
   readonly state: { -readonly [Name in keyof State]: State[Name] }
@@ -72,7 +75,8 @@ export class Draft implements Turn {
   readonly unread: Array<Line>
 
   constructor(before: State, now: number) {
-    // Written out, because Node 20 gives each copy of a spread copy a new hidden class, which slows down all who read it.
+    // The fields are copied one by one. If a spread copies an object that a spread has made, Node 20 gives each copy a
+    // new hidden class, which slows down all code that reads the state.
     const { alarm, awake, calls, complaints, health, identity, lines, nextCallId, nextId, resting, slices } = before
     this.state = {
       identity,
@@ -98,8 +102,8 @@ export class Draft implements Turn {
   }
 
   /**
-   * Adds outputs, giving each message the next id. Replies answer `header`, unless they name another message. An error
-   * in reply to a reply is dropped, and so is any reply past its deadline.
+   * Adds outputs, giving each message the next id. A reply answers the message `header`, unless its field `received`
+   * refers to another message. An error in reply to a reply is dropped, and so is any reply past its deadline.
    */
   post(header: Header, outputs: ReadonlyArray<Output.Output<WireBody> | Calling>): void {
     const src = header.to
