@@ -1,6 +1,7 @@
 /**
- * Batches concurrent local events, such as the writes of HTTP clients. Those that come in one turn of the event loop share a step, a journal
- * record and a fiber, at the end of that turn. No event waits for others to come.
+ * Batches concurrent local events, such as the writes of HTTP clients. Events that arrive in the same turn of the event
+ * loop are handled together at the end of that turn, with one step, one journal record and one fiber. A batch never
+ * waits longer than that for more events.
  */
 import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
@@ -9,14 +10,14 @@ import type { LocalEvent, LocalEvents } from "../step/Step.ts"
 import type { Tasks } from "./Tasks.ts"
 
 /**
- * Whether a fiber's requests to components are batched. Otherwise each is handled in the call, so that a read sees a write that its program
- * has begun but not awaited.
+ * Whether a fiber's requests to components are batched. Default: false. Each request is then handled as soon as it is
+ * made, so that a read sees a write that the same program has started but not awaited.
  */
 export const SharesSteps = Context.Reference<boolean>("maelstrom-gossip/node/SharesSteps", {
   defaultValue: () => false
 })
 
-/** Bounds the time of a step. */
+/** The maximum size of a batch. It limits how long one step takes. */
 const maxEvents = 64
 
 interface Waiting {
@@ -24,12 +25,15 @@ interface Waiting {
   readonly applied: Deferred.Deferred<void>
 }
 
-/** Makes the function that adds an event to the next batch, and waits until `dispatch` is done with that. */
+/** Makes the function that adds an event to the next batch, and waits until `dispatch` has finished that batch. */
 export const make = (
   { fork }: Tasks,
   dispatch: (batch: LocalEvents) => Effect.Effect<void>
 ): ((event: LocalEvent) => Effect.Effect<void>) => {
-  /** The oldest first. There is one fiber for each, but fibers may start in another order, so each takes the oldest. */
+  /**
+   * The waiting batches, oldest first. One fiber is forked for each batch, but the fibers may start in a different
+   * order. So each fiber takes the oldest batch, which keeps the events in order.
+   */
   const batches: Array<Waiting> = []
 
   const forkDispatch = Effect.suspend(() => {
@@ -38,7 +42,8 @@ export const make = (
       taken = batches.shift()
       return dispatch({ _tag: "OwnBatch", events: taken?.events ?? [] })
     })
-    // An observer, because the fiber does not even start if the node has ended.
+    // An observer of the fiber releases the batch's callers. Code inside the fiber could not do that reliably, because
+    // the fiber never starts if the node has ended.
     return Effect.map(fork(run), (fiber) =>
       fiber.addObserver((exit) => {
         const batch = taken ?? batches.shift()

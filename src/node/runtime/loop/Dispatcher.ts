@@ -1,6 +1,7 @@
 /**
- * Applies the effects of steps, once the journal has synced: persist, then send. It sends messages, counts, logs, starts handlers and calls,
- * and sets the timer. Their results come back as further inputs.
+ * Applies the effects of each step, after the journal has synced the step's records: persist, then send. The dispatcher
+ * sends messages, increments counters, writes log lines, starts handlers and calls, and sets the timer. The results of
+ * handlers and calls, and the timer's ticks, come back as inputs of later steps.
  */
 import * as Cause from "effect/Cause"
 import * as Deferred from "effect/Deferred"
@@ -25,10 +26,13 @@ import * as Timer from "./Timer.ts"
 import { Transport } from "../transport/Transport.ts"
 import type { Action, Log } from "../step/Turn.ts"
 
-/** The least time between two log lines with one topic. */
+/** The minimum time between two log lines with the same topic. */
 const topicIntervalMs = 10_000
 
-/** After this many steps that did not wait for the journal, one does: backpressure from a slow disk. */
+/**
+ * How many steps in a row may skip waiting for the journal. The next step waits, so that a slow disk causes
+ * backpressure.
+ */
 const maxUnsyncedSteps = 32
 
 /** Drives a node. */
@@ -56,8 +60,8 @@ export const make = Effect.fnUntraced(function* (
     Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
   const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
   /**
-   * Takes a step, and applies its effects in a fiber of their own. The state counts the step's messages as sent, so they must be sent even if
-   * the caller is interrupted while they wait for the fsync.
+   * Takes a step, and applies its effects in a separate fiber. The new state already treats the step's messages as
+   * sent. So they must be sent even if the caller is interrupted while they wait for the fsync.
    */
   const forkStep = (input: Step.Input, notBeforeMs?: number) =>
     Effect.uninterruptible(
@@ -108,7 +112,10 @@ export const make = Effect.fnUntraced(function* (
   })
 
   let unsyncedSteps = 0
-  /** Lines that cause neither a message nor an action promise nothing, so their records wait for a later commit. */
+  /**
+   * Applies a step on input lines, and then dispatches the lines that the step left unread. A step without messages and
+   * actions acknowledges nothing to anyone, so it need not wait for the fsync. A later commit syncs its records.
+   */
   const applyLines = (taken: Taken): Effect.Effect<void> => {
     const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0
     unsyncedSteps = isSilent && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
@@ -121,8 +128,8 @@ export const make = Effect.fnUntraced(function* (
   const apply = (taken: Taken, awaitsJournal = true): Effect.Effect<void> => {
     const { after, before, turn } = taken
     observe(before, turn, after, parts)
-    // Updated directly rather than through one Effect each, because nearly every message between nodes increments a
-    // counter.
+    // The counters are updated directly, not through one Effect each, because nearly every message between nodes
+    // increments a counter.
     for (const { by, metric } of turn.counts) metric.updateUnsafe(by, metrics)
     if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health, components)
     // The node survives a message that cannot be serialized. Whether the rest of the batch is lost depends on the
@@ -134,8 +141,8 @@ export const make = Effect.fnUntraced(function* (
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)
-    // `publishUnsafe` fails while any subscriber has not taken the previous notification. That must not delay the
-    // others.
+    // `publishUnsafe` is the fast path. It fails while any subscriber has not taken the previous notification. In that
+    // case `publish` replaces that notification, so that a slow subscriber does not delay the others.
     const isSame = after.slices === before.slices && after.availability === before.availability
     const isNotified = isSame || PubSub.publishUnsafe(self.changed, undefined)
     return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
@@ -150,7 +157,8 @@ export const make = Effect.fnUntraced(function* (
 
   return {
     dispatch,
-    // A handler may wait for a tick, and a tick's messages for the fsync.
+    // The timer stops only after the handlers have ended, because a handler may be waiting for a tick. The second wait
+    // is for the messages of the last ticks, which may still be waiting for the fsync.
     end: tasks.awaitEmpty.pipe(
       Effect.andThen(timer.stop),
       Effect.andThen(tasks.awaitEmpty),

@@ -26,7 +26,8 @@ export const add = (
   text: string,
   now: number
 ): readonly [lines: ReadonlyArray<string>, next: LogRateLimit] => {
-  // If the clock is set back, warnings must not stay suppressed until it has caught up.
+  // The absolute difference starts a new window if the clock was set back. Otherwise warnings would stay suppressed
+  // until the clock had caught up.
   if (Math.abs(now - limit.since) >= 1000) {
     return [[...summary(limit), text], { since: now, told: 1, untold: 0 }]
   }

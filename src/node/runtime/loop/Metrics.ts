@@ -58,7 +58,7 @@ export const bytesIn = counter("node_bytes_in", "Bytes read")
 export const bytesOut = counter("node_bytes_out", "Bytes written")
 
 /**
- * Messages read, where the transport counts them.
+ * Messages read. Not every transport counts them.
  *
  * @category metrics
  * @since 0.2.0
@@ -66,7 +66,7 @@ export const bytesOut = counter("node_bytes_out", "Bytes written")
 export const messagesIn = counter("node_messages_in", "Messages read")
 
 /**
- * Messages written, where the transport counts them.
+ * Messages written. Not every transport counts them.
  *
  * @category metrics
  * @since 0.2.0
@@ -74,7 +74,8 @@ export const messagesIn = counter("node_messages_in", "Messages read")
 export const messagesOut = counter("node_messages_out", "Messages written")
 
 /**
- * The value of every counter that was updated, by name. Series of one name with different attributes are summed.
+ * The value of every counter that was updated, by name. Counters with the same name but different attributes are
+ * summed.
  *
  * @category metrics
  * @since 0.1.0

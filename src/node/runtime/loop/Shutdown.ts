@@ -1,5 +1,6 @@
 /**
- * The graceful shutdown of a node that is interrupted: its parts drain while it still reads, and then it takes its last step.
+ * The graceful shutdown of a node that is interrupted. First the node's parts drain: they hand their unreplicated
+ * writes to peers, while the node keeps reading its input. Then the node takes its last step.
  */
 import * as Data from "effect/Data"
 import type * as Duration from "effect/Duration"
@@ -22,8 +23,8 @@ export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly coun
 const pollInterval = "2 millis"
 
 /**
- * Runs an effect in a detached fiber, which the caller's pending interruption does not reach, until it or `limit`
- * completes.
+ * Runs an effect until it completes or `limit` completes. The effect runs in a detached fiber, so that the caller's
+ * pending interruption does not stop it.
  */
 const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknown>): Effect.Effect<void> =>
   Effect.flatMap(Effect.forkDetach(effect), (fiber) =>
@@ -31,8 +32,9 @@ const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknow
   )
 
 /**
- * Reads until the input ends. If it is interrupted, the node shuts down within `grace`. Only a node without a disk may drain for longer:
- * its parts give up by themselves once they make no progress.
+ * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
+ * each of these may take up to `grace`. For a node without a disk, `grace` does not limit the drain: its parts stop
+ * draining by themselves once they make no progress.
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,

@@ -1,6 +1,7 @@
 /**
- * The one place where a node's `Ref` changes: it reads the clock, takes a pure step in a `Ref.modify`, and hands the step's records to
- * the journal. It also recovers the state from that journal.
+ * The one place where a running node's state changes. For each input, the stepper reads the clock, takes a pure step in
+ * a `Ref.modify`, and hands the step's records to the journal. At the node's start, it also recovers the state from
+ * that journal.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
@@ -27,11 +28,14 @@ export interface Taken {
 
 /** Takes the steps of one node. */
 export interface Stepper {
-  /** The step's time is not before `notBeforeMs`, nor before that of the last step. */
+  /**
+   * Takes a step on an input. The step's time is the present time, but no earlier than `notBeforeMs` or the time of the
+   * previous step.
+   */
   readonly step: (input: Step.Input, notBeforeMs?: number) => Effect.Effect<Taken>
   /**
-   * Replays the journal of the node of this name. It does nothing without a journal, or once the node knows its
-   * identity.
+   * Replays the journal that belongs to the given node name. It does nothing if there is no journal, or if the node
+   * already knows its identity.
    */
   readonly recover: (node: NodeId) => Effect.Effect<void>
   /** The node's monotonic time, with fractions of a ms. */
@@ -71,7 +75,8 @@ export const make = Effect.fnUntraced(function* (
           latestReplyMs,
           batches
         })
-        // In the same `Ref.modify`, because a reader of the new state must find its records waiting for the fsync.
+        // The records are queued inside `Ref.modify`. Code that reads the new state and then waits for `journal.synced`
+        // relies on the state's records being in the queue already.
         if (hasJournal) journal.note(Replay.recordsOf(before, after, parts))
         return [{ before, after, turn }, after]
       }),

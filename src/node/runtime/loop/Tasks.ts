@@ -14,7 +14,9 @@ import * as Rpc from "../parts/Rpc.ts"
 import type { Done } from "../step/Step.ts"
 import type { Task } from "../step/Turn.ts"
 
-/** Beyond this many running handlers the node reads no further: backpressure. */
+/**
+ * While this many handlers are running, the node starts no further handler and stops reading its input (backpressure).
+ */
 const maxConcurrentHandlers = 1024
 
 /** The fibers that run concurrently with a node's loop. */
@@ -39,8 +41,8 @@ export const make = Effect.fnUntraced(function* (
   onDone: (done: Done) => Effect.Effect<void>
 ): Effect.fn.Return<Tasks, never, Scope.Scope> {
   const fibers = yield* FiberSet.make()
-  // When a node is killed, its fibers are interrupted one by one. A handler that was waiting for an earlier one must
-  // not be reported as a defect.
+  // When a node is killed, its fibers are interrupted one by one. A handler that waits for an already interrupted fiber
+  // then fails too. `isClosed` keeps that failure from being reported as a defect.
   let isClosed = false
   yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
   const permits = yield* Semaphore.make(maxConcurrentHandlers)
@@ -63,7 +65,10 @@ export const make = Effect.fnUntraced(function* (
       Effect.result
     )
 
-  /** At the deadline the handler is interrupted, and the error is sent without waiting for it to end. */
+  /**
+   * Runs a handler until its reply deadline. At the deadline the handler is interrupted, and the timeout error is sent
+   * without waiting for the handler to end.
+   */
   const runUntil = (task: Task, deadlineMs: number) =>
     Effect.flatMap(fork(run(task)), (fiber) =>
       Effect.timeoutOrElse(Fiber.join(fiber), {

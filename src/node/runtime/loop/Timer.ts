@@ -7,14 +7,17 @@ import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import { NodeState } from "../step/State.ts"
 
-/** Fires for as long as the state schedules ticks. */
+/** A timer that keeps firing as long as the state has a next tick. */
 export interface Timer {
   /** Rereads the time of the next tick. Call it when a step has moved that time earlier. */
   readonly restart: Effect.Effect<void>
   readonly stop: Effect.Effect<void>
 }
 
-/** Makes a timer. It may fire a fraction of a ms early, so `tick` gets the scheduled time. */
+/**
+ * Makes a timer. The timer may fire a fraction of a ms early, so it passes `tick` the scheduled time, not the actual
+ * time.
+ */
 export const make = Effect.fnUntraced(function* (
   nowMs: () => number,
   tick: (tickAtMs: number) => Effect.Effect<void>
