@@ -1,6 +1,7 @@
 /**
- * The availability of a running node at this moment. After a pause or a suspension, a request may be answered before
- * the node has taken a step.
+ * The availability of a running node at this moment, rather than at its last step. After the process was paused or the
+ * machine was suspended, a request may be answered before the node has taken another step. The availability in the
+ * state may be out of date by then.
  */
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
@@ -13,12 +14,13 @@ import type { Availability } from "../step/Availability.ts"
 import { changesOf, type Running, Self } from "../parts/Self.ts"
 import { availability, NodeState, type State } from "../step/State.ts"
 
-/** Makes the function that reads it. */
+/** Makes the function that returns the node's availability at the time of the call. */
 export const make: Effect.Effect<() => Availability, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
   const [state, self, clock, journal] = [yield* NodeState, yield* Self, yield* Clock.Clock, yield* Journal]
   let nowMs: Running["nowMs"]
   yield* Effect.forkScoped(Effect.map(Deferred.await(self.awake), (running) => (nowMs = running.nowMs)))
-  // A node that has passed its probe must pass it after a crash too.
+  // The node counts as readable only once the end of its initial sync is on disk. Otherwise it could pass the probe
+  // `/readablez`, crash, and be back in its initial sync after the restart.
   const stored = yield* Effect.forkScoped(
     Effect.andThen(
       until(self, state, ({ isInitialSyncDone }) => isInitialSyncDone),
@@ -31,7 +33,7 @@ export const make: Effect.Effect<() => Availability, never, NodeState | Scope.Sc
   }
 })
 
-/** Waits until it satisfies a condition. */
+/** Waits until the node's availability satisfies a condition. */
 export const until = (
   self: Self["Service"],
   state: Ref.Ref<State>,

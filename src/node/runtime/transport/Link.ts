@@ -1,6 +1,6 @@
 /**
- * What a transport with its own connection and membership reports to a node's parts (`Link`), and what they report back
- * (`Health`).
+ * The interface between a node's parts and a transport that manages its own connection and membership, such as the NATS
+ * transport. The transport reports a `Link` to the parts, and the parts report their `Health` back.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
@@ -15,15 +15,20 @@ import * as Readiness from "./Readiness.ts"
 export interface Link {
   readonly isConnected: boolean
   /**
-   * How many times the node has connected. A change means that it missed whatever was sent while it was disconnected.
+   * How many times the node has connected. If this number changes, the node has reconnected, and has missed whatever
+   * was sent while it was disconnected.
    */
   readonly connects: number
   /** Whether discovery is complete: every live node has had time to announce itself since the last connect. */
   readonly isDiscovered: boolean
-  /** Whether a peer has lately timed out without a goodbye, and has not returned. It may be dead, or this node may be partitioned from it. */
+  /**
+   * Whether a peer has recently timed out without sending a leave message, and has not returned. That peer may be dead,
+   * or this node may be partitioned from it.
+   */
   readonly hasLostPeers: boolean
   /**
-   * Whether some peer says that it is ready, though it may not be current. Default: `hasCurrentPeer`, or else unknown.
+   * Whether some peer reports that it is ready, that is, that it should be sent requests. Such a peer need not be up to
+   * date. Default: the value of `hasCurrentPeer`, or unknown if that is missing too.
    *
    * @since 0.7.0
    */
@@ -31,8 +36,9 @@ export interface Link {
   /** @deprecated The former name of `hasReadyPeer`. */
   readonly hasCurrentPeer?: boolean
   /**
-   * The peers that say that they are current, and not merely ready. Those before 0.6.0 count unless they say that they are unready.
-   * Default: unknown, and a node that is behind assumes that some are.
+   * The peers that report that they are up to date, and not merely ready. A peer that runs a version before 0.6.0 does
+   * not report the difference, so it is included unless it reports that it is not ready. Default: unknown. A node that
+   * is behind then assumes that some peer is up to date.
    *
    * @since 0.6.0
    */
@@ -40,52 +46,60 @@ export interface Link {
   /**
    * Whether this process has ever been ready. Default: false.
    *
-   * @deprecated The node does not go by it. Use `Env.initialSync`.
+   * @deprecated The node ignores this field. Use `Env.initialSync`.
    * @since 0.6.0
    */
   readonly hasBeenReady?: boolean
   /**
-   * The nodes for whose replay discovery waits. Default: none.
+   * The peers that are still replaying their journals, and that discovery is waiting for. Default: none.
    *
    * @since 0.7.0
    */
   readonly awaited?: ReadonlyArray<NodeId>
   /**
-   * During the initial sync: the nodes that this process has heard to have data, members or not. Default: the node
-   * learns of them from their pages, and waits for none that only its journal names, nor for members that never answer.
+   * During the initial sync: the nodes that this process knows to have data, whether or not they are members. The node
+   * does not conclude that its cluster is new while it has yet to copy from one of these sources.
+   *
+   * Default: unknown. The node then learns of sources only from the responses to its pulls. It does not wait for
+   * sources that it stored in its journal before a restart, nor for members that never answer.
    *
    * @since 0.7.0
    */
   readonly sources?: ReadonlySet<NodeId>
   /**
-   * During the initial sync: the nodes that had data but no disk, and have said goodbye. Nobody waits for them, because
-   * they can bring nothing back. Default: none.
+   * During the initial sync: the nodes that had data but no disk, and have shut down gracefully. This node does not
+   * wait for them, because they would return without their data. Default: none.
    *
    * @since 0.7.1
    */
   readonly departedSources?: ReadonlyArray<NodeId>
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
-  /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */
+  /**
+   * For each component of this node that reports `health`: the peers that do not run that component. If a component has
+   * no entry, all peers run it.
+   */
   readonly peersWithout?: ReadonlyMap<string, ReadonlySet<NodeId>>
   /** The address at which one message reaches all other nodes; undefined if the transport has none. */
   readonly all: NodeId | undefined
   /** The current size limit for a serialized message body. */
   readonly maxBytes: number
   /**
-   * The smallest such limit among all members. Default: `maxBytes`.
+   * The smallest size limit for a message body among all members. Default: `maxBytes`.
    *
    * @since 0.4.0
    */
   readonly sharedMaxBytes?: number
   /**
-   * Whether this node has had peers, and hears none of them. Default: false.
+   * Whether this node has had peers, and now receives messages from none of them. Default: false.
    *
    * @since 0.4.0
    */
   readonly isIsolated?: boolean
   /**
-   * Whether the members may include a node that the others have dropped, because the link is too slow to tell. Default: false.
+   * Whether this node's membership list may be out of date. That happens if the connection is so slow that the node
+   * takes longer than the failure timeout to declare a peer dead. The other nodes may have removed that peer already.
+   * Default: false.
    *
    * @since 0.5.0
    */
@@ -97,8 +111,8 @@ export interface Link {
    */
   readonly peers?: ReadonlyMap<NodeId, Peer>
   /**
-   * Changes whenever comparing with peers may find something new: one has come or gone, or messages may have been missed. Default: every
-   * update counts as such a change.
+   * A counter that changes whenever comparing data with the peers may find a new difference: a peer has joined or left,
+   * or this node may have missed messages. Default: the node treats every membership update as such a change.
    *
    * @since 0.4.0
    */
@@ -107,20 +121,26 @@ export interface Link {
 
 /** What a peer says about itself. */
 export interface Peer {
-  /** Distinguishes its process from earlier and later ones of the same name. */
+  /** An id that distinguishes the peer's process from earlier and later processes with the same node name. */
   readonly process: string
-  /** Whether it is ready. Nodes before 0.3.0 do not say. */
+  /**
+   * Whether the peer is ready. Despite the field's name, the peer need not be up to date. Peers that run a version
+   * before 0.3.0 do not report this.
+   */
   readonly current?: boolean
-  /** Whether it has not been heard for seconds, and is a member only because of its long failure timeout. Default: false. */
+  /**
+   * Whether the peer is unresponsive: no message has come from it for seconds, and it is still a member only because
+   * its failure timeout is long. Default: false.
+   */
   readonly isSilent?: boolean
-  /** The size limit of a message to it. Nodes before 0.4.0 do not say. */
+  /** The size limit for a message to the peer. Peers that run a version before 0.4.0 do not report it. */
   readonly maxBytes?: number | undefined
-  /** The `revisions` of its health. Nodes before 0.4.0 have none. */
+  /** The peer's `Health.revisions`. Peers that run a version before 0.4.0 have none. */
   readonly revisions?: Readonly<Record<string, string>>
 }
 
 /**
- * A part's readiness and delivery status.
+ * What a part reports about itself: whether it is up to date, and whether it has writes that a shutdown would lose.
  *
  * @category models
  * @since 0.3.0
@@ -129,48 +149,55 @@ export interface Health {
   /** Why the part may be behind its cluster; undefined if it is up to date. */
   readonly notCurrent: string | undefined
   /**
-   * The same as a typed value. Default: `catching-up` if there is a `notCurrent`.
+   * The part's readiness: what `notCurrent` says, as a typed value. Default: `catching-up` if `notCurrent` is set,
+   * otherwise `current`.
    *
    * @since 0.4.0
    */
   readonly readiness?: Readiness.Readiness
   /**
-   * For a part that is behind: whether a peer does better. If none does, the node stays ready. Default: true.
+   * For a part that is behind: whether an up-to-date peer is available to serve requests instead. If there is no such
+   * peer, the node stays ready. Default: true.
    *
    * @since 0.7.0
    */
   readonly hasBetterPeer?: boolean
   /**
-   * Whether the part has ever had its cluster's data. The node stores that. Default: it needs none.
+   * The progress of the part's initial sync, in which it first copies its cluster's data. The node stores the progress
+   * in its journal, if it has one. Default: the part needs no initial sync.
    *
    * @since 0.7.0
    */
   readonly initialSync?: InitialSync | undefined
   /**
-   * Whether the part holds anything that the initial sync of a peer would fetch. Default: true if it has `initialSync`.
+   * Whether the part holds any data that a joining peer would copy in its initial sync. Default: true if the part
+   * reports `initialSync`, otherwise false.
    *
    * @since 0.7.1
    */
   readonly hasData?: boolean
-  /** How many acknowledged writes would be lost if the node ended now without a disk. */
+  /** How many writes the part has acknowledged to clients, but would lose if the node had no disk and ended now. */
   readonly undelivered: number
-  /** Whether it is still handing writes to its peers after it was asked to drain. */
+  /** Whether the part is still handing writes to its peers, after a graceful shutdown has begun. */
   readonly isDraining: boolean
   /**
-   * By component, the version of state that lives and ends with this process. The membership carries it to all peers, so a component
-   * needs no heartbeats of its own. Default: none.
+   * For each component, a text that identifies the revision of its ephemeral state: state that ends with this process,
+   * such as the map's announcements. The membership protocol carries these texts to all peers, so a component needs no
+   * heartbeats of its own. Default: none.
    *
    * @since 0.4.0
    */
   readonly revisions?: Readonly<Record<string, string>> | undefined
   /**
-   * When the part ceases to be current if it takes no further step, in ms of `Env.now`. Default: never.
+   * When the part stops counting as up to date if it takes no further step, as in a paused process. In ms of `Env.now`.
+   * Default: never.
    *
    * @since 0.5.0
    */
   readonly currentUntilMs?: number
   /**
-   * The same by the wall clock, which goes on while a machine is suspended. Default: never.
+   * The same deadline as `currentUntilMs`, but by the wall clock, which keeps running while the machine is suspended.
+   * Default: never.
    *
    * @since 0.6.0
    */

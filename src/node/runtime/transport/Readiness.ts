@@ -1,11 +1,17 @@
 /**
- * Whether a node's answers can be trusted, and why not. Every way in reads this one value: promises, HTTP, probes, status and metrics.
+ * Whether a node's answers can be trusted, and if not, why not. All interfaces of the node report this same value: the
+ * promise API, HTTP, the probes, the status and the metrics.
  */
 
 /**
- * Whether a node has caught up with its cluster. Programs branch on `state`; `reason` is for people. A node that is `current` or
- * `isolated` is *ready*: it should be sent requests. An isolated node may be behind, but knows of no other that does better: it has lost
- * its peers, cannot compare its data with theirs, or they are all full or catching up too.
+ * Whether a node has caught up with its cluster. Programs should branch on `state`; `reason` is a text for people.
+ *
+ * A node is *ready*, which means that it should be sent requests, in two states:
+ *
+ * - `current`: the node is up to date.
+ * - `isolated`: the node may be behind, but knows of no up-to-date peer that could serve requests instead. It has lost
+ *   contact with its peers, or cannot compare its data with theirs, or all peers are catching up or at their memory
+ *   limit too.
  *
  * @category models
  * @since 0.4.0
@@ -20,13 +26,16 @@ export type Readiness =
 /** The node has everything that its cluster has, apart from the latest writes. */
 export const current: Readiness = { state: "current", reason: undefined }
 
-/** The node may be behind, but no other node is known to be better off. So it stays ready. */
+/** The node may be behind, but knows of no up-to-date peer that could serve requests instead. So it stays ready. */
 export const stale = (reason: string): Readiness => ({ state: "isolated", reason })
 
-/** The node's last proof that it is up to date has run out. */
+/** Too much time has passed since a peer last confirmed that the node is up to date. */
 export const unverified: Readiness = stale("no peer has lately confirmed its data, so its answers may be stale")
 
-/** The node hears none of its peers. It cannot tell whether it is cut off or the last survivor, so it goes on answering. */
+/**
+ * The node receives messages from none of its peers. It cannot tell whether it is cut off or the last survivor, so it
+ * goes on answering.
+ */
 export const isolated: Readiness = stale("lost all its peers, so its answers may be stale until it hears any node")
 
 /** The node has not joined its cluster yet. It may be replaying its journal. */
@@ -35,10 +44,10 @@ export const starting: Readiness = { state: "starting", reason: "starting" }
 /** The transport has no connection. */
 export const disconnected: Readiness = { state: "disconnected", reason: "not connected" }
 
-/** The node refuses writes, and hands over those that only it has. */
+/** The node refuses writes, and sends its peers the writes that no other node has yet. */
 export const shuttingDown: Readiness = { state: "shutting-down", reason: "shutting down" }
 
-/** The node may lack something, and is fetching it. */
+/** The node may lack some data, and is fetching it from its peers. */
 export const catchingUp = (reason: string): Readiness => ({ state: "catching-up", reason })
 
 /** Whether a node should be sent requests. */
@@ -47,10 +56,16 @@ export const isReady = ({ state }: Pick<Readiness, "state">): boolean => state =
 /** Whether a node's answers are up to date, as far as it can tell. */
 export const isCurrent = ({ state }: Readiness): boolean => state === "current"
 
-/** Whether nothing has changed. A node may enter or leave service and keep its reason. */
+/**
+ * Whether two readiness values are equal. Comparing the reasons is not enough, because a node can become ready or
+ * unready while its reason stays the same.
+ */
 export const equals = ({ reason, state }: Readiness, other: Readiness | undefined): boolean =>
   state === other?.state && reason === other.reason
 
-/** The readiness of a node with two parts. */
+/**
+ * The worse of two parts' readiness values: not ready is worse than `isolated`, which is worse than `current`. On a
+ * tie, the first value wins.
+ */
 export const worse = (first: Readiness, second: Readiness): Readiness =>
   isCurrent(first) || (isReady(first) && !isReady(second)) ? second : first

@@ -26,10 +26,13 @@ import { InputFailed, OutputClosed, Transport } from "./Transport.ts"
 /** The capacity of the output queue. */
 const maxQueuedBatches = 4
 
-/** A batch is closed at this length. The replies to a whole chunk of requests might not fit into memory at once. */
+/**
+ * A batch of output ends once it has this many characters. Without a limit, the replies to a whole chunk of requests
+ * might not fit into memory at once.
+ */
 const maxBatchChars = 1024 * 1024
 
-/** How long an interrupted node waits for its reader to take what was sent. */
+/** How long an interrupted node waits for the reader of its standard output to take the queued messages. */
 const flushTimeout = "500 millis"
 
 const encoder = new TextEncoder()
@@ -52,8 +55,8 @@ const toPrintError = (reply: Outgoing, thrown: unknown): Outgoing => {
 }
 
 /**
- * Serializes messages lazily, one batch at a time. A reply that cannot be serialized becomes an error reply; any other
- * such message is dropped. The first exception is rethrown after the last batch.
+ * Serializes messages lazily, one batch at a time. If a message cannot be serialized, it is replaced by an error reply
+ * if it is a reply, and dropped otherwise. The first exception is rethrown after the last batch.
  */
 function* printBatches(
   messages: ReadonlyArray<Outgoing>,
@@ -65,7 +68,8 @@ function* printBatches(
     try {
       text += `${printLine(message)}\n`
     } catch (thrown) {
-      // The body may come from any handler, and must not cost other clients their replies.
+      // Any handler may have produced this body. Its failure must not keep the replies to other clients from being
+      // sent.
       failures.push(thrown)
       if (message.in_reply_to !== undefined) text += `${printLine(toPrintError(message, thrown))}\n`
     }

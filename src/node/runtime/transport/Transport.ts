@@ -51,7 +51,8 @@ export class InputFailed extends Data.TaggedError("InputFailed")<{ readonly caus
  * import * as Stream from "effect/Stream"
  * import { Gossip, Node, Transport, Wire } from "maelstrom-gossip"
  *
- * const init = '{"src": "c1", "dest": "n1", "body": {"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"]}}'
+ * const init =
+ *   '{"src": "c1", "dest": "n1", "body": {"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"]}}'
  * const sent: Array<string> = []
  *
  * // Delivers one line, then ends, and records what the node sends.
@@ -76,8 +77,8 @@ export class Transport extends Context.Service<
     /** Serializes and sends a batch of messages, in order. Suspends while the reader lags behind (backpressure). */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
-     * Membership updates: the node's identity at once, and again after each change. The node reads no lines before the
-     * first. Default: the identity comes from `init`, once.
+     * A stream of membership updates. It must emit the node's identity at once, and again after each change of the
+     * members. The node reads no lines before the first update. Default: the identity comes from `init`, once.
      */
     readonly members?: Stream.Stream<Identity>
     /** Fails when the output is closed. Default: never. */
@@ -85,25 +86,26 @@ export class Transport extends Context.Service<
     /** The size limit for a serialized message body. Default: none. */
     readonly maxBytes?: number
     /**
-     * Whether parts may batch their sends across the lines or local events of one step (`env.more`), so that a busy node
-     * sends fewer messages. Default: false, so that a node's output does not depend on how its input is chunked.
+     * Whether parts may batch their sends across the lines or local events of one step (`env.more`), so that a busy
+     * node sends fewer messages. Default: false, so that a node's output does not depend on how its input is chunked.
      */
     readonly batches?: boolean
     /**
-     * The grace period of a shutdown: how long an interrupted node may take to drain and to send its last messages.
-     * Default: none; it stops as if it had been killed.
+     * The grace period of a shutdown: how long an interrupted node may take to hand its writes to peers (to drain), and
+     * to send its last messages. Default: none; the node stops as if it had been killed.
      */
     readonly farewell?: Duration.Input
     /**
-     * Called whenever the health of the node's parts changes, if `members` come with a `link`. `components` names the
-     * parts that report health.
+     * Called whenever the health of the node's parts changes, provided that the updates in `members` have a `link`.
+     * `components` has the names of the parts that report health.
      *
      * @since 0.3.0
      */
     readonly onHealth?: (health: Health, components: ReadonlyArray<string>) => void
     /**
-     * Called when the replay of the journal first finds data, or breaks off after a record. Peers can then be told
-     * to wait for this node.
+     * Called at most once during the replay of the journal, when the replay first finds data. It is also called if the
+     * replay fails after at least one record, because the unread records may hold data. The transport can then tell the
+     * peers to wait for this node.
      *
      * @since 0.7.0
      */
