@@ -1,8 +1,9 @@
 /**
  * A node's write-ahead log, if it has a disk: records of what its components have learned.
  *
- * After each step the node appends the step's records, and waits until they are synced before it sends anything. So whatever a node has
- * sent survives a crash. By default there is no disk, and nothing waits.
+ * After each step the node appends the step's records, and waits until they are synced before it sends anything. So a
+ * crash cannot lose persistent state that the node has already revealed in a message. By default there is no disk, and
+ * nothing waits.
  *
  * @module
  * @since 0.2.0
@@ -22,7 +23,10 @@ import type { NodeId } from "../../protocol/Message.ts"
 export interface JournalRecord {
   /** The kind of record. {@link anew} (reset) is reserved. */
   readonly kind: string
-  /** When it was learned, in ms since the epoch. A node that starts again begins at this time or later. */
+  /**
+   * When the component learned what the record says, in ms since the epoch. After a restart, the node's time
+   * (`Env.now`) begins at this time or later.
+   */
   readonly at: number
   readonly [field: string]: Schema.Json
 }
@@ -37,7 +41,8 @@ export interface JournalRecord {
 export type Fact = JournalRecord
 
 /**
- * A record in a journal. No record refers to the position of another.
+ * A record as the journal stores it, with the name of its component. No record refers to the position of another
+ * record.
  *
  * @category models
  * @since 0.2.0
@@ -67,7 +72,7 @@ export interface SnapshotSource {
   readonly set: string
   /** About how many bytes the snapshot would take. */
   readonly liveBytes: () => number
-  /** Records that restore the state at the time of this call, however late they are iterated. */
+  /** Returns records that restore the state as it is at the time of this call, even if they are iterated much later. */
   readonly snapshot: () => Iterable<JournalRecord>
 }
 
@@ -78,18 +83,18 @@ export interface SnapshotSource {
  * @since 0.2.0
  */
 export interface Keeper {
-  /** Opens the journal of the node of this name, and replays its records, oldest first. */
+  /** Opens the journal that belongs to the given node name, and replays its records, oldest first. */
   readonly open: <A>(node: NodeId, start: A, restore: (before: A, entry: Entry) => A) => Effect.Effect<A>
   /** Appends records: they are queued for the next group commit. */
   readonly note: (entries: ReadonlyArray<Entry>) => void
   /**
-   * Waits for the fsync of all records appended so far. If that cannot succeed, it blocks until it is interrupted, and
-   * is interruptible even in an uninterruptible region.
+   * Waits for the fsync of all records appended so far. If the fsync cannot succeed, this Effect blocks until it is
+   * interrupted. It can then be interrupted even in an uninterruptible region.
    */
   readonly synced: Effect.Effect<void>
   /**
-   * Called once after the replay, with the components that have snapshots. Their functions must not be called from within `note`.
-   * Default: the journal is never compacted.
+   * Called once after the replay, with the components that can make snapshots. The journal must not call their
+   * `liveBytes` or `snapshot` from within `note`. Default: the journal is never compacted.
    *
    * @since 0.3.0
    */

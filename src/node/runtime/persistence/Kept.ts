@@ -1,9 +1,15 @@
 /**
- * `kept` is the former name of a component's `persistence`. A released component has both, and a program may spread it and replace either.
+ * Keeps `kept`, the former name of a component's field `persistence`, working.
+ *
+ * The gossip component has both fields. A user's program may copy that component with a spread and replace either
+ * field, and the replacement must take effect.
  */
 import type { Persistence } from "../parts/Registry.ts"
 
-/** A spread copies it, and so tells which of the two names a program has changed. */
+/**
+ * The key under which a component remembers its original persistence. A spread copies this field too, so comparing with
+ * it shows which of the two names a program has replaced.
+ */
 const original = Symbol("the persistence that both names had")
 
 interface Names<State> {

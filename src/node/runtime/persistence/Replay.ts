@@ -21,14 +21,18 @@ export const recordsOf = (before: State, after: State, { parts }: Resolved): Rea
   )
   const { initialSync: earlier = InitialSync.begun } = before
   if (earlier.isDone || after.initialSync === undefined) return records
-  // The end of the initial sync comes last, so that a torn write cannot keep it and lose a page.
+  // The record that ends the initial sync comes last. Otherwise a torn write could keep that record, but lose data that
+  // the sync has pulled.
   return [
     ...records.map((record) => InitialSync.flag(record, earlier)),
     ...InitialSync.recordsOf(earlier, after.initialSync, after.time)
   ]
 }
 
-/** Replays records into a state. A record of a component that the node lacks only advances its time. */
+/**
+ * Makes the functions that replay records into a state. A record of a component that this node does not run restores no
+ * data, but still advances the node's time.
+ */
 const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"]) => {
   const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
   const begun = new Map<string, ReturnType<NonNullable<Persistence<Slices>["beginReplay"]>>>()
@@ -56,7 +60,7 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
       hasRecords = true
       if (entry.set !== InitialSync.set && entry.kind !== anew) reportData()
       const initialSync = InitialSync.restore(state.initialSync ?? InitialSync.begun, entry)
-      // A node writes no record before it is awake.
+      // A node writes records only while it is awake, so any record shows that the node was awake before its restart.
       return update(state, { time, awake: time, initialSync, slices: restore(state.slices, entry) })
     },
     finish: (state: State): State =>
@@ -76,7 +80,10 @@ const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyAr
     return [{ set: name, liveBytes: () => liveBytes(slices()), snapshot: takeSnapshot }]
   })
 
-/** Without a snapshot, every compaction would have to search the whole journal for these records. */
+/**
+ * The snapshot source for the records of the initial sync. Without it, every compaction would have to search the whole
+ * journal for these records.
+ */
 const initialSyncSource = (state: Ref.Ref<State>): SnapshotSource => ({
   set: InitialSync.set,
   liveBytes: () => 0,
@@ -87,8 +94,9 @@ const initialSyncSource = (state: Ref.Ref<State>): SnapshotSource => ({
 })
 
 /**
- * Opens the journal of a node and replays it into the node's `Ref`. Returns the new state. From then on, every change of the `Ref` must
- * hand its {@link recordsOf} to the journal in the same `Ref.modify`, because compaction takes its snapshots from the `Ref`.
+ * Opens the journal of a node and replays it into the node's `Ref`. Returns the new state. From then on, code that
+ * changes the `Ref` must hand the change's records ({@link recordsOf}) to the journal in the same `Ref.modify`, because
+ * compaction takes its snapshots from the `Ref`.
  */
 export const replay = Effect.fnUntraced(function* (
   journal: Keeper,
@@ -99,7 +107,8 @@ export const replay = Effect.fnUntraced(function* (
 ) {
   const { apply, finish, reportData } = makeReplayer(resolved, transport)
   const open = journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
-  // A damaged journal interrupts its node, and may have data behind its last readable record.
+  // If the journal is damaged, `open` interrupts the node. The journal may still hold data after its last readable
+  // record, so the transport is told that this node has data.
   const replayed = finish(yield* Effect.onError(open, () => Effect.sync(reportData)))
   yield* Ref.set(state, replayed)
   const sources = snapshotSources(state, resolved)
