@@ -140,8 +140,8 @@ export class PreconditionFailed extends define("PreconditionFailed", ErrorCode.p
 export class TxnConflict extends define("TxnConflict", ErrorCode.txnConflict) {}
 
 /**
- * The reply is neither of the expected type nor an error, or cannot be parsed without loss. It counts as a crash, code
- * 13.
+ * The reply is neither of the expected type nor a valid error reply, or it cannot be parsed exactly, as with a number
+ * that a 64-bit float cannot hold. This error has the code of a crash, 13, so the request may have taken effect.
  *
  * @category errors
  * @since 0.1.0
@@ -220,7 +220,7 @@ const decodeError = Schema.decodeUnknownResult(
 const badReply = ({ dest, request }: Called, text: string) => new BadReply({ dest, request, text })
 
 /**
- * Returns the body of a reply, or fails if it is an error reply or cannot be parsed without loss.
+ * Returns the body of a reply, or fails if it is an error reply or cannot be parsed exactly.
  *
  * @category decoding
  * @since 0.1.0

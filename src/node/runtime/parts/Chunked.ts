@@ -1,16 +1,25 @@
-/** Streams what a reader copies out of a node's state, in bounded chunks between which the node goes on. */
+/**
+ * Streams data out of a node's state, such as a list of keys, in chunks of limited size. It yields between chunks, so
+ * that the node keeps running during a long read.
+ */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import * as HeapSize from "../../protocol/HeapSize.ts"
 
-/** A chunk ends after this many elements, or after about this many bytes, because every reader has its own copy of it. */
+/**
+ * A chunk ends after this many elements, or after about this many bytes. That limits memory, because every reader has
+ * its own copy of a chunk.
+ */
 const maxChunk = { elements: 1024, bytes: 256 * 1024 }
 
 /**
- * Emits the elements of each input, which are made when they are asked for. Undefined stands for work that has found nothing.
+ * Emits the elements that `elementsOf` gives for each input. Elements are produced lazily, as the stream is read. The
+ * iterable may yield undefined for work that produced no element, such as skipping a key. Undefined is not emitted, but
+ * counts towards the chunk's limit, so that a long scan also yields to the node.
  *
- * It is one pull rather than a `Stream.flatMap`, which would open a scope and a channel for every change of the node.
+ * This is written as a single pull function, because `Stream.flatMap` would open a scope and a channel for every input,
+ * and the inputs may be all changes of the node's state.
  */
 export const flatMap = <Input, A>(
   inputs: Stream.Stream<Input>,

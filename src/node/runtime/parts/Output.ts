@@ -3,7 +3,7 @@
  *
  * A step returns bodies as typed members of their union. {@link of} makes constructors that know the union, so that a
  * misspelt type or field does not compile. As soon as the step has returned, {@link encoder} encodes each body with its
- * schema, so that one that does not fit is a defect of that step.
+ * schema, so that a body that does not fit its schema is reported as a defect of that step.
  *
  * @module
  * @since 0.1.0
@@ -77,7 +77,8 @@ export interface Note {
   /** Default: `Debug`. */
   readonly level?: "Debug" | "Info" | "Warn"
   /**
-   * Limits the rate: of the notes with one topic, a node logs one in ten seconds. There must be few topics. Default: no limit.
+   * Limits the rate of logging: a node logs at most one note with the same topic every ten seconds. Use only a few
+   * different topics, because the node remembers each of them. Default: no limit.
    *
    * @since 0.4.0
    */
@@ -105,7 +106,7 @@ export interface Outputs<Body> {
    */
   readonly reply: (body: Body, received?: Header) => Output<Body>
   readonly send: (to: NodeId, body: Body) => Output<Body>
-  /** Only for components that declare `returns`. */
+  /** Makes a call. Only a component that declares `returns` may do so. */
   readonly call: (to: NodeId, body: Body, options?: { readonly timeout?: Duration.Input }) => Call<Body>
 }
 

@@ -1,12 +1,12 @@
 /**
- * Restricts a component to the nodes that run it, in a cluster where not all do. The others would answer each of its
- * messages with an error.
+ * Restricts a component to the nodes that run it, in a cluster where some nodes do not. Those other nodes would answer
+ * each of the component's messages with an error.
  */
 import type { Env, Step } from "./Component.ts"
 
 /**
- * Runs a transition of `component` with the nodes that lack it removed from the membership. A publish then becomes one
- * message per peer.
+ * Runs a transition of `component` with a membership list that has only the nodes that run the component. If some node
+ * does not run it, a message to all nodes (`link.all`) is replaced by one message to each remaining peer.
  */
 export const withParticipants = <State, Body>(
   component: string,

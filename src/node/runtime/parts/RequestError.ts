@@ -10,8 +10,9 @@ import type { ErrorCode } from "../../protocol/Message.ts"
 type KnownCode = (typeof ErrorCode)[keyof typeof ErrorCode]
 
 /**
- * What a handler may fail with: any error with a code. The sender of the request gets an `error` reply with this code and this
- * text. `RequestError` is one such error, those of calls are others, and an error of your own may have a code too.
+ * What a handler may fail with: any error with a `code`. The sender of the request gets an `error` reply with this
+ * code, and with `message` as its text. `RequestError` and every `CallError` are such errors, and you can define your
+ * own.
  *
  * @category models
  * @since 0.1.0
@@ -22,8 +23,8 @@ export interface Refusal {
 }
 
 /**
- * The failure of a handler: it becomes an `error` reply. `code` is one of `Message.ErrorCode` or your own, 1000 or
- * above; `text` says what was wrong and what to do.
+ * The failure of a handler: it becomes an `error` reply. `code` is one of `Message.ErrorCode` or a code of your own,
+ * from 1000 up. `text` says what was wrong and what to do.
  *
  * @category errors
  * @since 0.1.0

@@ -1,8 +1,8 @@
 /**
  * RPC: a request to another node or to a service, and its reply.
  *
- * A call sends an ordinary message and waits for the one that refers to it in `in_reply_to`. Pending calls are part of
- * the node's state. A call is removed as soon as it ends, for whatever reason; a later reply is counted in
+ * A call sends an ordinary message and waits for the reply that refers to it in `in_reply_to`. Pending calls are part
+ * of the node's state. A call is removed as soon as it ends, for whatever reason; a later reply is counted in
  * `Metrics.repliesLate` and dropped.
  *
  * @module
@@ -48,8 +48,9 @@ export const CallTimeout = Context.Reference<Duration.Input>("maelstrom-gossip/n
 })
 
 /**
- * Wraps an Effect that only waits. A node limits how many handlers run at a time; a handler releases its permit while
- * it waits in this way.
+ * A function that a handler can wrap around an Effect that only waits, as {@link call} does while it waits for a reply.
+ * A node limits how many handlers run at a time. While the wrapped Effect runs, the handler does not count towards that
+ * limit. Outside a handler, the function returns the Effect unchanged.
  *
  * @category references
  * @since 0.1.0
@@ -85,7 +86,7 @@ const ask = Effect.fnUntraced(function* ({ step }: Running, dest: NodeId, body: 
 })
 
 /**
- * Makes calls whose bodies are encoded already. {@link call} makes typed ones.
+ * The service that makes calls with bodies that are already encoded. For typed calls, use {@link call}.
  *
  * @category services
  * @since 0.1.0
@@ -107,8 +108,8 @@ export class Rpc extends Context.Service<
   )
 
   /**
-   * A stub for testing code that makes calls: a function answers them, without a node. A call that it does not answer
-   * in time fails with `Timeout`, like any other.
+   * A stub for testing code that makes calls: a function answers them, without a node. A call that the function does
+   * not answer in time fails with `Timeout`, as a real call does.
    */
   static readonly layerTest = (
     answer: (dest: NodeId, body: WireBody) => Effect.Effect<WireBody, CallError.CallError>
@@ -127,8 +128,9 @@ export class Rpc extends Context.Service<
  * both. If no reply comes within `timeout`, the call fails with `Timeout`; {@link CallTimeout} is the default. A
  * request that does not fit its schema is a defect.
  *
- * The call waits until the node has handled its first message other than `init`. So while a layer is built, call in a fiber
- * of its own (`Effect.forkScoped`).
+ * The call waits until the node has handled its first message other than `init`. The node starts only after its layers
+ * are built, so a layer that waits for a call while it is being built deadlocks. Make such a call in a separate fiber
+ * (`Effect.forkScoped`).
  *
  * @example
  * ```ts

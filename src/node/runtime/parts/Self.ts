@@ -1,10 +1,13 @@
 /**
- * A part's handle on its own running node.
+ * Gives a part (a component or a handler) access to the running node that it belongs to.
  *
- * A node is awake once it has handled its first message other than `init`; a node that restarts from saved state wakes
- * with its `init`. Before that it must send nothing. The node's loop then completes the `awake` Deferred. A layer that
- * awaits it while being built deadlocks, because the node starts only after its layers are built. Fork such work
- * instead (`Effect.forkScoped`).
+ * A node must send nothing but replies until it is **awake**. It wakes when it handles its first message other than
+ * `init`, or when its transport first reports the members. A node that restarts from saved state already wakes with its
+ * `init`.
+ *
+ * When the node wakes, its loop completes the Deferred `awake`. A layer that awaits this Deferred while the layer is
+ * being built deadlocks, because the node starts only after its layers are built. Fork such work instead
+ * (`Effect.forkScoped`).
  *
  * @module
  * @since 0.1.0
@@ -30,18 +33,19 @@ import type { Turn } from "../step/Turn.ts"
 export interface Running {
   /**
    * Takes a step on an input and starts applying its effects. Both happen even if the caller is interrupted.
-   * `carriedOut` waits until all its messages are sent.
+   * `carriedOut` waits until all messages of the step are sent.
    */
   readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly carriedOut: Effect.Effect<void> }>
   /**
-   * Has a local event handled, perhaps in one step with others, and waits until that step's effects are applied. Events are handled in the
-   * order of the calls, even if their callers are interrupted.
+   * Hands a local event to the node, which may handle it in one step together with other events. Waits until the
+   * effects of that step are applied. Events are handled in the order of the calls, even if their callers are
+   * interrupted.
    *
    * @since 0.4.0
    */
   readonly stepInBatch?: (event: LocalEvent) => Effect.Effect<void>
   /**
-   * The node's monotonic time, as `Env.now` has it.
+   * The node's monotonic time in ms, on the same clock as `Env.now`.
    *
    * @since 0.3.0
    */
@@ -71,7 +75,8 @@ export class Self extends Context.Service<
 }
 
 /**
- * Emits at once, and then after each step that has changed the state of a part. A slow reader gets one event for several steps.
+ * Emits at once, and then after each step that has changed the state of a part. A slow reader gets one event for
+ * several steps.
  *
  * @category accessors
  * @since 0.3.0
@@ -93,8 +98,8 @@ export const changesOf = ({ changed }: Self["Service"]): Stream.Stream<void> =>
 const wakeWarningDelay = "1 second"
 
 /**
- * Waits until the node is awake and returns it. After a second it logs a warning that names the caller, `what`: a node
- * that receives no messages never wakes.
+ * Waits until the node is awake, and returns the running node. A node that receives no messages may never wake. So if
+ * the wait takes more than a second, a warning is logged, in which `what` describes the caller.
  *
  * @category accessors
  * @since 0.2.0

@@ -1,8 +1,9 @@
 /**
- * The states of a node's components, each in its own slot.
+ * The states of a node's components. The state of one component is called its slice, and is stored in its own slot.
  *
  * Only its component reads or writes a slot, so a node can hold any components without knowing their state types. Slots
- * are keyed by name rather than identity, because a node that restarts after a crash creates new component objects.
+ * are keyed by name rather than by object identity, because a node that restarts after a crash creates new component
+ * objects.
  */
 
 /** The key under which a component's state is stored. */
@@ -25,7 +26,8 @@ export type Slices = Filled<unknown> | typeof empty
 /** No components. */
 export const empty = "empty"
 
-// Slots of the same name hold the same state type: they belong to one component, or to its successor after a crash.
+// Slots of the same name hold the same state type: they belong to the same component, or to the object that replaces it
+// after a crash.
 const isIn = <Slice>(filled: Filled<unknown>, slot: Slot<Slice>): filled is Filled<Slice> =>
   filled.slot.name === slot.name
 
