@@ -5,17 +5,21 @@
  * (`maelstrom-gossip/node/Handler`). An import by path loads only what it uses, so the program starts faster. Other
  * modules are internal. What most programs need:
  *
- * - a node: `Node.run`, given layers of parts and a `Transport` (`StdioTransport.layer` for a process)
- * - its parts: `Gossip.Gossip.layer`, `ReplicatedMap.ReplicatedMap.layer`; for messages of your own `Handler.layer` or `Component.layer`
+ * - a node: `Node.run`, given its parts as layers, and a `Transport` (`StdioTransport.layer` for a process)
+ * - the parts of a node: `Gossip.Gossip.layer`, `ReplicatedMap.ReplicatedMap.layer`; for messages of your own,
+ *   `Handler.layer` or `Component.layer`
  * - calls to other nodes and to services: `Rpc.call`, which fails with a `CallError`
- * - the messages themselves: `Message.body`, `Message.union`; those of the exercise are in `Broadcast`
- * - Maelstrom's services: `SeqKv.SeqKv.layer`, `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` types keys and values
- * - what can be swapped: `Peers`, `Settings`, `Transport`
- * - workloads, which generate requests and check the history: `Workload.make`; built in are `BroadcastWorkload`, `Echo`,
- *   `UniqueIds`, `GSet` and `Counter`
+ * - the messages themselves: `Message.body`, `Message.union`; the messages of Maelstrom's broadcast workload are in
+ *   `Broadcast`
+ * - Maelstrom's services: `SeqKv.SeqKv.layer`, `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` gives their keys and values
+ *   types
+ * - what you can replace with a layer of your own: `Peers`, `Settings`, `Transport`
+ * - workloads, which generate requests and check the history: `Workload.make`; built in are `BroadcastWorkload`,
+ *   `Echo`, `UniqueIds`, `GSet`, `Counter`, `Kafka`, `LinKvWorkload`, `TxnListAppend` and `TxnRwRegister`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
- *   faults, `Run.start` for one that you drive by hand, `Search.search` to find a failing run and shrink it
- * - the result of a run: `History`, `Verdict`, `Report`; its text report, page and value trace: `Account`, `RunPage`, `Explain`
+ *   faults, `Run.start` for a simulated run that you drive by hand, `Search.search` to find a failing run and shrink it
+ * - the result of a run: `History`, `Verdict`, `Report`; `Account` for its text report, `RunPage` for its HTML report,
+ *   `Explain` to trace how one value spread
  */
 export * as Account from "./harness/report/TextReport.ts"
 export * as Courses from "./harness/checker/propagation/Propagation.ts"
