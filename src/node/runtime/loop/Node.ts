@@ -16,6 +16,7 @@ import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import type { Line } from "../../protocol/Lines.ts"
 import * as Dispatcher from "./Dispatcher.ts"
+import * as PartRandom from "../environment/PartRandom.ts"
 import * as Journal from "../persistence/Journal.ts"
 import { type Conflict, Registry } from "../parts/Registry.ts"
 import * as Rpc from "../parts/Rpc.ts"
@@ -115,7 +116,7 @@ export type Provided = Registry | NodeState | Self | Rpc.Rpc
  * @since 0.1.0
  */
 export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provided> =>
-  Layer.mergeAll(Registry.layer, state, Layer.provideMerge(Rpc.Rpc.layer, Self.layer))
+  Layer.mergeAll(Registry.layer, PartRandom.layerInherited, state, Layer.provideMerge(Rpc.Rpc.layer, Self.layer))
 
 /**
  * Runs a node until its input ends. `parts` is a layer of components and handlers. You provide a `Transport` and the

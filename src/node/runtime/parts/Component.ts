@@ -13,11 +13,13 @@ import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import { identity } from "effect/Function"
 import * as Layer from "effect/Layer"
+import type * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import type { Bodies, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
+import * as PartRandom from "../environment/PartRandom.ts"
 import { SharesSteps } from "../loop/Batcher.ts"
 import * as CallError from "./CallError.ts"
 import { Journal, none } from "../persistence/Journal.ts"
@@ -205,7 +207,8 @@ const liftPersistence = <State>(
 const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extends Tagged>(
   component: Component<State, Request, Body, Reply>,
   override: boolean,
-  callTimeout: Duration.Input
+  callTimeout: Duration.Input,
+  providedRandom: Random.Random | undefined
 ): StepPart => {
   const { drain, due, health, members, name, requests, returns, sends, step, violations } = component
   const persistence = persistenceOf(component)
@@ -220,15 +223,19 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
       return (encodeSend ??= Output.encoder(encoder<Body>(sends.cases)))(output)
     })
   }
-  /** Runs a transition on this component's slice. */
-  const lift = (slices: Slices.Slices, transition: (state: State) => Step<State, Body, Reply>): Stepped => {
+  /** Runs a transition on this component's slice, with this component's `Random`. */
+  const lift = (
+    slices: Slices.Slices,
+    env: Env,
+    transition: (state: State, env: Env) => Step<State, Body, Reply>
+  ): Stepped => {
     const before = Slices.get(slices, component)
-    const [after, outputs] = transition(before)
+    const [after, outputs] = transition(before, providedRandom === undefined ? env : { ...env, random: providedRandom })
     const next = after === before ? slices : Slices.set(slices, component, after)
     return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs) }
   }
   const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped =>
-    lift(slices, (state) => step(state, input, env))
+    lift(slices, env, (state, ownEnv) => step(state, input, ownEnv))
   const receive: (slices: Slices.Slices, received: Received<Request>, env: Env) => Stepped = run
   // If `returns` is declared, the component makes calls, and `Returned` is one of its inputs.
   const isInput = (input: Returned<Body, Reply> | Input<Request, Body, Reply>): input is Input<Request, Body, Reply> =>
@@ -258,8 +265,10 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     unasked: {
       due: (slices, awake) => due?.(Slices.get(slices, component), awake),
       step: run,
-      ...(members && { members: (slices, env) => lift(slices, (state) => members(state, env)) }),
-      ...(drain && { drain: (slices, env, isDurable) => lift(slices, (state) => drain(state, env, isDurable)) }),
+      ...(members && { members: (slices, env) => lift(slices, env, members) }),
+      ...(drain && {
+        drain: (slices, env, isDurable) => lift(slices, env, (state, ownEnv) => drain(state, ownEnv, isDurable))
+      }),
       ...(health && { health: (slices) => health(Slices.get(slices, component)) })
     },
     ...(persistence === undefined ? {} : { kept: liftPersistence(persistence, component) }),
@@ -277,6 +286,9 @@ const replyIn = ({ outputs }: Stepped): WireBody | undefined => {
 /**
  * Adds a component to a node. With `override`, it replaces the components and handlers that otherwise handle its
  * messages.
+ *
+ * If you provide a `Random` to this layer, it becomes the component's `env.random`. Otherwise the component draws from
+ * the node's `Random`.
  *
  * @example
  * ```ts
@@ -352,7 +364,7 @@ export const register = Effect.fnUntraced(function* <
     return journal === none || persistence === undefined ? recover(before) : persistence.without(recover(before))
   }
   yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, component, recovered(node.slices)) }))
-  const part = toPart(component, override, yield* Rpc.CallTimeout)
+  const part = toPart(component, override, yield* Rpc.CallTimeout, yield* PartRandom.provided)
   yield* Registry.use(({ register: add }) => add(part))
 
   const state = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal.synced, Slices.get(slices, component)))

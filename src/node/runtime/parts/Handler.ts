@@ -10,8 +10,10 @@
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Random from "effect/Random"
 import { type BodySchema, type MessageSchema, type Tagged, typeOf } from "../../protocol/Message.ts"
 import { encoder, type Received } from "../../protocol/Wire.ts"
+import * as PartRandom from "../environment/PartRandom.ts"
 import * as Output from "./Output.ts"
 import { type Env, type Part, Registry } from "./Registry.ts"
 import { type Refusal, RequestError } from "./RequestError.ts"
@@ -36,6 +38,9 @@ const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string
  * Adds a handler to a node. It handles messages of the schema `request`; `sends` has the schemas of all bodies that it
  * sends. It returns what is to be sent, replies and messages in their order; it may return nothing. With `override`, it
  * replaces the component or handler that otherwise handles this type.
+ *
+ * If you provide a `Random` to this layer, the handler draws from it. Otherwise the handler draws from the node's
+ * `Random`.
  *
  * @example
  * ```ts
@@ -81,6 +86,7 @@ export const layer = <
     Effect.gen(function* () {
       const { handle, override = false, request, sends = [] } = options
       const services = yield* Effect.context<R>()
+      const providedRandom = yield* PartRandom.provided
       const type = typeOf(request)
       const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
       const { reply, send } = Output.of<Sends[number]["Type"]>()
@@ -89,13 +95,16 @@ export const layer = <
         requests: byType([request]),
         override,
         receive: (_, received: Received<Request>, env) => {
-          const { nodes, random, self, wall = env.now } = env
+          const { nodes, self, wall = env.now } = env
+          const random = providedRandom ?? env.random
           const work = handle(received.message, { self, nodes, now: wall, wall, random, reply, send, received })
           return {
             _tag: "Work",
             effect: work.pipe(
               Effect.map((outputs) => (outputs ?? []).map(encode)),
               Effect.mapError(({ code, message }) => new RequestError({ code, text: message })),
+              // So `Random.next` in the handler draws from the same generator as `context.random`.
+              Effect.provideService(Random.Random, random),
               Effect.provideContext(services)
             )
           }

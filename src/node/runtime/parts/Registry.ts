@@ -49,11 +49,12 @@ export interface Env {
    * never for timeouts. Default, as when a test calls a step directly: `now`.
    */
   readonly wall?: number
-  /** The source of randomness. */
+  /** The source of randomness: the `Random` that was provided to this part's layer, or else the node's `Random`. */
   readonly random: Random.Random
   /**
-   * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory. It is slow. If the
-   * node was given a `Random`, it is that. Default, as when a test calls a step directly: `random`.
+   * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory.
+   * It comes from the operating system, and is slow. A `Random` that was given to the whole node replaces it; a `Random`
+   * that was provided to one part's layer does not. Default, as when a test calls a step directly: `random`.
    *
    * @since 0.5.0
    */
