@@ -1,7 +1,8 @@
 /**
- * Gossip fanout, the exercise: a value that is new to a node goes to K random peers, who do the same.
+ * Gossip fanout: a node forwards each new value to K random peers, and these peers do the same.
  *
- * transitions/Forwarding.ts wraps this with batching and bookkeeping. Fanout alone may miss nodes: meetings and anti-entropy reach those.
+ * transitions/Forwarding.ts wraps this with batching and bookkeeping. Fanout alone may miss some nodes. Meetings and
+ * anti-entropy reach those nodes.
  */
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
@@ -22,6 +23,7 @@ export const gossip = (node: Gossiper, { sender, values }: Rumor, fanout: number
 export interface Gossiper {
   /** The values that it knows. */
   readonly store: Replica
+  /** New values that would make the store larger than this are dropped. */
   readonly maxHeapBytes: number
   /** Draws peers without replacement, and never the node itself. */
   readonly selection: Selection

@@ -1,6 +1,8 @@
 /**
- * Runs gossip fanout (../Fanout.ts) among the rest of the protocol. It decides how far values are forwarded, records them for meetings
- * and acknowledgements, and lets values that arrive together share their messages.
+ * Connects gossip fanout (../Fanout.ts) to the rest of the protocol.
+ *
+ * Values enter through {@link originate} or {@link relay}, which decide when their forwarding ends. {@link spread} then
+ * stores and forwards them. Values that arrive in one input chunk from one sender form a batch, and share their messages.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/parts/Component.ts"
@@ -8,6 +10,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"
+import type { Merged } from "../data/Replica.ts"
 import * as Fanout from "../Fanout.ts"
 import { andThen, type State, type Step, type Unforwarded, update } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
@@ -15,45 +18,75 @@ import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** Times in ms of the meeting clock. */
-interface Timing {
+/** Values to spread, with their two deadlines in ms of the meeting clock. */
+interface TimedRumor extends Fanout.Rumor {
   /** When forwarding ends. */
   readonly untilMs: number
   /** The values are not brought to a meeting that begins before this time. */
   readonly notBeforeMs: number
 }
 
-const spread = (before: State, rumor: Fanout.Rumor, { notBeforeMs, untilMs }: Timing, env: Env): Step => {
-  const { sender } = rumor
-  const isOver = untilMs <= before.clock.timeMs
-  const last = before.unforwarded.at(-1)
-  // A batch that waits for the rest of its input chunk has its peers already.
-  const batch = isOver || last?.sender !== sender ? undefined : last
-  const maxHeapBytes = sender === undefined ? Infinity : maxPeerHeapBytes(before)
-  const fanout = isOver || batch !== undefined ? 0 : fanoutOf(before, env)
-  const node = { store: before.store, selection: before.selection, maxHeapBytes }
-  const { merged, selection, sendTo } = Fanout.gossip(node, rumor, fanout, env)
+/** Stores the values. Those that are new go to K peers, unless the time for forwarding them is over. */
+const spread = (state: State, rumor: TimedRumor, env: Env): Step => {
+  if (rumor.untilMs <= state.clock.timeMs) return record(state, merge(state, rumor), rumor, env)
+  const batch = findOpenBatch(state, rumor.sender)
+  return batch === undefined ? fanOut(state, rumor, env) : addToBatch(state, batch, rumor, env)
+}
 
-  const stored = Ingest.accept(selection === before.selection ? before : update(before, { selection }), merged)
+/** Stores the values, chooses K peers, and forwards the new values to those peers. */
+const fanOut = (before: State, rumor: TimedRumor, env: Env): Step => {
+  const { sender, untilMs } = rumor
+  const node = { store: before.store, selection: before.selection, maxHeapBytes: maxHeapBytesFor(before, sender) }
+  const { merged, selection, sendTo } = Fanout.gossip(node, rumor, fanoutOf(before, env), env)
+  const recorded = record(selection === before.selection ? before : update(before, { selection }), merged, rumor, env)
+  if (sendTo.length === 0) return recorded
+  const batch = { items: Chunk.fromIterable(merged.fresh), sender, sendTo, untilMs }
+  return andThen(recorded, (state) => forwardOrHold(state, batch, env))
+}
+
+/** The last batch that is held back, if its values came from this sender too. */
+const findOpenBatch = (state: State, sender: NodeId | undefined): Unforwarded | undefined => {
+  const last = state.unforwarded.at(-1)
+  return last?.sender === sender ? last : undefined
+}
+
+/** Stores the values, and adds the new ones to the open batch, whose peers have been chosen already. */
+const addToBatch = (before: State, batch: Unforwarded, rumor: TimedRumor, env: Env): Step => {
+  const merged = merge(before, rumor)
+  const [state, outputs] = record(before, merged, rumor, env)
+  if (merged.fresh.length === 0) return [state, outputs]
+  const items = Chunk.appendAll(batch.items, Chunk.fromIterable(merged.fresh))
+  const extended = { ...batch, items, untilMs: Math.max(batch.untilMs, rumor.untilMs) }
+  return [update(state, { unforwarded: state.unforwarded.toSpliced(-1, 1, extended) }), outputs]
+}
+
+const merge = (state: State, { sender, values }: Fanout.Rumor): Merged =>
+  state.store.merge(values, maxHeapBytesFor(state, sender))
+
+/** Admission has already checked that a client's values fit, so only a peer's values have a memory limit here. */
+const maxHeapBytesFor = (state: State, sender: NodeId | undefined): number =>
+  sender === undefined ? Infinity : maxPeerHeapBytes(state)
+
+/**
+ * Takes the result of a merge into the state, and books the new values for a meeting. It also tracks the delivery of a
+ * client's values, and counts the duplicates among a peer's values.
+ */
+const record = (before: State, merged: Merged, { notBeforeMs, sender }: TimedRumor, env: Env): Step => {
+  const stored = Ingest.accept(before, merged)
   const duplicates = sender === undefined ? [] : Ingest.countDuplicates(merged)
   if (merged.fresh.length === 0) return [stored, duplicates]
   const tracked = sender === undefined ? Delivery.track(stored, merged.fresh, env) : stored
-  const state = Ingest.markUnlisted(tracked, merged.fresh, notBeforeMs, env)
-  if (batch === undefined && sendTo.length === 0) return [state, duplicates]
-
-  const next = { items: Chunk.fromIterable(merged.fresh), sender, sendTo, untilMs }
-  if (batch !== undefined)
-    return [update(state, { unforwarded: state.unforwarded.toSpliced(-1, 1, join(batch, next)) }), duplicates]
-  if (env.more === true || last !== undefined)
-    return [update(state, { unforwarded: [...state.unforwarded, next] }), duplicates]
-  return andThen(forward(state, next, env), (after) => [after, duplicates])
+  return [Ingest.markUnlisted(tracked, merged.fresh, notBeforeMs, env), duplicates]
 }
 
-const join = (batch: Unforwarded, { items, untilMs }: Unforwarded): Unforwarded => ({
-  ...batch,
-  items: Chunk.appendAll(batch.items, items),
-  untilMs: Math.max(batch.untilMs, untilMs)
-})
+/**
+ * Holds a batch back while more messages of the same input chunk follow, so that their values can join it. A batch also
+ * waits behind batches that are held already, which keeps their order. {@link flush} forwards them all.
+ */
+const forwardOrHold = (state: State, batch: Unforwarded, env: Env): Step =>
+  env.more === true || state.unforwarded.length > 0
+    ? [update(state, { unforwarded: [...state.unforwarded, batch] }), []]
+    : forward(state, batch, env)
 
 const forward = (state: State, { items, sendTo, untilMs }: Unforwarded, env: Env): Step => {
   const until = untilMs <= MeetingClock.horizonMs ? { until: untilMs } : {}
@@ -66,8 +99,9 @@ const forward = (state: State, { items, sendTo, untilMs }: Unforwarded, env: Env
 }
 
 /**
- * K. A node that takes no part in meetings forwards to at least one peer, because it has no other way to spread values. If a topology
- * limits its peers, it forwards to all of them, because each may be the only way to a part of the cluster.
+ * K, the number of peers to forward to. A node that takes no part in meetings forwards to at least one peer, because it
+ * has no other way to spread values. If a topology limits the node's peers, the node forwards to all of them, because
+ * each peer may be the only way to a part of the cluster.
  */
 const fanoutOf = (state: State, env: Env): number => {
   const { selection, settings } = state
@@ -85,28 +119,33 @@ export const flush = (state: State, env: Env): Step =>
         [update(state, { unforwarded: [] }), []]
       )
 
-/** Without meetings, or without repair of lost lists, forwarding may be a value's only way to a node. */
+/**
+ * Whether forwarding may have a deadline. That needs both meetings and anti-entropy, which repairs lost lists. Without
+ * either of them, forwarding may be a value's only way to a node.
+ */
 const mayEnd = (state: State, env: Env): boolean => Schedule.meets(state, env) && Schedule.repairs(state)
 
 /**
- * Values from a client, or from a peer that forwards by `broadcast`. Forwarding ends when their meeting begins: its list reaches everybody
- * within two latencies, and the last hops take the most messages. It does not end if this node cannot count on that meeting: it has not
- * seen one work yet, or hosts do not wait for everybody.
+ * Spreads values from a client, or from a peer that forwards with `broadcast` messages.
+ *
+ * Forwarding ends when the next meeting begins. The host's list then reaches every node within two latencies, whereas
+ * the last hops of forwarding would cost the most messages. Forwarding has no deadline if this node cannot rely on that
+ * meeting: if the node has not seen a successful meeting yet, or if hosts do not wait for all guests.
  */
 export const originate = (state: State, values: ReadonlyArray<Value>, sender: NodeId | undefined, env: Env): Step => {
   const isReliable = mayEnd(state, env) && state.meetings.waitMs !== undefined && state.settings.attendance >= 1
   const untilMs = isReliable ? Schedule.nextMeetingMs(state, state.clock.timeMs) : Infinity
-  return spread(state, { values, sender }, { untilMs, notBeforeMs: -Infinity }, env)
+  return spread(state, { values, sender, untilMs, notBeforeMs: -Infinity }, env)
 }
 
 /**
- * Values that a peer has forwarded. Their first node will bring them to the next meeting, so this one does so only if no host lists them
- * in time.
+ * Spreads values that a peer has forwarded. The node that got them from a client will bring them to the next meeting.
+ * So this node brings them to a meeting only if no host has listed them in time.
  */
 export const relay = (state: State, values: ReadonlyArray<Value>, sender: NodeId, env: Env, until = Infinity): Step => {
   const notBeforeMs =
     state.settings.fanout > 0 && Schedule.meets(state, env)
       ? Schedule.listDeadlineMs(state, Schedule.nextMeetingMs(state, state.clock.timeMs))
       : -Infinity
-  return spread(state, { values, sender }, { untilMs: mayEnd(state, env) ? until : Infinity, notBeforeMs }, env)
+  return spread(state, { values, sender, untilMs: mayEnd(state, env) ? until : Infinity, notBeforeMs }, env)
 }
