@@ -8,7 +8,8 @@
  * - Randomness and output are injected services: `env.random` is Effect's `Random`, and `Transport` sends what a step
  *   returns. serve.ts provides stdio. fanout.test.ts provides a seed and an in-memory network.
  *
- * Fanout alone misses some nodes, even without faults. `Gossip.layer` adds meetings and anti-entropy to reach those.
+ * Fanout alone misses some nodes, even without faults. The full node, `Gossip.layer`, adds meetings and anti-entropy to
+ * reach those nodes.
  */
 import * as Arr from "effect/Array"
 import * as Chunk from "effect/Chunk"

@@ -423,7 +423,13 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     Effect.gen(function* () {
       const { examples: names, folder, inComments } = yield* Project
       assert.isNotEmpty(inComments)
-      const tests = [...names.filter((name) => name.endsWith(".test.ts")), "comments.test.ts", "answers.test.ts"]
+      const inReadme = ["examples/swap.test.ts", "examples/has.test.ts"]
+      const tests = [
+        ...names.filter((name) => name.endsWith(".test.ts")),
+        ...inReadme,
+        "comments.test.ts",
+        "answers.test.ts"
+      ]
       // One process for all of them, so that `effect` is loaded once.
       const options = [
         "--root",
@@ -452,8 +458,13 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       assertReports(report, yield* fs.readFileString(`${folder}/examples/run.html`))
       yield* follow(/^npx esbuild main\.ts .*$/m)
       yield* fs.rename(`${folder}/examples/node.cjs`, `${alone}/node.cjs`)
-      const { stdout } = yield* succeed(alone, ["./node.cjs"], `${init("n1")}\n${echo}\n`)
-      assert.include(stdout, `"type": "echo_ok", "echo": {"a": [1]}`)
+      const input = [
+        init("n1"),
+        request("c1", "n1", { type: "broadcast", msg_id: 2, message: 42 }),
+        request("c1", "n1", { type: "has", msg_id: 3, message: 42 })
+      ]
+      const { stdout } = yield* succeed(alone, ["./node.cjs"], `${input.join("\n")}\n`)
+      assert.include(stdout, `"type": "has_ok", "found": true`)
     })
   )
 })
