@@ -1,12 +1,16 @@
 /**
- * The system's randomness, for `Env.entropy`. A generator in the process would be part of a snapshot of its memory, and repeat itself after a
- * restore. That holds for `Math.random`, and for OpenSSL's generator behind `crypto`.
+ * Randomness from the operating system, for `Env.entropy`. The state of a generator inside the process would be part of
+ * a snapshot of the process's memory, so the generator would repeat its numbers after each restore. That holds for
+ * `Math.random`, and for OpenSSL's generator behind `crypto`.
  */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 
-/** The part of Node's `process` that is used here. A browser has neither it nor its types. */
+/**
+ * The part of Node's `process` that is used here. It is declared by hand, because a browser has neither `process` nor
+ * its types.
+ */
 interface Host {
   readonly getBuiltinModule?: (name: "node:fs") => {
     readonly openSync: (path: string, flags: "r") => number
@@ -26,7 +30,7 @@ const drawUint32 = (): number => {
       fs?.closeSync(fd)
     }
   } catch {
-    // Windows and some sandboxes have no such device. The words from `crypto` stay.
+    // Windows and some sandboxes have no /dev/urandom. There, the number from `crypto` is used.
   }
   return words[0] ?? 0
 }

@@ -1,9 +1,11 @@
 /**
- * Which `Random` a component or a handler draws from: the one that was provided to its layer, or else the node's.
+ * Decides which `Random` a part (a component or a handler) uses: the `Random` that was provided to its layer, or else
+ * the node's.
  *
  * A part cannot simply keep the `Random` that it sees while its layer is built. In `Layer.merge(parts, random)`, the
  * parts are built beside `random` and never see it, yet `random` becomes the node's `Random`. So the node records which
- * `Random` surrounds its layers. A part that sees any other `Random` was given that one.
+ * `Random` surrounds its layers. If a part sees a different `Random`, that `Random` must have been provided to the
+ * part's own layer.
  */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"

@@ -1,18 +1,20 @@
 /**
- * Time in which this process runs. A timeout by the clock would also count a pause, and fire before the process has read what came meanwhile.
+ * Measures only the time during which this process is running, and not the time for which it is paused. An ordinary
+ * timeout also counts a pause. So it would fire as soon as the process resumes, before the process has read the
+ * messages that arrived during the pause.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 
-/** A pause counts as one tick, however long it is. */
+/** Running time is counted in sleeps of this length. A pause counts as one such sleep, however long it is. */
 const tickMs = 100
 
-/** Tells running time from pauses. */
+/** Distinguishes the time in which the process runs from the time for which it is paused. */
 export interface Stopwatch {
-  /** Counts running time, and returns when it has reached this much. */
+  /** Counts running time, and returns when the total has reached `untilMs`. */
   readonly run: (untilMs: number) => Effect.Effect<void>
   readonly runningMs: () => number
-  /** The rest of the time since the stopwatch was made. */
+  /** The time since the stopwatch was made that has not been counted as running time. */
   readonly pausedMs: () => number
 }
 

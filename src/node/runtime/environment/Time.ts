@@ -2,7 +2,8 @@
  * The monotonic time of a node.
  *
  * It starts at the wall clock and advances with the monotonic clock, so timeouts keep their length when the wall clock
- * is set. Not even a restart sets it back, because a recovered state may contain tick times.
+ * is set. It does not go back even across a restart, because the recovered state may contain times at which ticks are
+ * due.
  */
 import type * as Clock from "effect/Clock"
 
@@ -21,7 +22,7 @@ export interface Time {
   readonly read: () => Reading
 }
 
-/** Starts the time of a node, not before that of its last step. */
+/** Starts the time of a node at the wall clock, or at the time of the node's last step if that is later. */
 export const start = (clock: Clock.Clock, lastStepMs: number): Time => {
   const startMs = Math.max(lastStepMs, clock.currentTimeMillisUnsafe())
   const originNs = clock.monotonicTimeNanosUnsafe()
