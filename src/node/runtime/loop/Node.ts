@@ -1,8 +1,10 @@
 /**
- * The node's loop: a Stream of lines from its transport, one step and one write a chunk.
+ * The node's loop. It reads a Stream of lines from the node's transport, and handles each chunk of lines with one step
+ * and one write.
  *
- * Stepper updates the one `Ref`, and Dispatcher applies each step's effects. Handlers run concurrently with the loop;
- * when the input ends the node waits for them, so that every request that was read is answered.
+ * The internal module `Stepper` updates the `Ref` with the node's state, and `Dispatcher` applies each step's effects.
+ * Handlers run concurrently with the loop. When the input ends, the node waits for them, so that every request that was
+ * read is answered.
  *
  * @module
  * @since 0.1.0
@@ -35,8 +37,9 @@ import { type InputFailed, type OutputClosed, Transport } from "../transport/Tra
  * the request's transit.
  *
  * At the deadline the sender gets error 0, which leaves open whether the request took effect, and the handler is
- * interrupted. `Effect.uninterruptible` lets it finish work that must not stay half done; its outputs are then dropped.
- * A component's deferred reply is dropped too if it misses the deadline.
+ * interrupted. With `Effect.uninterruptible`, a handler can finish work that must not stay half done, but its outputs
+ * are still dropped. If a component answers a request in a later step, that reply too is dropped if it misses the
+ * deadline.
  *
  * @example
  * ```ts
@@ -149,7 +152,8 @@ export const run = <A, E, R>(
   Effect.provide(loop, Layer.provideMerge(parts, layerProvided(NodeState.layer())), { local: true })
 
 /**
- * Runs a node as {@link run} does, with a state that outlives it: the node starts with what is in the `Ref`.
+ * Runs a node as {@link run} does, but keeps its state in the given `Ref`. The node starts with the state that is in
+ * the `Ref`, and its last state remains there after the node has ended.
  *
  * @category running
  * @since 0.1.0

@@ -66,8 +66,9 @@ export interface Returned<Body, Reply> {
 type IfMakesCalls<Reply, T> = [Reply] extends [never] ? never : T
 
 /**
- * The input of a component's step. A component that makes calls names three unions: its requests, what it sends, and
- * the replies to its calls. Others name only the first.
+ * The input of a component's step. `Request` is the union of the messages that the component handles. Only a component
+ * that makes calls needs the other two type arguments: `Body`, the union of the bodies that it sends, and `Reply`, the
+ * union of the replies to its calls.
  *
  * @category models
  * @since 0.1.0
@@ -79,8 +80,8 @@ export type Input<Request, Body = never, Reply = never> =
   | IfMakesCalls<Reply, Returned<Body, Reply>>
 
 /**
- * The result of a step: the next state, and what is to be sent. A component that makes calls also names the union of
- * the replies to them.
+ * The result of a step: the next state, and what is to be sent. Only a component that makes calls needs the type
+ * argument `Reply`, the union of the replies to its calls.
  *
  * @category models
  * @since 0.1.0
@@ -91,15 +92,18 @@ export type Step<State, Body, Reply = never> = readonly [
 ]
 
 /**
- * A callback that takes no part in inferring `State`. Only `initial` and `step` do, in whatever order the fields are
- * written. It is typed as a method (bivariant), because the compiler may know only `initial` when it checks the
- * callback: a `Map<any, any>`, say, where `step` has a `ReadonlyMap<string, number>`.
+ * The type of a callback from which the compiler does not infer `State`. It infers `State` only from `initial` and
+ * `step`, in whatever order the fields are written.
+ *
+ * The callback is typed as a method, whose parameters are compared bivariantly. That is needed because the compiler may
+ * have seen only `initial` when it checks the callback. For example, `initial` may be a `Map<any, any>`, while `step`
+ * has a `ReadonlyMap<string, number>`.
  */
 type Callback<Args extends ReadonlyArray<unknown>, Result> = NoInfer<{ of(...args: Args): Result }["of"]>
 
 /**
- * A component. `Request`, `Body` and `Reply` are unions of messages tagged by `type`: what it handles, what it sends, and
- * what others reply to its calls.
+ * A component. `Request`, `Body` and `Reply` are unions of messages tagged by `type`: what it handles, what it sends,
+ * and what others reply to its calls.
  *
  * @category models
  * @since 0.1.0
@@ -110,7 +114,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   /** The messages that it handles: `Message.union(…)`. */
   readonly requests: Bodies<Request>
   /**
-   * Types among `requests` that another component may handle too, with the same schema. That one answers them. Default: none.
+   * The types among `requests` that another component may handle too, with the same schema. Both components then get
+   * each such message, but only the other component's reply is sent. Default: none.
    *
    * @since 0.4.0
    */
@@ -129,14 +134,17 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
     env: Env
   ) => Step<State, Body, NoInfer<Reply>>
   /**
-   * The time of its next `Tick`, in ms of `env.now`; undefined for none until the state changes. After a tick it must
-   * return a later time. `awake` is when the node handled its first message other than `init`, or the `init` itself if
-   * the node was awake before a restart; there are no ticks before that. Default: no ticks.
+   * Returns the time of the component's next `Tick`, in ms of `env.now`, or undefined if it needs no tick until its
+   * state changes. After a tick it must return a time that is later than that tick. Default: no ticks.
+   *
+   * `awake` is the time at which the node woke; there are no ticks before that. A node wakes when it handles its first
+   * message other than `init`, or its first membership update. A node that was awake before a restart wakes with the
+   * `init` itself.
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash, apart from what `persistence` stores. Default: all of it, as if every
-   * step were synced to disk before its replies.
+   * Returns the state that survives a simulated crash, apart from what `persistence` stores. Default: the whole state
+   * survives, as if every step were synced to disk before its replies are sent.
    */
   readonly recover?: Callback<[state: State], State>
   /**
@@ -152,8 +160,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly drain?: Callback<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
   /**
-   * Reports whether the component is up to date, and what a shutdown would lose. A node with a link calls it after
-   * every step. Default: up to date, with nothing to lose.
+   * Reports whether the component is up to date, and what a shutdown would lose. If the transport reports a `link`, as
+   * the NATS transport does, the node calls this function after every step. Default: up to date, with nothing to lose.
    *
    * @since 0.3.0
    */
@@ -215,7 +223,8 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
   const encodeAll = (outputs: Step<State, Body, Reply>[1]) => {
-    // An encoder keeps its last body alive, and one for peers may take many megabytes. So that for sends lasts one step.
+    // An encoder caches its last body, which keeps that body in memory, and a message to a peer may take many
+    // megabytes. So each step gets a new encoder for its `Send` outputs, which is garbage once the step is over.
     let encodeSend: typeof encodeOutput | undefined
     return outputs.map((output: Output.Output<Body> | Output.Call<Body>) => {
       if (output._tag === "Call") return toCalling(output)
@@ -287,8 +296,8 @@ const replyIn = ({ outputs }: Stepped): WireBody | undefined => {
  * Adds a component to a node. With `override`, it replaces the components and handlers that otherwise handle its
  * messages.
  *
- * If you provide a `Random` to this layer, it becomes the component's `env.random`. Otherwise the component draws from
- * the node's `Random`.
+ * If you provide a `Random` to this layer, it becomes the component's `env.random`. Otherwise the component uses the
+ * node's `Random`.
  *
  * @example
  * ```ts
@@ -332,15 +341,16 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
 ): Layer.Layer<never, never, NodeState | Registry | Self> => Layer.effectDiscard(register(component, options))
 
 /**
- * Adds a component to a node as {@link layer} does, and returns a handle for the rest of the layer:
+ * Adds a component to a node as {@link layer} does, and returns a handle through which other code in the same layer can
+ * use the component:
  *
  * - `state`: the component's current state, once its persistent part is synced to disk.
- * - `changes`: a stream of its state: the current one, then one after each step that changed it. A slow reader gets
- *   only the latest.
+ * - `changes`: a stream of its state: the current state, and then the new state after each step that changed it. A slow
+ *   reader gets only the latest state.
  * - `tell`: dispatches a local request to the component. The request is not validated against its schema and gets no
  *   reply. `tell` waits until the node is awake, and completes when the step's messages are sent. If the step throws,
  *   `tell` dies and the state is unchanged.
- * - `ask`: the same, but returns the encoded body of the step's reply, if there is one.
+ * - `ask`: like `tell`, but returns the encoded body of the step's reply, if there is one.
  *
  * @category layers
  * @since 0.1.0

@@ -35,12 +35,15 @@ const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string
   Object.fromEntries(schemas.map((schema) => [typeOf(schema), schema]))
 
 /**
- * Adds a handler to a node. It handles messages of the schema `request`; `sends` has the schemas of all bodies that it
- * sends. It returns what is to be sent, replies and messages in their order; it may return nothing. With `override`, it
- * replaces the component or handler that otherwise handles this type.
+ * Adds a handler to a node.
  *
- * If you provide a `Random` to this layer, the handler draws from it. Otherwise the handler draws from the node's
- * `Random`.
+ * - `request` is the schema of the messages that it handles.
+ * - `sends` has the schemas of all bodies that it sends. Default: it sends nothing.
+ * - `handle` returns the replies and messages to send, in order. It may return nothing.
+ * - With `override`, the handler replaces the component or handler that otherwise handles this type. Default: false.
+ *
+ * If you provide a `Random` to this layer, the handler takes its random numbers from that `Random`. Otherwise the
+ * handler uses the node's `Random`.
  *
  * @example
  * ```ts

@@ -2,8 +2,9 @@
  * The registry of a node's parts: the components and handlers that layers have registered, with the message types that
  * each handles.
  *
- * A {@link Part} is a component or a handler as the node sees it: the types of its own state and messages are closed
- * over by its functions. {@link resolve} assigns each type to a part and builds the one decoder for all of them.
+ * A {@link Part} is a component or a handler as the node sees it. The types of its state and its messages are hidden
+ * inside its functions. {@link resolve} assigns each message type to a part, and builds a single decoder for all
+ * message types.
  *
  * @module
  * @since 0.1.0
@@ -53,8 +54,8 @@ export interface Env {
   readonly random: Random.Random
   /**
    * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory.
-   * It comes from the operating system, and is slow. A `Random` that was given to the whole node replaces it; a `Random`
-   * that was provided to one part's layer does not. Default, as when a test calls a step directly: `random`.
+   * It comes from the operating system, and is slow. A `Random` that was given to the whole node replaces it; a
+   * `Random` that was provided to one part's layer does not. Default, as when a test calls a step directly: `random`.
    *
    * @since 0.5.0
    */
@@ -65,20 +66,23 @@ export interface Env {
    */
   readonly more?: boolean
   /**
-   * The state of the connection to the other nodes. Only a transport with a membership of its own has one.
+   * The state of the connection to the other nodes. It is present only if the transport tracks the cluster's membership
+   * itself, as the NATS transport does.
    *
    * @since 0.3.0
    */
   readonly link?: Link | undefined
   /**
-   * At the first membership update: whether the node has started from a journal that had records of any component. Default: false.
+   * At the first membership update: whether the node has started from a journal that had records of any component.
+   * Default: false.
    *
-   * @deprecated That may be a part of the data. Use `initialSync`.
+   * @deprecated Such a journal may hold only a part of the cluster's data. Use `initialSync`.
    * @since 0.5.0
    */
   readonly hasStoredData?: boolean
   /**
-   * At a membership update: whether the node has ever had its cluster's data. Default: it has not, and knows of none.
+   * Set only at a membership update: the progress of the node's initial sync, in which it first copies its cluster's
+   * data. Default: the initial sync is not done, and the node knows of no peer with data.
    *
    * @since 0.7.0
    */
@@ -164,28 +168,30 @@ export interface Persistence<State> {
   /** Replays one record into the state. Throws on an unknown kind of record. */
   readonly restore: (state: State, record: JournalRecord) => State
   /**
-   * Begins to replay many records into the state, for a component that does so faster than by a `restore` for each. Default: `restore`.
+   * An optional faster way to replay many records, for a component that can do better than one `restore` per record. It
+   * returns a builder, whose `add` gets each record. Default: `restore` is called for each record.
    *
    * @since 0.5.0
    */
   readonly beginReplay?: (state: State) => {
     readonly add: (record: JournalRecord) => void
-    /** The state with all that was added. It is called once, last. */
+    /** Returns the state with all records that were added. It is called once, after the last `add`. */
     readonly finish: (state: State) => State
   }
   /** The state without its persistent part. */
   readonly without: (state: State) => State
   /**
-   * Records from which `restore` rebuilds the state, starting from `without`. With this and `liveBytes`, compaction
-   * replaces the component's records by them. They are iterated in slices while the node keeps running, so use a
-   * generator, and keep each record below about 100 kB. Default: all records stay.
+   * Returns records from which `restore` rebuilds the state, starting from the result of `without`. If a component has
+   * both `snapshot` and `liveBytes`, compaction replaces the component's records in the journal by this snapshot. The
+   * journal reads the snapshot piece by piece while the node keeps running, so use a generator, and keep each
+   * record below about 100 kB. Default: compaction keeps all records of the component.
    *
    * @since 0.3.0
    */
   readonly snapshot?: (state: State) => Iterable<JournalRecord>
   /**
-   * About how many bytes the `snapshot` has as JSON. The journal stays within twice that, plus 1 MB. It is called for every group
-   * commit, so keep a running sum in the state.
+   * About how many bytes the `snapshot` has as JSON. Compaction keeps the journal within twice that size, plus 1 MB.
+   * This function is called for every group commit, so keep a running sum in the state.
    *
    * @since 0.3.0
    */
@@ -214,7 +220,8 @@ export interface Part {
   /** Whether it replaces other parts for these types. */
   readonly override: boolean
   /**
-   * Types that it also takes if another part handles them with the same schema. It then gets each message second, and its replies are
+   * The message types that this part may share with another part that has the same schema for them. The other part then
+   * gets each such message first and answers it. This part gets the message second, and its reply to that message is
    * dropped. Default: none.
    *
    * @since 0.4.0
@@ -248,11 +255,12 @@ export interface Part {
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
 }
 
-/** The node itself answers `init`: no part may. */
+/** The node answers `init` itself, so no part may handle this type. */
 const initType = "init"
 
 /**
- * Two parts for one type of message, both or neither of them an override. The node does not start.
+ * Two parts handle the same type of message, and either both or neither of them has `override`. The node does not
+ * start.
  *
  * @category errors
  * @since 0.1.0
@@ -269,7 +277,7 @@ export class DuplicateHandler extends Data.TaggedError("DuplicateHandler")<{
 }
 
 /**
- * Two components of one name: they would share one state. The node does not start.
+ * Two components have the same name, so they would share one state. The node does not start.
  *
  * @category errors
  * @since 0.1.0
@@ -302,7 +310,9 @@ export interface Resolved {
   readonly read: (line: Line) => Wire.Reading
 }
 
-/** A part that hands its messages to two. */
+/**
+ * Combines two parts that share a message type. Each message goes to `first`, which answers it, and then to `second`.
+ */
 const chain = (first: Part, second: Part): Part => ({
   ...first,
   receive: (slices, received, env) => {
@@ -310,7 +320,8 @@ const chain = (first: Part, second: Part): Part => ({
     if (before._tag === "Work") return before
     const after = second.receive(before.slices, received, env)
     if (after._tag === "Work") return before
-    // Replies that name another request, such as a long poll, are not answers to this one.
+    // The second part's reply to this message is dropped. Its replies to earlier requests, such as a long poll, are
+    // kept.
     const others = after.outputs.filter((output) => output._tag !== "Reply" || output.received !== undefined)
     return { ...after, outputs: [...before.outputs, ...others] }
   }
