@@ -1,5 +1,6 @@
 /**
- * Gossip broadcast as a part of a node: the layers that add its component, and the services through which other parts use it.
+ * Gossip broadcast as a part of a node. This module has the layers that add the gossip component to a node, and the
+ * services through which the node's other parts use gossip.
  *
  * @module
  * @since 0.1.0
@@ -30,7 +31,11 @@ export { component, due, step } from "../gossip/Component.ts"
 export { LocalNode, type Status } from "./LocalNode.ts"
 
 /**
- * A value that no message can carry unaltered, such as NaN, that is too large for the transport, or that the node has no room for. It is not stored.
+ * The error with which `add` refuses a value. The value is not stored. A value is refused in these cases:
+ * - No message can carry it unaltered, as with NaN.
+ * - It is too large for the transport.
+ * - Storing it would take the node beyond its memory limit.
+ * - The node is shutting down.
  *
  * @category errors
  * @since 0.1.0
@@ -40,19 +45,22 @@ export class InvalidValue extends Data.TaggedError("InvalidValue")<{
   /** Why the value was refused, if it is valid JSON. */
   readonly reason?: string
   /**
-   * The code with which the node refuses a client's `broadcast` of it, if the value is JSON: 11, 12 or 14.
+   * The error code that a client would get for a `broadcast` of this value: 11 if the node is shutting down, 12 if the
+   * value is too large, or 14 if the node is at its memory limit. Undefined if the value is not valid JSON, or is
+   * nested too deeply.
    *
    * @since 0.3.0
    */
   readonly refusalCode?: number
   /**
-   * The same by name, which also tells a value that is too large from an invalid one.
+   * The cause as a name: `shutting-down`, `too-large` or `no-room` (the node is at its memory limit). Undefined
+   * whenever `refusalCode` is.
    *
    * @since 0.4.0
    */
   readonly kind?: RefusalKind
 }> {
-  /** The error code that a client gets if a handler fails with this. */
+  /** The error code that a client gets if a handler fails with this error. */
   readonly code = ErrorCode.malformedRequest
   override get message(): string {
     if (this.reason !== undefined) return this.reason
@@ -103,17 +111,24 @@ export class Gossip extends Context.Service<
   Gossip,
   {
     /**
-     * Stores a value and spreads it, exactly like a client's `broadcast`. Completes when the value is stored. It waits
-     * until the node is awake, so a layer must not await it while being built.
+     * Stores a value and spreads it, exactly like a client's `broadcast`. Completes when the value is stored.
+     *
+     * `add` first waits until the node is awake, that is, has handled its first message other than `init`. A node
+     * starts only after its layers are built, so a layer that waits for `add` while it is being built deadlocks.
      */
     readonly add: (value: Value) => Effect.Effect<void, InvalidValue>
-    /** Copies of all values known, oldest first. */
+    /** Copies of all values that the node knows, oldest first. */
     readonly known: Effect.Effect<ReadonlyArray<Value>>
-    /** Copies of all values known, oldest first, then each value as the node learns it; each value once. It never ends. */
+    /**
+     * Emits copies of all values that the node knows, oldest first, and then each new value as the node learns it. Each
+     * value is emitted once. The stream never ends.
+     */
     readonly learned: Stream.Stream<Value>
   }
 >()("maelstrom-gossip/gossip/Gossip") {
-  /** Adds gossip broadcast to a node, with the settings and the peers of these services. */
+  /**
+   * Adds gossip broadcast to a node. You provide its settings and its peers, as the services `Settings` and `Peers`.
+   */
   static readonly layerNoDeps: Layer.Layer<
     Gossip | LocalNode.LocalNode,
     never,
@@ -152,13 +167,13 @@ export class Gossip extends Context.Service<
 
   /**
    * Adds gossip broadcast to a node, with all nodes as peers and the default settings. If the transport can reach all
-   * nodes with one message, it publishes instead of forwarding.
+   * nodes with one message, as NATS can, the node publishes new values that way instead of forwarding them.
    */
   static readonly layer = this.layerNoDeps.pipe(
     Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
   )
 }
 
-/** `add` has validated its value, so error 12 can only be about the size. */
+/** The kind of a refusal, from its error code. `add` has already validated the value, so error 12 means "too large". */
 const kindOf = (code: number): RefusalKind =>
   code === ErrorCode.abort ? "no-room" : code === ErrorCode.temporarilyUnavailable ? "shutting-down" : "too-large"

@@ -22,43 +22,50 @@ import { lagMs, mapIn, unconfirmedCount } from "./Replicas.ts"
  * @since 0.3.0
  */
 export interface Status {
-  /** Its name. */
+  /** The node's name. */
   readonly node: NodeId
-  /** All nodes of the cluster as far as it knows, itself included. */
+  /** All nodes of the cluster that this node knows of, itself included. */
   readonly members: ReadonlyArray<NodeId>
   readonly connected: boolean
-  /** Whether its answers are up to date: it has caught up with its cluster, and is at most 10 s behind the peers that it hears. */
+  /**
+   * Whether the node's answers are up to date: it has caught up with its cluster, and is at most 10 s behind the peers
+   * from which it receives messages.
+   */
   readonly current: boolean
-  /** Why it is not current; undefined if it is. */
+  /** Why the node is not up to date, as a text for people. Undefined if `current` is true. */
   readonly reason: string | undefined
   /**
-   * The same as a name, on which programs may branch.
+   * The node's state as a name on which programs may branch, such as `current` or `catching-up`.
    *
    * @since 0.4.0
    */
   readonly state?: Readiness.Readiness["state"]
   /**
-   * Whether it has ever had its cluster's data. Until then, a key or a value that it lacks may well exist.
+   * Whether the node has finished its initial sync, in which it first copies its cluster's data. Until then, a key or a
+   * value that the node lacks may well exist at other nodes.
    *
    * @since 0.7.0
    */
   readonly initialSyncDone?: boolean
-  /** How many values it knows. */
+  /** How many values the node's set has. */
   readonly values: number
-  /** How many live keys its map has; 0 if it has no map. */
+  /** How many live keys the node's map has; 0 if the node has no map. */
   readonly keys: number
-  /** How many writes to the set and the map may not have reached another node, and for how long the oldest of these has been waiting. */
+  /** How many writes to the set and the map may not have reached another node. */
   readonly unconfirmed: number
+  /** For how long the oldest of the `unconfirmed` writes has been waiting, in ms; 0 if there is none. */
   readonly lagMs: number
-  /** How much of the heap its values take, and how much they may take before `add` is refused. */
+  /** How many bytes of the heap the values of the set take. */
   readonly memoryBytes: number
+  /** The limit for `memoryBytes`. `add` refuses a new value that would exceed it. */
   readonly maxMemoryBytes: number
-  /** How much of the heap its map takes, which has the same limit. */
+  /** How many bytes of the heap the map takes. The map has a limit of its own, which is also `maxMemoryBytes`. */
   readonly mapMemoryBytes: number
 }
 
 /**
- * This node, as a program in it sees it. The layers of `Gossip` provide it. Under Maelstrom a node is always connected and current.
+ * Lets a program inspect the node that it runs in. The layers of `Gossip` provide this service. Under Maelstrom, a node
+ * always reports `connected` and `current` as true.
  *
  * @category services
  * @since 0.3.0
@@ -68,14 +75,17 @@ export class LocalNode extends Context.Service<
   {
     /** Whether the node knows a value that is equal to this one as JSON. */
     readonly has: (value: Value) => Effect.Effect<boolean>
-    /** Waits until the node is awake. */
+    /** The node's status. Waits until the node is awake, that is, has handled its first message other than `init`. */
     readonly status: Effect.Effect<Status>
-    /** Waits until the node is connected and has caught up. One that has lost all its peers is ready, though not current. */
+    /**
+     * Waits until the node is connected and has caught up with its cluster. It also completes at a node that had caught
+     * up and has since lost contact with all its peers, although such a node reports `current: false`.
+     */
     readonly ready: Effect.Effect<void>
   }
 >()("maelstrom-gossip/gossip/LocalNode") {}
 
-/** The service for the component with this state. */
+/** Provides `LocalNode`. `getState` reads the state of the node's gossip component. */
 export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, never, NodeState | Self> =>
   Layer.effect(
     LocalNode,
@@ -88,7 +98,8 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
         const { identity, time } = node
         const { isInitialSyncDone, readiness } = availability(node, nowMs?.(), yield* Clock.currentTimeMillis)
         const map = mapIn(node)?.store
-        // Read after the readiness, because this waits for the fsync of everything that the readiness covers.
+        // `getState` waits for the journal's fsync. It comes after the readiness was read, so that the data on which
+        // the reported readiness rests is on disk.
         const state = yield* getState
         return {
           node: identity?.self ?? "",

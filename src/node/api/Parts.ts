@@ -19,13 +19,16 @@ export interface Options {
   readonly publish?: boolean | undefined
   /** Default: see `Settings.MaxMemoryMb`. */
   readonly maxMemoryMb?: number | undefined
-  /** Default: false. */
+  /** Whether the node answers `configure` messages with an error. Default: false. */
   readonly refuseConfigure?: boolean | undefined
 }
 
 const layerOf = { all: Peers.layer, topology: Peers.layerTopology }
 
-/** The options of a node on NATS. It publishes, unless it was asked for another way to spread values. */
+/**
+ * The options of a node on NATS. Such a node publishes new values to all nodes, unless the user has named a profile or
+ * a fanout, or has limited its peers to a topology.
+ */
 export const ofService = (
   given: Omit<Options, "profile" | "publish"> & { readonly profile: Settings.Profile | undefined }
 ): Options => ({

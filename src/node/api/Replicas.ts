@@ -1,5 +1,6 @@
 /**
- * The replicas of a node, seen together: the set and, at a node of the service, the map. Status and metrics report on both.
+ * Reads a node's replicas together: the set and, if the node has one, the map. The status and the metrics report on
+ * both.
  */
 import { name as setName } from "../gossip/Component.ts"
 import type { State } from "../gossip/State.ts"
@@ -10,16 +11,16 @@ import type { State as Node } from "../runtime/step/State.ts"
 /** The name under which the service registers the map's component. */
 export const mapName = "map"
 
-/** What that component's state must have. */
+/** The part of the map component's state that this module reads. */
 export interface MapState {
   readonly gossip: State
 }
 
-/** The state of the protocol that replicates the set; undefined at a node without one. */
+/** The state of the protocol that replicates the set; undefined if the node has no set. */
 export const setIn = ({ slices }: Node): State | undefined =>
   Slices.get<State | undefined>(slices, { name: setName, initial: undefined })
 
-/** The state of the protocol that replicates the map; undefined at a node without one. */
+/** The state of the protocol that replicates the map; undefined if the node has no map. */
 export const mapIn = ({ slices }: Node): State | undefined =>
   Slices.get<MapState | undefined>(slices, { name: mapName, initial: undefined })?.gossip
 
@@ -30,6 +31,6 @@ const replicasIn = (node: Node): ReadonlyArray<State> =>
 export const unconfirmedCount = (node: Node): number =>
   replicasIn(node).reduce((sum, state) => sum + Protocol.unconfirmedCount(state), 0)
 
-/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
+/** For how long the oldest unconfirmed write has been waiting, in ms. `nowMs` is a time of `Env.now`. */
 export const lagMs = (node: Node, nowMs: number): number =>
   Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))

@@ -1,7 +1,8 @@
 /**
  * `gossip_status`: all that an operator may want to know about a node.
  *
- * The counters are Effect metrics, which only an Effect can read. So this is a handler, and it reads the state of the component beside it.
+ * The status includes counters that are Effect metrics, which a component's pure step cannot read. So a handler answers
+ * this request, and reads the gossip component's state from outside.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
@@ -23,13 +24,16 @@ import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
 /** Asks a node for its status. */
 export const GossipStatus = Message.body("gossip_status", {})
 
-/** What a node knows about its meetings. Times are in ms since the epoch by the meeting clock; null where there was none. */
+/**
+ * What a node knows about its meetings (gossip rounds). Points in time are in ms since the epoch, by the meeting clock.
+ * A field is null if there is no such meeting or measurement.
+ */
 const Meeting = Schema.Struct({
   /** How long hosts wait for guests, as far as this node knows, in ms. */
   wait: Schema.NullOr(Schema.Finite),
   /** When the next meeting that the node attends begins. */
   due: Schema.NullOr(Schema.Finite),
-  /** When the last meeting began that listed anything. A publish counts as a meeting. */
+  /** The start of the last meeting that listed any value. A publish counts as a meeting. */
   confirmed: Schema.NullOr(Schema.Finite),
   /** The last meeting that this node hosted. */
   hosted: Schema.NullOr(
@@ -46,39 +50,50 @@ const Meeting = Schema.Struct({
 
 /** The status of a node. Nodes before 0.3.0 send none of the optional fields. */
 export const GossipStatusOk = Message.body("gossip_status_ok", {
-  /** Its name. */
+  /** The node's name. */
   node: Schema.String,
-  /** All nodes of the cluster, as far as it knows. */
+  /** All nodes of the cluster that this node knows of. */
   nodes: Schema.Array(Schema.String),
-  /** Those of them that it knows to be silent, if any. They are members only because of their long failure timeouts. */
+  /**
+   * The nodes that are unresponsive, but remain members because their long failure timeouts have not run out. Absent if
+   * there are none.
+   */
   silent: Schema.optionalKey(Schema.Array(Schema.String)),
-  /** Counters since the node started: the first two of `gossip_stats`, and every metric that is a counter. */
+  /**
+   * Counters since the node started: `broadcasts_received`, `gossip_messages_sent`, and every metric that is a counter.
+   */
   counters: Schema.Record(Schema.String, Schema.Finite),
   settings: Schema.Struct(Settings.fields),
   /** How many values the node knows. */
   values: Schema.Int,
   /** How many writes to the set and the map may not have reached another node. */
   unconfirmed: Schema.Int,
-  /** How long the oldest of these has been unconfirmed, in ms; 0 if there is none. */
+  /** For how long the oldest of the `unconfirmed` writes has been waiting, in ms; 0 if there is none. */
   lag: Schema.Finite,
   meeting: Meeting,
-  /** How it sends its clients' values. */
+  /** How the node spreads its clients' values. */
   spreading: Schema.optionalKey(Schema.Literals(["publish", "fanout"])),
-  /** Whether its answers are up to date. */
+  /** Whether the node's answers are up to date. */
   current: Schema.optionalKey(Schema.Boolean),
-  /** Why it is not current. */
+  /** Why the node is not up to date. Absent if `current` is true. */
   reason: Schema.optionalKey(Schema.String),
-  /** Whether it should be sent requests: it is current, or no other node is known to be better off. Nodes before 0.4.0 do not say. */
+  /**
+   * Whether the node should be sent requests: it is up to date, or it may be behind but knows of no node that is better
+   * off. Nodes before 0.4.0 omit this field.
+   */
   ready: Schema.optionalKey(Schema.Boolean),
-  /** Whether it has ever had its cluster's data. Nodes before 0.7.0 do not say. */
+  /** Whether the node has finished its initial sync. Nodes before 0.7.0 omit this field. */
   initial_sync_done: Schema.optionalKey(Schema.Boolean),
-  /** How much of the heap its values take, and may take; null if there is no limit. */
+  /** How many bytes of the heap the values of the set take, and may take. `limit` is null if there is no limit. */
   memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
-  /** How many live keys its map has, and how much of the heap that takes, if it has one. The limit is the same. */
+  /**
+   * How many live keys the map has, and how many bytes of the heap it takes. Absent if the node has no map. The map's
+   * own limit is also `memory.limit`.
+   */
   map: Schema.optionalKey(Schema.Struct({ keys: Schema.Int, bytes: Schema.Int }))
 })
 
-/** All counters of a node since it started: those in the state of gossip, and every metric that is a counter. */
+/** All counters of a node since it started: the two in the gossip state, and every metric that is a counter. */
 export const counters: Effect.Effect<Readonly<Record<string, number>>, never, NodeState> = Effect.gen(function* () {
   const { broadcasts = 0, gossipSent = 0 } = setIn(yield* Ref.get(yield* NodeState))?.statistics ?? {}
   const metrics = Record.map(yield* Metrics.report, Number)
@@ -103,7 +118,8 @@ const statusOf = (
 ): typeof GossipStatusOk.Type => {
   const map = mapIn(node)?.store
   const { maxHeapBytes } = state.options
-  // A server's max_payload may be below the range of the setting, which clients check.
+  // A NATS server's `max_payload` may be below the minimum of the setting `message_bytes`. Clients check the reported
+  // settings against their ranges, so the status reports at least that minimum.
   const bounds = boundsOf(state)
   const silent = [...(state.link?.peers ?? [])].flatMap(([name, { isSilent }]) => (isSilent === true ? [name] : []))
   return {
@@ -131,7 +147,10 @@ const statusOf = (
   }
 }
 
-/** The status of this node, which must have the set. By default its readiness is that of its last step. */
+/**
+ * The status of this node, which must run the set's component. `found` is the readiness to report. Default: the
+ * readiness as of the node's last step.
+ */
 export const report = Effect.fnUntraced(function* (
   found?: Readiness.Readiness
 ): Effect.fn.Return<typeof GossipStatusOk.Type, never, NodeState> {

@@ -1,11 +1,13 @@
 /**
- * Chooses the hosts of a meeting (the coordinators of a round) by rendezvous hashing: the nodes with the highest
- * scores.
+ * Chooses the hosts of a meeting (the coordinators of a gossip round) by rendezvous hashing.
  *
- * A node's score is a hash of the meeting's start time and the node's name. So all nodes find the same hosts without a
- * message, each node hosts equally often in pseudo-random order, and a node that is missing from a peer's membership
- * changes only the meetings that it would have hosted. Thaler, Ravishankar: Using Name-Based Mappings to Increase Hit
- * Rates (1998).
+ * Each node gets a score, which is a hash of the meeting's start time and the node's name. The nodes with the highest
+ * scores are the hosts. This has three consequences:
+ * - All nodes compute the same hosts without exchanging a message.
+ * - All nodes host equally often on average, in pseudo-random order.
+ * - If two nodes disagree on whether a third is a member, they disagree only about the meetings that it would host.
+ *
+ * See Thaler, Ravishankar: Using Name-Based Mappings to Increase Hit Rates (1998).
  *
  * @module
  * @since 0.1.0
@@ -14,7 +16,8 @@ import type { NodeId } from "../protocol/Message.ts"
 import * as Digest from "./data/Digest.ts"
 
 /**
- * The `count` hosts of the meeting that begins at time `begin`, highest score first; all nodes if there are fewer.
+ * The `count` hosts of the meeting that begins at time `begin`, highest score first. If there are fewer than `count`
+ * nodes, all of them are hosts.
  *
  * @category algorithms
  * @since 0.1.0

@@ -1,8 +1,9 @@
 /**
  * Peer sampling, as a service: it chooses the peers that a node sends to.
  *
- * By default any node may send to any other, and a shuffled ring makes the choice random. To choose otherwise, provide
- * another layer. A selection is part of the node's state, so it must be immutable.
+ * By default any node may send to any other. A node then chooses at random by walking through a shuffled list of its
+ * peers, called a ring. To choose in another way, provide your own {@link Selection} as the service {@link Peers}. A
+ * selection is part of the node's state, so it must be immutable.
  *
  * @module
  * @since 0.1.0
@@ -30,21 +31,26 @@ export type Topology = Readonly<Record<string, ReadonlyArray<NodeId>>>
  */
 export interface Selection {
   /**
-   * Chooses `count` distinct peers, never the node itself and never `except`; fewer only if there are no more. Also
-   * returns the next selection. All randomness comes from `env.random`.
+   * Chooses `count` distinct peers, and returns them with the next selection. It never chooses the node itself or
+   * `except`, and returns fewer than `count` peers only if there are no others. All randomness must come from
+   * `env.random`.
    */
   readonly take: (
     count: number,
     except: NodeId | undefined,
     env: Env
   ) => readonly [peers: ReadonlyArray<NodeId>, selection: Selection]
-  /** The selection once the topology is known. */
+  /** Returns the selection to use after the node has received a `topology` message. */
   readonly withTopology: (topology: Topology, env: Env) => Selection
-  /** The selection after a membership change; the new members are in `env.nodes`. Default: unchanged. */
+  /**
+   * Returns the selection to use after a membership change. `env.nodes` has the members after the change. Default: the
+   * selection stays as it is.
+   */
   readonly withMembers?: (env: Env) => Selection
   /**
-   * Chooses the hosts (coordinators) of the meeting that begins at time `begin`: `count` nodes, which may include this
-   * one, and the same at every node. Undefined: this node takes no part in meetings.
+   * Chooses the hosts (coordinators) of the meeting (gossip round) that begins at time `begin`. It returns `count`
+   * nodes, which may include this node, and should return the same nodes at every node. Default: this node takes no
+   * part in meetings.
    */
   readonly hosts?: ((begin: number, count: number, env: Env) => ReadonlyArray<NodeId>) | undefined
 }
@@ -54,8 +60,8 @@ const rendezvousHosts: Selection["hosts"] = (begin, count, { nodes }) => Hosts.o
 /** Samples peers from a shuffled ring. A class, because a new instance is made for nearly every message sent. */
 class RingSelection implements Selection {
   /**
-   * Undefined until the first choice, because a node does not know its peers when it is created. That choice is among
-   * all nodes.
+   * Undefined at first, because the selection is created before the node knows its peers. If it is still undefined at
+   * the first `take`, a ring of all nodes is made.
    */
   readonly ring: Ring.Ring | undefined
   readonly followsTopology: boolean
@@ -129,12 +135,12 @@ class RingSelection implements Selection {
  * @since 0.1.0
  */
 export class Peers extends Context.Service<Peers, Selection>()("maelstrom-gossip/gossip/Peers") {
-  /** Samples all nodes, from a shuffled ring; the topology is ignored. */
+  /** Chooses at random among all nodes, and ignores the topology. */
   static readonly layer = Layer.succeed(Peers, new RingSelection(undefined, false))
 
   /**
-   * Samples the topology's neighbours, from a shuffled ring; all nodes until a topology is known. Names that are not
-   * members of the cluster are ignored.
+   * Chooses at random among the node's neighbours in the topology, or among all nodes until a topology is known.
+   * Neighbours that are not members of the cluster are ignored. A node with this layer takes no part in meetings.
    */
   static readonly layerTopology = Layer.succeed(Peers, new RingSelection(undefined, true))
 }

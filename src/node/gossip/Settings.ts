@@ -14,7 +14,8 @@ import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
 
 /**
- * The names of the profiles: presets that trade message count against latency. The README says what each costs.
+ * The names of the profiles: presets that trade message count against latency. docs/MEASUREMENTS.md has the figures for
+ * each profile.
  *
  * @category constants
  * @since 0.1.0
@@ -35,12 +36,12 @@ export type Profile = (typeof profileNames)[number]
  * @since 0.1.0
  */
 export interface Description {
-  /** The help text, beginning with the setting's symbol in the documentation if it has one. */
+  /** The help text. If the manual uses a letter for the setting, such as K for `fanout`, the text begins with it. */
   readonly meaning: string
   readonly range: Range.Range
-  /** The environment variable that sets it. */
+  /** The environment variable for this setting. */
   readonly variable: string
-  /** Its value in each profile. */
+  /** The setting's value in each profile. */
   readonly values: Readonly<Record<Profile, number>>
 }
 
@@ -153,7 +154,7 @@ const ofProfile = (profile: Profile): SettingsShape => Record.map(descriptions, 
  * @since 0.1.0
  */
 export const profiles: Readonly<Record<Profile, SettingsShape>> = {
-  /** Forwards at once to two peers, as the exercise asks; meetings reach the nodes that forwarding misses. */
+  /** Forwards a new value to two random peers at once. Meetings (gossip rounds) reach the nodes that this misses. */
   default: ofProfile("default"),
   /** Meetings only, twice a second: all nodes know a value within half a second. */
   fast: ofProfile("fast"),
@@ -170,7 +171,7 @@ export const profiles: Readonly<Record<Profile, SettingsShape>> = {
 export const defaults: SettingsShape = profiles.default
 
 /**
- * The settings after a change.
+ * Returns `settings` with `changes` applied. A setting that is missing or undefined in `changes` keeps its value.
  *
  * @category transforming
  * @since 0.1.0
@@ -179,7 +180,7 @@ export const change = (settings: SettingsShape, changes: Changes): SettingsShape
   Record.map(settings, (value, name) => changes[name] ?? value)
 
 /**
- * Each setting from its environment variable; undefined if that is not set.
+ * For each setting, a `Config` that reads its environment variable. The result is undefined if the variable is not set.
  *
  * @category configuration
  * @since 0.1.0
@@ -197,7 +198,7 @@ export const config = Record.map(descriptions, ({ range, variable }) =>
 export const profileVariable = "MAELSTROM_GOSSIP_PROFILE"
 
 /**
- * The profile from its environment variable; the default one if that is not set.
+ * Reads the profile's name from the environment variable {@link profileVariable}. Default: `"default"`.
  *
  * @category configuration
  * @since 0.1.0
@@ -215,7 +216,10 @@ export class Settings extends Context.Service<Settings, SettingsShape>()("maelst
   static readonly layer = (changes: Changes = {}, profile: Profile = "default") =>
     Layer.succeed(Settings, change(profiles[profile], changes))
 
-  /** The settings from the environment: the profile that it names, overridden by every other variable that is set. */
+  /**
+   * Reads the settings from the environment. It starts from the profile that `MAELSTROM_GOSSIP_PROFILE` names, and
+   * overrides each setting whose own variable is set.
+   */
   static readonly layerConfig = Layer.effect(
     Settings,
     Config.all({ profile: profileConfig, changes: Config.all(config) }).pipe(
@@ -225,8 +229,8 @@ export class Settings extends Context.Service<Settings, SettingsShape>()("maelst
 }
 
 /**
- * Whether a node publishes its clients' values to all nodes at once, where its transport can do that. Otherwise it forwards them to K random
- * peers. Default: false; `Gossip.layer` sets it.
+ * Whether a node publishes its clients' values to all nodes in one message, if its transport can do that. Otherwise the
+ * node forwards them to `fanout` random peers. Default: false, but `Gossip.layer` sets it to true.
  *
  * @category references
  * @since 0.3.0
@@ -236,7 +240,8 @@ export const Publish = Context.Reference<boolean>("maelstrom-gossip/gossip/Setti
 })
 
 /**
- * How many MB of the heap each replica of a node may take. Beyond that it refuses clients' writes. Default: a quarter of the heap.
+ * How many MB of the heap a node's set may take. The node's map, if it has one, may take as much again. The node
+ * refuses a client's write that would exceed this limit. Default: about a quarter of the heap.
  *
  * @category references
  * @since 0.3.0
