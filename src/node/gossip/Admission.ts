@@ -1,5 +1,6 @@
 /**
- * Admission control: a write that a node could not spread or has no room for is refused at once, not acknowledged and then lost.
+ * Admission control. If a node could not spread a write, or has no memory for it, the node refuses the write at once.
+ * Otherwise it would acknowledge the write and then lose it.
  */
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
@@ -20,7 +21,10 @@ const codes = {
   "shutting-down": ErrorCode.temporarilyUnavailable
 } as const
 
-/** Why a write can be refused. Programs branch on it, because two kinds share an error code. */
+/**
+ * Why a write can be refused. `no-room` means that the node is at its memory limit. Programs branch on the kind and not
+ * on the error code, because `invalid` and `too-large` share a code.
+ */
 export const RefusalKind = Schema.Literals(Record.keys(codes))
 /** Why a write can be refused. */
 export type RefusalKind = typeof RefusalKind.Type
@@ -36,15 +40,18 @@ export interface Refusal {
 export const refusal = (kind: RefusalKind, text: string): Refusal => ({ kind, code: codes[kind], text })
 
 /**
- * The heap limit for items from peers. It is above the limit for clients, because nodes accept writes concurrently and
- * each must have room for all of them.
+ * The heap limit for items from peers. It is above the limit for clients' writes, because several nodes may each accept
+ * writes up to that limit at the same time, and every node must then store the writes of the others.
  */
 export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.maxHeapBytes
 
 /** The wire form takes at most this many bytes per character of the compact JSON text. */
 const maxBytesPerCharacter = 3
 
-/** How many bytes a value takes in a message. Only a transport with a link prints it without white space. */
+/**
+ * How many bytes a value takes in a message. A transport with a link (NATS) prints JSON without white space, and other
+ * transports print it with spaces.
+ */
 export const wireBytesOf = ({ link }: State, packed: Packed): number =>
   byteLength(link === undefined ? print(unpack(packed)) : textOf(packed))
 
@@ -57,13 +64,13 @@ export const checkSize = (state: State, packed: Packed, maxBytes: number): Refus
   return refusal("too-large", `the value is too large to be spread: it has ${bytes} bytes as JSON, and ${limit}`)
 }
 
-/** The line for the log about a refusal. Only a lack of room concerns the operator. */
+/** What to log about a refusal. Only `no-room` is logged, because only the memory limit concerns the operator. */
 export const notesOn = ({ kind, text }: Refusal): ReadonlyArray<Note> =>
   kind === "no-room" ? [{ _tag: "Note", level: "Warn", topic: "no room", text: `a write was refused: ${text}` }] : []
 
 const formatMb = (bytes: number): string => `${(bytes / mebibyte).toFixed(1)} MB`
 
-/** How to make room. */
+/** Tells the operator how to free memory or raise the limit. */
 const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {
   const raise = "raise --max-memory-mb (maxMemoryMb)"
   if (conflictBytes === 0) return raise
@@ -71,13 +78,13 @@ const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {
   return `conflicts take ${amount}, which writing their keys once, at one node, frees; or ${raise}`
 }
 
-/** The readiness of a node that has dropped values of its peers. */
+/** The readiness of a node that has dropped its peers' values because it is at its memory limit. */
 export const outOfMemory = (state: State): Readiness => ({
   state: "out-of-memory",
   reason: `no room for its peers' values: ${adviceFor(state)}`
 })
 
-/** Why an item that would add `addedBytes` to the replica is refused; undefined if it is not. */
+/** Why a client's item, which would add `addedBytes` to the replica, is refused; undefined if it is accepted. */
 export const refusalOf = (state: State, packed: Packed, addedBytes: number): Refusal | undefined => {
   const { delivery, options, store } = state
   if (delivery.drain !== undefined) return refusal("shutting-down", "this node is shutting down: ask another one")

@@ -1,8 +1,8 @@
 /**
- * The mission: gossip broadcast as a component, with one pure step on one state.
+ * Gossip broadcast as a component: one state, and one pure step function.
  *
- * This file has what a node does with its clients' requests. The exercise itself is in Fanout.ts, and all else by which values
- * spread is in `transitions/`.
+ * This file dispatches every message, and handles the requests of clients. Fanout.ts has the core of Maelstrom's
+ * broadcast challenge, which forwards a new value to K random peers. The rest of the protocol is in `transitions/`.
  */
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../protocol/Message.ts"
@@ -34,7 +34,7 @@ type Step = State.Step
 // The same body every time, so that it is encoded and printed once.
 const broadcastOk = [reply({ type: "broadcast_ok" })]
 
-/** `broadcast`: a new value is stored and spread; a known one is only acknowledged. */
+/** `broadcast`: stores and spreads a new value. A value that the node already knows is only acknowledged. */
 const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.Env): Step => {
   const refusal = refusalOf(state, value)
   if (refusal !== undefined) {
@@ -48,7 +48,10 @@ const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.En
   return [next, outputs.length === 0 ? broadcastOk : [...outputs, ...broadcastOk]]
 }
 
-/** Why a client's value is refused. A known value takes no more room, so it is acknowledged even at the limit. */
+/**
+ * Why a client's value is refused; undefined if it is accepted. A known value needs no further memory, so it is
+ * accepted even at the memory limit.
+ */
 const refusalOf = (state: State, value: Value): Admission.Refusal | undefined => {
   const packed = Packed.pack(value)
   const refusal = Admission.refusalOf(state, packed, heapBytesOf(packed))
@@ -140,7 +143,8 @@ export const step = (before: State, input: Component.Input<Request>, env: Compon
 }
 
 /**
- * When a node wants its next tick, in ms of `env.now`: for a meeting, a comparison, a batch or a timeout. `awake` is when it handled its first
+ * When the node next needs a tick, in ms of `env.now`; undefined if it needs none. It needs ticks to attend a meeting,
+ * to compare digests, to send a batch, and for timeouts. `awake` is the time at which the node handled its first
  * message.
  *
  * @category transitions
@@ -163,8 +167,8 @@ const persistence: Component.Persistence<State> = {
   restore: (state, record) =>
     State.update(state, { store: state.store.merge(decodeAdd(requireKind(record, "add")).values, Infinity).replica }),
   without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options),
-  // Nothing in a set becomes obsolete, but compaction still pays: one record per value takes more room than a small
-  // value itself.
+  // Nothing in a set becomes obsolete, but compacting the journal still saves disk space: the snapshot puts many values
+  // into one record, and the overhead of a record is larger than a small value.
   snapshot: function* ({ clock, store }) {
     for (const values of Batches.chunkLazily(asGSet(store).valuesFrom(0), recordBounds, Batches.bytesOf)) {
       yield { kind: "add", at: Math.max(0, clock.timeMs), values }
@@ -182,7 +186,7 @@ const violations = (before: State, after: State): ReadonlyArray<string> => {
   return unknown > 0 ? [`${unknown} unlisted values are not known`] : State.violations(before, after)
 }
 
-/** The component, with all its options. */
+/** Makes the gossip component. Unlike {@link component}, it takes all options. */
 export const make = (
   settings: Settings.SettingsShape,
   selection: Selection,
@@ -203,7 +207,8 @@ export const make = (
 })
 
 /**
- * Gossip broadcast with these initial settings, among the peers that this selection chooses. No message has more than `maxBytes`.
+ * The gossip broadcast component. It starts with `settings`, and sends to the peers that `selection` chooses.
+ * `maxBytes` is the size limit of a message. Default: no limit.
  *
  * @category constructors
  * @since 0.1.0

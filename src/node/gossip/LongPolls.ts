@@ -1,40 +1,48 @@
 /**
- * What all long polls share: how many may wait, for how long, and how many one step answers.
+ * The limits that the long polls of the set and of the map share: how many polls may wait, for how long, and how many
+ * bytes of answers one step may produce.
  */
 import type { Env } from "../runtime/parts/Component.ts"
 import type { Header } from "../protocol/Wire.ts"
 
-/** Long polls beyond this many are answered at once, so their clients fall back to polling. */
+/** If this many long polls are waiting, further ones are answered at once, so their clients fall back to polling. */
 export const maxWaiting = 1024
 
-/** A long poll ends this long before the node's deadline for replies, because its timer may be late. */
+/** A long poll ends this long before its request's deadline (`replyBy`), because the poll's timer may fire late. */
 const replyMarginMs = 250
 
-/** One step answers long polls until their answers have this many bytes. The others wait for the next tick. */
+/**
+ * The budget of one step: it answers long polls until the answers have this many bytes. The remaining polls are
+ * deferred to the next tick.
+ */
 const maxAnswerBytesPerStep = 2 * 1024 * 1024
 
 /** When a long poll that begins now ends, in ms of `Env.now`. */
 export const deadlineOf = (request: Header, waitMs: number, env: Env): number =>
   Math.min(env.now + waitMs, (request.replyBy ?? Infinity) - replyMarginMs)
 
-/** A long poll goes on waiting, or gets an answer of some size. */
+/** The result of trying to answer a long poll: either it goes on waiting, or it gets an answer of `bytes` bytes. */
 export type Attempt<A, Answer> = { readonly waiting: A } | { readonly answer: Answer; readonly bytes: number }
 
 interface Poll {
-  /** When it is tried again, if a step has had no room for it. Otherwise minus infinity. */
+  /** When to try the poll again, if it was deferred because a step had spent its budget. Otherwise −∞. */
   readonly notBeforeMs: number
 }
 
 /**
- * When the polls that have found no room go on; undefined if there are none. Until then no poll is answered, and then only by a tick. The
- * next tick waits until the answers of the last have left, so a slow disk or link holds back only one step's worth of them.
+ * When to resume the polls that were deferred because a step had spent its budget; undefined if there are none.
+ *
+ * While polls are deferred, only a tick at this time or later answers any poll. The node runs that tick only after the
+ * previous tick's answers have been sent. So with a slow disk or connection, only one step's answers pile up in memory.
  */
 export const resumeMs = (polls: ReadonlyArray<Poll>): number | undefined =>
   polls.findLast(({ notBeforeMs }) => notBeforeMs > -Infinity)?.notBeforeMs
 
 /**
- * Tries to answer each long poll until the step's budget is spent. At an infinite time, which is a shutdown, the others are tried too, but
- * are told that there is no room for news.
+ * Tries to answer each long poll until the step's budget is spent, and defers the remaining polls.
+ *
+ * At a shutdown, `nowMs` is infinite and no later step will come. The remaining polls are then tried too, but with
+ * `hasRoom` false, which tells `attempt` to answer without any new data.
  */
 export const answerWithinBudget = <A extends Poll, Answer>(
   polls: ReadonlyArray<A>,

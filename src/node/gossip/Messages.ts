@@ -1,8 +1,9 @@
 /**
  * The messages of a gossiping node: what it handles, {@link Request}, and what it sends, {@link Sent}.
  *
- * A `gossip` has four variants and a `gossip_sketch` two. On the wire they differ in which fields are present; here they are
- * tagged by `kind`. A peer that reads nothing of a `gossip` but its `messages` still learns all values.
+ * The message `gossip` has four variants, and `gossip_sketch` has two. On the wire, the variants differ in which fields
+ * are present. Once decoded, they are tagged by `kind`. Every `gossip` has its values in the field `messages`, so a
+ * peer that ignores all other fields still learns all values.
  */
 import * as Schema from "effect/Schema"
 import * as SchemaTransformation from "effect/SchemaTransformation"
@@ -36,34 +37,40 @@ const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * M
 /** The digest of the values that were listed at the sender up to a time. On the wire its field is `confirmed`. */
 const ListedDigest = Schema.Struct({ up_to: Time, ...Digest.fields })
 
-/** Asks one receiver for a `gossip_ack` once it has stored the values. */
+/** Asks the receiver named in `by` to send a `gossip_ack` with this `id` once it has stored the values. */
 const AckRequest = Schema.Struct({ id: Schema.Int, by: Schema.String })
 
 /** The fields of all variants that carry values. */
 const valueFields = { type: Schema.tag("gossip"), values: Values, ack: Schema.optional(AckRequest) }
 
-/** New values, to be stored and forwarded. Third-party peers send nothing but the values. */
+/** New values, to be stored and forwarded. Nodes of other implementations send this variant, with only the values. */
 const Forward = Schema.Struct({
   ...valueFields,
   kind: Schema.tag("forward"),
   /**
-   * When forwarding ends: the start of their meeting, after which they are only stored. Undefined if forwarding does
-   * not end.
+   * When forwarding ends: the start of the meeting to which the values will be brought. A node that receives them later
+   * stores them without forwarding them. Undefined if forwarding does not end.
    */
   until: Schema.optional(Time)
 })
 
-/** Values that the sender brings to a meeting. The receiver is its host. */
+/** Values that the sender, a guest, brings to a meeting. The receiver acts as the meeting's host. */
 const Arrival = Schema.Struct({
   ...valueFields,
   kind: Schema.tag("arrival"),
   /** When the meeting begins. */
   meeting: Time,
-  /** If a guest missed the last list that the sender sent as a host: how long the sender should have waited, in ms. */
+  /**
+   * How long the sender should have waited when it last hosted a meeting, in ms. Present only if a guest missed the
+   * list of that meeting.
+   */
   needed: Schema.optional(Millis)
 })
 
-/** Values that are sent to all nodes: those of a meeting, from its host, or a node's own in a publish. */
+/**
+ * Values that are sent to all nodes. A host sends the values of its meeting this way, and a node that publishes sends
+ * its clients' values this way.
+ */
 const List = Schema.Struct({
   ...valueFields,
   kind: Schema.tag("list"),
@@ -71,23 +78,23 @@ const List = Schema.Struct({
   meeting: Time,
   /** How long the host waited, in ms. */
   wait: Millis,
-  /** How long it should have waited, in ms; undefined if it cannot tell. */
+  /** How long the host should have waited, in ms; undefined if the host has no measurement. */
   needed: Schema.optional(Millis),
   /**
-   * What was listed at the host `ago` ms before the meeting began. Undefined where repair is off, and in all but the last
-   * message of a meeting.
+   * The digest of the values that were listed at the host `ago` ms before the meeting began. Undefined if repair is
+   * turned off. If a list takes several messages, only the last one has the digest.
    */
   earlier: Schema.optional(Schema.Struct({ ago: Difference, ...Digest.fields }))
 })
 
-/** The sender's digest. An equal one is not answered. */
+/** The sender's digest, for anti-entropy. A receiver whose own digest is equal does not answer. */
 const Compare = Schema.Struct({ type: Schema.tag("gossip"), kind: Schema.tag("compare"), confirmed: ListedDigest })
 
 const GossipVariant = Schema.Union([Forward, Arrival, List, Compare]).pipe(Schema.toTaggedUnion("kind"))
 
 const GossipBody = Message.body("gossip", {
   messages: Schema.optionalKey(Values),
-  /** A single value, from third-party peers. */
+  /** A single value instead of `messages`, as nodes of other implementations may send it. */
   message: Schema.optionalKey(Value),
   until: Schema.optionalKey(Time),
   meeting: Schema.optionalKey(Time),
@@ -176,16 +183,16 @@ export type Compare = typeof Compare.Type
 /** Handles a `gossip` by its kind. */
 export const matchGossip = GossipVariant.match
 
-/** A summary covers the hashes with the remainder `part` modulo `parts`. */
+/** A summary covers the hashes for which `hash % parts === part`. */
 const partFields = {
   part: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   parts: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 }
 
 const senderFields = {
-  /** The sender's own digest, if the summary answers the digest in a host's list. */
+  /** The sender's own digest. Present if the sender sends this summary because a host's list had a different digest. */
   confirmed: Schema.optional(ListedDigest),
-  /** Whether the sender speaks `gossip_pull`, as nodes do from 0.3.0 on. */
+  /** Whether the sender supports `gossip_pull`, as nodes do from 0.3.0 on. */
   pulls: Schema.optional(Schema.Boolean)
 }
 
@@ -254,25 +261,25 @@ export const GossipSketch = SummaryBody.pipe(
   )
 )
 
-/** Values that the receiver lacks, and the hashes of values that the sender wants from it. */
+/** Values that the receiver lacks (`messages`), and the hashes of values that the sender lacks (`want`). */
 export const GossipRepair = Message.body("gossip_repair", { messages: Values, want: Schema.Array(Schema.Int) })
 
 const Bucket = Schema.Int.check(Schema.makeFilter((number) => HashTrie.isBucket(number) || "must name a bucket"))
 
-/** Asks for the next page of a pull. */
+/** Asks for the next page of a pull. A page is one pull response; see {@link GossipPage}. */
 export const GossipPull = Message.body("gossip_pull", {
   id: Schema.Int,
-  /** Buckets, each with count and sum of the sender's digest. */
+  /** The buckets of hashes to compare. Each entry is a bucket, and the count and sum of the sender's digest of it. */
   buckets: Schema.Array(Schema.Tuple([Bucket, Schema.Natural, Schema.Natural])).check(
     Schema.isMaxLength(Pages.maxBuckets)
   ),
   /** Asks for the receiver's digest as of this time, too. */
   up_to: Schema.optionalKey(Time),
-  /** The `digest` of the pull's last page: this page should come from the same state. */
+  /** The `digest` of the previous page. It asks the receiver to serve this page from the same state of its replica. */
   snapshot: Schema.optionalKey(Digest),
   /** The size limit of messages at the sender. */
   max_bytes: Schema.optionalKey(Schema.Natural),
-  /** The sender is out of memory, and may drop what it gets. Nodes before 0.7.0 do not say. */
+  /** Whether the sender is at its memory limit, and so may drop what it gets. Nodes before 0.7.0 omit this field. */
   full: Schema.optionalKey(Schema.Boolean)
 })
 
@@ -283,26 +290,31 @@ const Split = Schema.Array(Schema.Int).check(
   )
 )
 
-/** The answer to the `gossip_pull` with this id. */
+/** A page: the response to the `gossip_pull` with this id. */
 export const GossipPage = Message.body("gossip_page", {
   id: Schema.Int,
-  /** How many of the buckets that were asked for it covers. */
+  /** How many of the requested buckets this page answers, counted from the first. */
   covered: Schema.Natural,
   messages: Values,
   splits: Schema.Array(Split),
-  /** How many values of these buckets are left out, because no message can carry them any more. */
+  /** How many values of these buckets are left out, because they exceed the present size limit of a message. */
   omitted: Schema.optionalKey(Schema.Natural),
-  /** Their labels. Nodes before 0.4.0 send none. */
+  /** The labels of the omitted values (see `Replica.labelOf`). Nodes before 0.4.0 omit this field. */
   omitted_labels: Schema.optionalKey(Schema.Array(Schema.String)),
-  /** The digest of the state that the page comes from. */
+  /** The digest of the state of the sender's replica from which this page was served. */
   digest: Digest,
-  /** Whether that is not the snapshot that was asked for. Nodes before 0.4.0 keep no snapshots, and do not say. */
+  /**
+   * True if the sender no longer has the requested `snapshot`, and has served this page from its present state. Nodes
+   * before 0.4.0 keep no snapshots, and omit this field.
+   */
   torn: Schema.optionalKey(Schema.Boolean),
-  /** Whether the sender has caught up with its cluster. */
+  /** Whether the sender's data is up to date. */
   current: Schema.Boolean,
-  /** If it has not: whether its initial sync is done. Nodes before 0.7.0 do not say. */
+  /**
+   * Whether the sender has finished its initial sync. Sent only if `current` is false, and not by nodes before 0.7.0.
+   */
   initial_sync_done: Schema.optionalKey(Schema.Boolean),
-  /** If that is not done: a node from which it still expects the data. */
+  /** During the sender's initial sync: a node that the sender knows to have data, and still expects to pull from. */
   source: Schema.optionalKey(Schema.String),
   confirmed: Schema.optionalKey(ListedDigest)
 })
@@ -315,7 +327,7 @@ const PrintedPage = Schema.Struct({ ...GossipPage.fields, messages: Schema.insta
 
 /** Invites the receiver to pull: the sender has values that it may lack. */
 export const GossipOffer = Message.body("gossip_offer", {
-  /** The time as of which their digests differed. */
+  /** If the offer was caused by digests that differed: the time as of which they were taken. */
   up_to: Schema.optionalKey(Time),
   /** Asks for a `gossip_ack` with this id once the pull is complete. */
   ack: Schema.optionalKey(Schema.Int),
@@ -323,10 +335,13 @@ export const GossipOffer = Message.body("gossip_offer", {
   leaving: Schema.optionalKey(Schema.Boolean)
 })
 
-/** The sender has stored the values of the `gossip`, or all those of the `gossip_offer`, that asked for this id. */
+/**
+ * Acknowledges the `gossip` or `gossip_offer` that asked for this id. After a `gossip`, it says that the sender has
+ * stored that message's values. After a `gossip_offer`, it says that the sender has completed the pull.
+ */
 export const GossipAck = Message.body("gossip_ack", {
   id: Schema.Int,
-  /** Whether the copy outlives the sender's process. Default: false. */
+  /** Whether the sender has the values on a disk, so that they outlive its process. Default: false. */
   durable: Schema.optionalKey(Schema.Boolean)
 })
 
@@ -366,13 +381,13 @@ export const ConfigureOk = Message.body("configure_ok", {})
 /** The longest that a `read` may wait for a value. */
 const maxWaitMs = 60_000
 
-/** Asks for every value known, or for a page of them if one of the fields is there. */
+/** Asks for all values that the node knows. With any of the optional fields, it asks for one page of results. */
 export const Read = Message.body("read", {
   /** How many of the values, oldest first, are skipped. */
   after: Schema.optionalKey(Schema.Natural),
   /** How many values are wanted at most. */
   limit: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
-  /** Makes it a long poll: if there is no value after `after`, the answer waits this long for one. */
+  /** Makes the read a long poll: if the node has no values beyond the first `after`, it waits this long for one. */
   wait_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxWaitMs })))
 })
 /** The answer to `read`: values, printed by the store. */

@@ -1,5 +1,6 @@
 /**
- * What is fixed when a node starts, read from its references, its transport and the size of its heap.
+ * Reads the options that are fixed when a node starts. They come from the context references in Settings.ts, from the
+ * node's transport and journal, and from the size of its heap.
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
@@ -13,12 +14,16 @@ import type { Options } from "./State.ts"
 export const mebibyte = 1024 * 1024
 
 /**
- * What is not available for values: V8's young generation, which its heap limit includes, and an empty node's baseline.
+ * Two parts of V8's heap limit are not available for values: the young generation, and the memory that an empty node
+ * uses.
  */
 const youngGenerationBytes = 48 * mebibyte
 const baselineBytes = 32 * mebibyte
 
-/** The part of Node's `process` that is used here. A browser has neither it nor its types. */
+/**
+ * The part of Node's `process` that is used here. It is declared here because a browser has neither `process` nor
+ * Node's types.
+ */
 interface Host {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly execArgv: ReadonlyArray<string>
@@ -39,8 +44,9 @@ const requestedHeapBytes = ({ env, execArgv }: Host): number => {
 }
 
 /**
- * The default limit of a replica: a quarter of the heap, because a node may have two. Peers' writes may add half as much again, and the rest is for messages,
- * reads and the garbage collector. There is no limit in a browser.
+ * The default memory limit of a replica: a quarter of the available heap. A node may have two replicas, the set and the
+ * map, and writes from peers may take each to 1.5 times its limit. That leaves a quarter for messages, reads and the
+ * garbage collector. In a browser there is no limit.
  */
 const defaultMaxHeapBytes = (): number => {
   const host: Partial<Host> | undefined = Reflect.get(globalThis, "process")

@@ -1,5 +1,6 @@
 /**
- * `read`: all values, a page of them, or a long poll for the next ones.
+ * Handles `read`. A client can ask for all values or for one page of results, or can wait for new values in a long
+ * poll.
  */
 import type { Env } from "../runtime/parts/Component.ts"
 import { byteLength, Printed } from "../protocol/JsonText.ts"
@@ -17,7 +18,10 @@ interface Page {
   readonly bytes: number
 }
 
-/** The values from an index on, as many as fit the bounds, and at least one. It looks at no more than these. */
+/**
+ * The values from index `from` on: as many as fit within the bounds, but at least one. It stops there, so its cost does
+ * not depend on the size of the set.
+ */
 const firstPage = (state: State, from: number, bounds: Batches.Bounds): Page => {
   const texts: Array<string> = []
   let bytes = 0
@@ -77,7 +81,7 @@ export const dueMs = (state: State): number =>
   LongPolls.resumeMs(state.readers) ??
   state.readers.reduce((min, reader) => Math.min(min, dueOf(state, reader)), Infinity)
 
-/** Answers the long polls that are due at this time. At an infinite time that is all of them. */
+/** Answers the long polls that are due at `nowMs`. At the end of input, `nowMs` is infinite, so all of them are due. */
 export const answerDue = (state: State, nowMs: number, isTick = true): Step => {
   if (dueMs(state) > nowMs || (!isTick && LongPolls.resumeMs(state.readers) !== undefined)) return [state, []]
   const [readers, outputs] = LongPolls.answerWithinBudget(state.readers, nowMs, (reader, hasRoom) => {

@@ -1,7 +1,9 @@
 /**
- * The state of the gossip protocol at one node: a component's slice of the node's state.
+ * The state of the gossip protocol at one node: a component's slice of the node's state. docs/ALGORITHM.md explains the
+ * terms, such as meeting, host, guest and list.
  *
- * Meetings and comparisons go by the meeting clock, which all nodes share. Timeouts that concern this node alone go by `Env.now`.
+ * Times come from two clocks. Meetings and digest comparisons use the meeting clock, on which all nodes roughly agree
+ * (see data/MeetingClock.ts). Timeouts that concern only this node use its monotonic clock, `Env.now`.
  */
 import * as Chunk from "effect/Chunk"
 import * as HashMap from "effect/HashMap"
@@ -31,15 +33,17 @@ export interface Statistics {
   readonly gossipSent: number
 }
 
-/** What is fixed when a node starts, unlike its settings. */
+/** The options that are fixed when a node starts. Its settings, in contrast, can be changed by `configure`. */
 export interface Options {
-  /** Whether new items are published to all, where the transport can do that. Otherwise they go to K random peers. */
+  /**
+   * Whether new items are published to all nodes, if the transport can do that. Otherwise they go to K random peers.
+   */
   readonly publishes: boolean
   /** Whether the node accepts `configure`. */
   readonly isConfigurable: boolean
   /** How much of the heap the replica may take before clients' writes are refused. */
   readonly maxHeapBytes: number
-  /** The message size limit of a transport without a {@link Link}. A link reports its own. */
+  /** The message size limit, if the transport has no {@link Link}. Otherwise the link reports the limit. */
   readonly maxMessageBytes: number
   /** Whether the node has a journal. */
   readonly isDurable: boolean
@@ -54,7 +58,7 @@ export const defaultOptions: Options = {
   isDurable: false
 }
 
-/** A node that has sent an arrival to this one. */
+/** A node that has sent an arrival to this node, as the host of a meeting. */
 export interface Guest {
   readonly name: NodeId
   /** How long after the beginning of the meeting the arrival came. */
@@ -64,38 +68,44 @@ export interface Guest {
 /** The meeting that this node is hosting: from the first arrival until it sends the list. */
 export interface Hosting {
   readonly beginMs: number
-  /** How long after the beginning it sends the list. */
+  /** How long after `beginMs` the host sends the list. */
   readonly waitMs: number
   /** Whether `waitMs` is a guess: the latencies are unknown, or they have changed. */
   readonly isGuess: boolean
   readonly guests: ReadonlyArray<Guest>
-  /** Listed items that guests have brought: no list that names them has reached these guests. */
+  /**
+   * Items that guests have brought although they are already listed at this node. Those guests must have missed the
+   * earlier list, so this list repeats the items.
+   */
   readonly repeats: ReadonlyArray<Item>
-  /** How long other hosts should have waited. They found that out too late, and report it as guests. */
+  /**
+   * The waits that guests have reported in `needed`. Each of these guests hosted an earlier meeting, and found out only
+   * after sending its list how long it should have waited.
+   */
   readonly reportedMs: ReadonlyArray<number>
 }
 
 /** The last meeting that this node has hosted. */
 export interface Hosted {
   readonly beginMs: number
-  /** How many times it has sent a list. */
+  /** How many lists this node has sent for the meeting. It sends a further list if it reopens the meeting. */
   readonly lists: number
-  /** How many guests came in time for one of these. */
+  /** How many guests came in time for one of these lists. */
   readonly inTime: number
-  /** The lateness of each guest, in time or not. */
+  /** For each guest, in time or not: how long after `beginMs` it arrived. */
   readonly latenessesMs: ReadonlyArray<number>
   /** Whether a guest has missed the list, and this node has not yet reported that to another host. */
   readonly hasReport: boolean
 }
 
-/** A node that has hosted no meeting. */
+/** The `Hosted` of a node that has not hosted a meeting yet. */
 export const neverHosted: Hosted = { beginMs: -Infinity, lists: 0, inTime: 0, latenessesMs: [], hasReport: false }
 
 /** What a node knows about meetings. */
 export interface Meetings {
   /** When the next meeting that this node attends begins; undefined while it has nothing to bring. */
   readonly dueMs: number | undefined
-  /** Whether it was too late for the meeting before that one. */
+  /** Whether this node skipped the meeting before `dueMs`, because it would have arrived too late. */
   readonly hasMissed: boolean
   readonly hosting: Hosting | undefined
   readonly hosted: Hosted
@@ -105,30 +115,36 @@ export interface Meetings {
 }
 
 /**
- * Peers that have the same digest, which differs from the one in this host's list. They all lack what the first of them
- * lacks.
+ * Peers that have answered this host's list with the same digest, which differs from the host's. They all lack the same
+ * items, so the host reconciles with only the first peer, and sends the same items to the others.
  */
 export interface Group {
-  /** Their digest, as of the time of the host's. */
+  /** The digest of these peers, as of the same time as the digest in the host's list. */
   readonly confirmed: Digest.AsOf
-  /** The one with which the host reconciles. */
+  /** The peer with which the host reconciles. */
   readonly first: NodeId
   readonly others: ReadonlyArray<NodeId>
-  /** The hashes of what they were sent so far. */
+  /** The hashes of the items that the host has sent to the group so far. */
   readonly sent: ReadonlyArray<number>
   readonly expiresMs: number
 }
 
-/** The state of comparisons, and of repair by IBLTs. */
+/** The state of digest comparisons, and of repair by IBLT (invertible Bloom lookup table). */
 export interface Repair {
-  /** Undefined until something was received or sent. */
+  /** When to compare digests next. Undefined until the node has learned an item or scheduled a comparison. */
   readonly backoff: Backoff | undefined
-  /** Other digest mismatches are ignored until then, because they most likely show the same loss. */
+  /**
+   * After starting a repair, the node starts no other until this time. Further digests that differ most likely show the
+   * same lost message.
+   */
   readonly busyUntilMs: number
-  /** The host whose digest showed the difference. What it sends was listed to everybody else. */
+  /**
+   * The host whose list started the present repair, if a list did. All other nodes have already been sent the items
+   * that this host supplies, so the node stores those items as listed.
+   */
   readonly host: NodeId | undefined
   readonly groups: ReadonlyArray<Group>
-  /** For at least this many items, the work of the replica's IBLT is done. */
+  /** At least this many of the replica's items have already been added to its IBLT. */
   readonly prepared: number
 }
 
@@ -136,32 +152,38 @@ export interface Repair {
 export interface Push {
   readonly peer: NodeId
   readonly hashes: ReadonlyArray<number>
-  /** How many of them were sent. */
+  /** How many of `hashes` have been pushed so far. */
   readonly sent: number
-  /** In ms of `Env.now`. */
+  /** When the next page is due, in ms of `Env.now`. */
   readonly dueMs: number
 }
 
-/** A reason to pull from a peer. */
+/** A peer to pull from, and what caused the pull. */
 export interface PullTarget {
   readonly peer: NodeId
-  /** Set if digests as of this time differed. That may have been a false alarm, so the first page checks it again. */
+  /**
+   * Set if the cause is that the two nodes' digests as of this time differed. Queued messages can cause such a
+   * difference too, so the node compares the digests again when the first page arrives.
+   */
   readonly upToMs?: number | undefined
   /** Set if the peer waits for an acknowledgement of the complete pull. */
   readonly ackId?: number | undefined
-  /** Whether this node then invites the peer to pull in turn, if their digests still differ. */
+  /** Whether this node invites the peer to pull in turn, if their digests still differ after the pull. */
   readonly mayOffer: boolean
-  /** Whether it has preempted a pull that got no answer. */
+  /** Whether this pull has replaced an active pull that got no answer. If so, it cannot be replaced itself. */
   readonly hasPreempted?: boolean
 }
 
-/** A pull in progress. Times are in ms of `Env.now`. */
+/** A pull in progress. A page is one response of the peer. Times are in ms of `Env.now`. */
 export interface Pull extends PullTarget {
   readonly beganMs: number
   readonly transfer: Transfer
-  /** The one request that is outstanding. `roundTripMs` is how long the page before it took; 0 if that is no guide. */
+  /**
+   * The one request that is outstanding. `roundTripMs` is how long the previous page took to arrive. It is 0 if there
+   * was no previous page, or if that page had no items.
+   */
   readonly request: Readonly<Record<"id" | "sentMs" | "retries" | "roundTripMs", number>>
-  /** When the request times out, or the next removals are merged. */
+  /** When the request times out. Once all pages have arrived: when the next batch of removals is merged. */
   readonly dueMs: number
 }
 
@@ -170,48 +192,56 @@ export interface Pulls {
   readonly active: Pull | undefined
   readonly queue: ReadonlyArray<PullTarget>
   readonly lastRequestId: number
-  /** How many requests have timed out since the last page of a peer that was current. */
+  /** How many requests have timed out since this node last got a page from an up-to-date peer, or last connected. */
   readonly timeouts: number
-  /** A full node does not look for room before this time, in ms of `Env.now`. */
+  /** A node at its memory limit does not try to pull again before this time, in ms of `Env.now`. See Room.ts. */
   readonly restUntilMs: number
 }
 
 /** The progress of a node that has joined or reconnected, and has not caught up yet. */
 export interface CatchUp {
-  /** Peers from which it has pulled everything, but which were not current themselves. */
+  /** The peers from which the node has pulled everything, but which were not up to date themselves. */
   readonly pulled: ReadonlyArray<NodeId>
-  /** How often each peer has restarted meanwhile. */
+  /** How often each peer has restarted during this catch-up. */
   readonly restarts: ReadonlyMap<NodeId, number>
-  /** The peers of the pulls that have timed out since the last page of a peer not in `pulled`, the latest last. */
+  /**
+   * The peers whose pulls have timed out, the most recent last. The list is cleared when a page arrives from a peer
+   * that is not in `pulled`.
+   */
   readonly failed: ReadonlyArray<NodeId>
   /** How often the timeout of a request has been doubled since the last page, in case this node's own link is slow. */
   readonly backoffExponent: number
-  /** Whether its initial sync has run out of peers, and waits for a source to return. */
+  /** Whether the initial sync has no peer left to pull from, and waits for a source (a node with data) to return. */
   readonly hasLostSources: boolean
-  /** It begins no pull before this time, in ms of `Env.now`. */
+  /** The catch-up begins no pull before this time, in ms of `Env.now`. */
   readonly notBeforeMs: number
 }
 
-/** When repair should have brought what a peer has, and when the peer last showed that it is ahead. */
+/** The evidence that a peer is ahead, that is, has items that this node lacks. Times are in ms of `Env.now`. */
 export interface Lag {
+  /** By when repair should have brought the missing items. */
   readonly overdueMs: number
+  /** When the peer last showed that it is ahead. */
   readonly shownMs: number
-  /** The labels of the peer's items that no message to this node can carry. */
+  /** The labels of the peer's items that are too large for any message to this node. */
   readonly tooLarge: ReadonlyArray<string>
 }
 
-/** The evidence of whether a node is current. Times are in ms of `Env.now`. */
+/** The evidence from which Currency.ts decides whether a node is up to date. Times are in ms of `Env.now`. */
 export interface Lease {
   /** The node has everything that some peer had at this time, as a pull or an equal digest has shown. */
   readonly verifiedMs: number
-  /** When it last asked a peer for such a proof. */
+  /** When the node last asked a peer for its digest, in order to renew the lease. */
   readonly askedMs: number
   readonly lags: ReadonlyMap<NodeId, Lag>
-  /** The peers of whose backlog this node has fetched only a part, each with its digest at that time. */
+  /**
+   * The peers that had more new items than fit into a page, of which this node has fetched only a part. For each peer,
+   * it holds the digest in that page.
+   */
   readonly backlogs: ReadonlyMap<NodeId, Digest.Digest>
 }
 
-/** The state of the replica from which a peer is pulling. */
+/** The state of this node's replica from which it serves all pages of one peer's pull. */
 export interface Snapshot {
   readonly peer: NodeId
   readonly store: Replica
@@ -223,30 +253,42 @@ export interface Snapshot {
 export interface Drain {
   /** Whether the items are on disk, so that leaving loses nothing. */
   readonly isDurable: boolean
-  /** When the node gives up, in ms of `Env.now`; undefined once it may leave. */
+  /** When the node stops waiting for its peers, in ms of `Env.now`. Undefined once the drain is over. */
   readonly deadlineMs: number | undefined
 }
 
 /** How far this node's writes have reached its peers. Only a node with a link keeps track. */
 export interface Delivery {
   readonly unacknowledged: Unacknowledged.Unacknowledged
-  /** When it retransmits, in ms of `Env.now`; undefined while everything is acknowledged. */
+  /** When the node next retransmits, in ms of `Env.now`; undefined while no retransmission is scheduled. */
   readonly retryMs: number | undefined
   /** How many retransmissions in a row went unanswered. */
   readonly retries: number
-  /** For each peer without a disk, how many writes it has acknowledged. They are unacknowledged again when its process ends. */
+  /**
+   * For each peer without a disk, how many writes it has acknowledged. When that peer's process ends, its copies are
+   * gone, so these writes count as unacknowledged again.
+   */
   readonly volatileCopies: HashMap.HashMap<NodeId, number>
-  /** The id of the offer that covers what was replayed from the journal; undefined if nothing was. */
+  /**
+   * The id of the offer that asks a peer to acknowledge the items replayed from the journal. Undefined if there were no
+   * such items.
+   */
   readonly replayOfferId: number | undefined
   readonly hasHadPeers: boolean
-  /** Since when it has had peers without a gap, in ms of `Env.now`; undefined while it has none. */
+  /** Since when the node has continuously had peers, in ms of `Env.now`; undefined while it has none. */
   readonly hasPeersSinceMs: number | undefined
-  /** Since when it cannot be sure that it is the only node, in ms of `Env.now`; undefined while it is sure. */
+  /**
+   * Since when the node has had to assume that other nodes exist, in ms of `Env.now`. Undefined while it has never had
+   * a peer and is sure that it is alone.
+   */
   readonly expectsPeersSinceMs: number | undefined
   readonly drain: Drain | undefined
 }
 
-/** New items that wait for the rest of their input chunk, to be forwarded in one batch. */
+/**
+ * New items that are held back until the node has handled the rest of its chunk of input, so that it can forward them
+ * in one batch.
+ */
 export interface Unforwarded {
   readonly items: Chunk.Chunk<Item>
   /** The peer that they came from; undefined for a client. */
@@ -258,13 +300,16 @@ export interface Unforwarded {
 
 /** The state of publishing. Times are in ms of `Env.now`. */
 export interface Publishing {
-  /** The next batch. */
+  /** The items of the next batch. */
   readonly items: Chunk.Chunk<Item>
   readonly bytes: number
   /** When the last batch was sent, and how many items it had. */
   readonly sentMs: number
   readonly sentCount: number
-  /** Lengthens this node's comparison interval by this share, so that the first node compares and the others need not. */
+  /**
+   * The share by which this node lengthens its interval between comparisons. It is 0 at the first node of the
+   * membership, so that node publishes its digest first, and the other nodes need not publish theirs.
+   */
   readonly jitter: number
 }
 
@@ -273,7 +318,7 @@ export interface Reader {
   readonly request: Header
   readonly after: number
   readonly limit: number | undefined
-  /** Both in ms of `Env.now`. */
+  /** Both times are in ms of `Env.now`. LongPolls.ts explains them. */
   readonly deadlineMs: number
   readonly notBeforeMs: number
 }
@@ -281,12 +326,15 @@ export interface Reader {
 /** What a node knows, and how it spreads it. */
 export interface State {
   readonly store: Replica
-  /** Whether items of peers were dropped for lack of memory since the last complete pull. */
+  /**
+   * Whether the node is at its memory limit: since its last complete pull, it has dropped items from peers for lack of
+   * memory.
+   */
   readonly isFull: boolean
   readonly settings: SettingsShape
   readonly options: Options
   readonly statistics: Statistics
-  /** Chooses the peers that are sent to next. */
+  /** Chooses the peers to which the node sends next. */
   readonly selection: Selection
   /** The transport's latest report on its connection; undefined under Maelstrom. */
   readonly link: Link | undefined
@@ -300,10 +348,10 @@ export interface State {
   readonly pulls: Pulls
   /** Undefined once the node has caught up, and always without a link. */
   readonly catchUp: CatchUp | undefined
-  /** Always done without a link. */
+  /** The progress of the initial sync (see CatchUp.ts). A node without a link needs none, so it counts as done. */
   readonly initialSync: InitialSync.InitialSync
   readonly lease: Lease
-  /** The least recently used first. */
+  /** The snapshots that peers are pulling from, the least recently used first. */
   readonly snapshots: ReadonlyArray<Snapshot>
   readonly delivery: Delivery
   readonly readers: ReadonlyArray<Reader>
@@ -315,13 +363,13 @@ export type Step = Component.Step<State, Sent>
 /** What a node does with a message. */
 export type Transition = (state: State, received: Component.Received<unknown>, env: Component.Env) => Step
 
-/** Takes a further step, and keeps the outputs of both. */
+/** Runs `next` on the state that a step has produced, and returns the outputs of both steps. */
 export const andThen = ([state, outputs]: Step, next: (state: State) => Step): Step => {
   const [after, more] = next(state)
   return [after, more.length === 0 ? outputs : [...outputs, ...more]]
 }
 
-/** A node before its first meeting. */
+/** The `Meetings` of a node before its first meeting. */
 export const noMeetings: Meetings = {
   dueMs: undefined,
   hasMissed: false,
@@ -331,13 +379,16 @@ export const noMeetings: Meetings = {
   listed: Listed.none
 }
 
-/** A node before its first comparison. */
+/** The `Repair` of a node before its first comparison. */
 export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, host: undefined, groups: [], prepared: 0 }
 
 /** The retransmission timeout before a round trip was measured. */
 export const initialTimeoutMs = 1000
 
-/** A node that starts with this replica. All its items count as listed: anti-entropy finds what peers lack. */
+/**
+ * The state of a node that starts with this replica. All its items count as listed, so it brings none to a meeting. If
+ * peers lack some of them, anti-entropy finds that out.
+ */
 export const initial = (
   store: Replica,
   settings: SettingsShape,
@@ -378,8 +429,11 @@ export const initial = (
 })
 
 /**
- * A state with some fields replaced. It is copied field by field, here and below, because Node 20 takes 300 ns for a spread that
- * replaces a field, and gives the result a hidden class of its own. A busy node does this several times a message.
+ * The state with some fields replaced.
+ *
+ * This function and the next two copy field by field instead of using an object spread. On Node 20, a spread that
+ * replaces a field takes 300 ns, and gives the result a hidden class of its own. A busy node updates its state several
+ * times for each message.
  */
 export const update = (state: State, changes: Partial<State>): State => Object.assign(copy(state), changes)
 
@@ -463,20 +517,24 @@ export const inFlight = ({ publishing, unlisted }: State): ReadonlyArray<Item> =
   ...publishing.items
 ]
 
-/** The digest of what was listed at this node up to a time; undefined if that is not known any more. */
+/**
+ * The digest of the items that were listed at this node up to the time `up_to`. Undefined if the node can no longer
+ * compute its digest as of that time.
+ */
 export const digestAsOf = (state: State, up_to: number): Digest.AsOf | undefined => {
   const all = Digest.without(state.store.digest, Digest.unionAll(inFlight(state)))
   const digest = Listed.asOf(state.meetings.listed, all, up_to)
   return digest === undefined ? undefined : { up_to, count: digest.count, sum: digest.sum }
 }
 
-/** The state after a crash: the replica and the settings have survived. */
+/** The state after a crash: only the replica, the settings and the options survive. */
 export const recover = ({ options, settings, store }: State, selection: Selection): State =>
   initial(store, settings, selection, options)
 
 /**
- * The invariants of docs/ALGORITHM.md that a step has broken at one node, one sentence each: every item is either listed or
- * unlisted (2), and unlisted items are brought to a meeting (3).
+ * Checks two invariants of docs/ALGORITHM.md after a step, and returns one sentence for each violation:
+ * - Invariant 2: every item is either listed or unlisted.
+ * - Invariant 3: unlisted items are brought to a meeting.
  */
 export const violations = (before: State, after: State): ReadonlyArray<string> => {
   const { meetings, store, unlisted } = after
