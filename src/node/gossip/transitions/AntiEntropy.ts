@@ -1,9 +1,14 @@
 /**
- * Anti-entropy: finds what loss, partitions or crashes have kept from a node. Sketches and Pull repair it.
+ * Anti-entropy: finds out that a node has missed items because of lost messages, partitions or crashes. Sketches.ts and
+ * Pull.ts then repair the difference.
  *
- * Nodes compare digests of what was listed up to the same time, so a difference is a loss. A host's list carries one; so while values
- * spread by meetings, a comparison costs no message. Otherwise a node now and then sends one to a random peer. A node that publishes
- * sends it to all, unless it has lately heard an equal one. Equal digests are not answered.
+ * Two nodes compare digests of the items that were listed up to the same past time. Items in flight do not count, so a
+ * difference means that a message was lost. A digest reaches a peer in one of three ways:
+ * - Every list has its host's digest. So while values spread by meetings, comparing costs no extra message.
+ * - Otherwise a node sends its digest to a random peer from time to time.
+ * - A node that publishes sends its digest to all nodes, unless it has recently received an equal digest.
+ *
+ * A node does not answer a digest that equals its own.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import * as Output from "../../runtime/parts/Output.ts"
@@ -21,10 +26,10 @@ import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
 
-/** With attendance 1, nearly all lists have arrived after this many host waits. */
+/** With attendance 1, nearly all lists of a meeting have arrived after this multiple of the host's wait. */
 const waitsUntilSettled = 2.2
 
-/** A peer was heard from. */
+/** Records that a message from some peer has arrived. */
 export const markPeerSeen = (state: State): State => {
   const { backoff } = state.repair
   return backoff === undefined
@@ -33,8 +38,11 @@ export const markPeerSeen = (state: State): State => {
 }
 
 /**
- * The digest as of the latest time whose lists have arrived; undefined if this node does not compare. A host passes how long it has
- * waited: if that was longer than needed, as in the first meetings, the hosts before it have waited as long.
+ * This node's digest, as of a time so long ago that all lists sent until then should have arrived. Undefined if the
+ * node cannot compare at present, as when repair is off or a pull is under way.
+ *
+ * A host passes how long it has waited as `waitedMs`. In the first meetings, that is longer than the measured wait. The
+ * hosts before it have then waited as long, so the digest must lie further back.
  */
 export const settledDigest = (state: State, nowMs: number, waitedMs = 0): Digest.AsOf | undefined => {
   if (!Schedule.repairs(state) || Pull.isTransferring(state)) return undefined
@@ -46,7 +54,10 @@ export const settledDigest = (state: State, nowMs: number, waitedMs = 0): Digest
   return digestAsOf(state, Math.floor(nowMs - lagMs))
 }
 
-/** A list has served as a comparison: of this node with its host, or of this host with all nodes. */
+/**
+ * Records that a list's digest has served as a comparison, because this node has sent the list, or has found the digest
+ * equal to its own.
+ */
 export const onListCompared = (state: State): State => {
   const { backoff } = state.repair
   if (backoff === undefined) return state
@@ -55,15 +66,21 @@ export const onListCompared = (state: State): State => {
   })
 }
 
-/** This node's digest as of the same time; undefined if that is too long ago, or still to come by this node's clock. */
+/**
+ * This node's digest as of the same time as a peer's digest. Undefined if that time is too long ago, or is in the
+ * future by this node's clock.
+ */
 const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | undefined =>
   up_to > state.clock.timeMs ? undefined : digestAsOf(state, up_to)
 
-/** Two digests are equal: each node has what the other had listed. */
+/** Records that a peer's digest equals this node's, so each node has all that the other had listed. */
 const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): State =>
   Delivery.onEqualDigest(Currency.markEqual(state, peer, ours), peer, env)
 
-/** Two digests differ. With a link, the node that has less pulls. Without one, an IBLT saves round trips, and every version speaks it. */
+/**
+ * Starts a repair because two digests differ. With a link, the node with fewer items pulls. A set without a link, or
+ * with a peer before 0.3.0, sends an IBLT instead: that takes fewer round trips, and every version supports it.
+ */
 const startRepair = (
   before: State,
   ours: Digest.AsOf,
@@ -80,7 +97,7 @@ const startRepair = (
   )
   const started = (): Step => {
     if (store.iblt !== undefined && (link === undefined || !Legacy.isModern(state, peer))) {
-      // A node that catches up does so with one peer at a time.
+      // A node that is catching up repairs with only one peer at a time.
       if (state.pulls.active !== undefined && state.pulls.active.peer !== peer) return [state, []]
       return isHost
         ? Sketches.begin(state, peer, 0, ours)
@@ -92,7 +109,7 @@ const startRepair = (
   return andThen(started(), (next) => [next, [note]])
 }
 
-/** Compares this node with the digest in a host's list. */
+/** Compares this node's digest with the digest in a host's list. */
 export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId, env: Env): Step => {
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
@@ -104,8 +121,9 @@ export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId,
 /** `gossip` of kind `compare`: an equal digest makes this node back off; a different one starts a repair. */
 export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: Env): Step => {
   if (!Schedule.repairs(state)) return [state, []]
-  // A digest that has taken this long shows nothing, except that its sender's writes are late too. Clocks that are more than a day apart
-  // never agree on a time. A pull needs none.
+  // The node pulls instead of comparing in two cases, because a pull needs no common time:
+  // - The digest took longer to arrive than a lease lasts. It shows only that its sender's writes are late too.
+  // - The two clocks are more than a day apart, so the nodes never agree on a time.
   const isLate = Currency.isLate(state, theirs.up_to)
   if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined && Legacy.isModern(state, peer)) {
     return Pull.enqueue(Currency.markIfLate(state, peer, theirs.up_to), { peer, mayOffer: true }, env)
@@ -116,19 +134,27 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
   const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
-  // The first node keeps its pace. If it put its digest off by the latency of another's, the leases of all would fall due at once.
+  // After an equal published digest, a node postpones publishing its own. The first node of the membership does not.
+  // Otherwise the gap between digests would grow by the latency of the peer's digest, and all nodes would need to renew
+  // their leases at once.
   const published = env.nodes[0] === env.self ? backoff : Backoff.afterPublish(nowMs, baseMs)
   const next = publishAddress(state) === undefined ? Backoff.increase(backoff, nowMs, baseMs) : published
   return [updateRepair(markEqual(state, ours, peer, env), { backoff: next }), []]
 }
 
-/** `gossip_offer`. One without a time follows a pull the other way, so it is not answered with an offer in turn. */
+/**
+ * `gossip_offer`: pulls from the sender. An offer without `up_to` may be the result of the sender's own pull from this
+ * node. So this node makes no offer in return, or the two could invite each other for ever.
+ */
 export const onOffer = (state: State, { ack, up_to }: typeof GossipOffer.Type, peer: NodeId, env: Env): Step =>
   (ack === undefined ? Schedule.repairs(state) : Delivery.mayAcknowledge(state))
     ? Pull.enqueue(state, { peer, upToMs: up_to, ackId: ack, mayOffer: up_to !== undefined }, env)
     : [state, []]
 
-/** The members have changed, perhaps because a partition has healed: this node compares at once. If all publish, one goes first. */
+/**
+ * Schedules a comparison at once, because the members have changed, and perhaps a partition has healed. Among nodes
+ * that publish, only the first of the membership compares at once. The others wait for a random share of the interval.
+ */
 export const compareNow = (before: State, env: Env): State => {
   const waitsForFirst = publishAddress(before) !== undefined && env.nodes[0] !== env.self
   const jitter = waitsForFirst ? (1 + env.random.nextDoubleUnsafe()) / 4 : 0
@@ -152,8 +178,8 @@ export const onTick = (state: State, env: Env): Step => {
       ? Backoff.start(clock.timeMs, baseMs)
       : Backoff.onSent(repair.backoff, clock.timeMs, baseMs)
   const backoff = all === undefined ? toOne : Backoff.afterPublish(clock.timeMs, baseMs)
-  // During discovery a publish could reach an unknown peer that lacks this component, and answers with an error.
-  // Each known peer still needs the digest, to renew its lease.
+  // During discovery, a published digest could reach an unknown peer that lacks this component and would answer with an
+  // error. So the digest goes to each known peer separately, because they need it to renew their leases.
   const [peers, selection] =
     all === undefined
       ? state.selection.take(1, undefined, env)

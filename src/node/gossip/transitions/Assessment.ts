@@ -1,5 +1,6 @@
 /**
- * What a replica says of its data and of its peers. The node's Availability is decided from that.
+ * A replica's assessment of whether its data is up to date, and of whether a peer is better off. From these two facts,
+ * runtime/step/Availability.ts decides whether the node is ready.
  */
 import { ErrorCode, type ErrorReply } from "../../protocol/Message.ts"
 import { describeRefusal } from "../../runtime/step/Availability.ts"
@@ -15,23 +16,35 @@ export const assessData = (state: State): Readiness.Readiness => {
   return state.catchUp === undefined ? Currency.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
 }
 
-/** The readiness that the replica would have if another node did better. */
+/**
+ * The replica's readiness, on the assumption that an up-to-date peer is available. If there is no such peer,
+ * Availability.ts may keep the node ready although it is behind.
+ */
 export const assess = (state: State): Readiness.Readiness => {
   if (state.delivery.drain !== undefined) return Readiness.shuttingDown
   return state.link?.isConnected === false ? Readiness.disconnected : assessData(state)
 }
 
-/** The reply to a read that would deny something before the initial sync is done. */
+/**
+ * The error for a read that cannot be answered before the initial sync is done, because the answer could wrongly say
+ * that something does not exist.
+ */
 export const refuseRead = (state: State): typeof ErrorReply.Type => ({
   type: "error",
   code: ErrorCode.temporarilyUnavailable,
   text: describeRefusal(assess(state))
 })
 
-/** After so many timeouts in a row, the peers that say that they are current are taken to hang. */
+/**
+ * After this many pull requests in a row have timed out, the node assumes that the peers that claim to be up to date
+ * hang.
+ */
 const maxPullTimeouts = 2
 
-/** A peer does better if it is current and answers pulls. Until the running nodes have answered, one is assumed to. */
+/**
+ * Whether some peer is up to date and answers pulls. After a connect, the node assumes that such a peer exists until
+ * the running nodes have had time to answer its discovery.
+ */
 export const hasBetterPeer = ({ link, pulls }: State): boolean => {
   const haveAnswered = link?.isDiscovered === true || (link?.awaited?.length ?? 0) > 0
   return !haveAnswered || (link?.currentPeers?.size !== 0 && pulls.timeouts < maxPullTimeouts)

@@ -1,10 +1,17 @@
 /**
- * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers that are up.
+ * Catch-up: after every connect, a node pulls everything from one peer that is up to date. If there is no such peer, it
+ * pulls from every peer that is up.
  *
- * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose
- * own has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is
- * new. Only an operator can know whether a lost source will return, so no timeout ends the wait for it. But a source
- * without a disk that says goodbye is not lost: its data cannot come back.
+ * A node's first catch-up includes its **initial sync**, in which it first copies the cluster's data. During the
+ * initial sync, the node keeps a list of **sources**: the nodes that it knows to have data. The initial sync ends in
+ * one of two ways ({@link onTimeout} has a third, for transports that do not report sources):
+ * - The node has pulled everything from a peer that has finished its own initial sync.
+ * - No peer is left to pull from, and no source is left on the list. In a new cluster, the list is empty from the
+ *   start.
+ *
+ * If a source dies, only an operator can know whether it will return, so the node waits for it without a timeout. The
+ * exception is a source without a disk that sends a leave message (a goodbye). Its data cannot come back, so the node
+ * takes it off the list.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -28,20 +35,23 @@ const start: CatchUp = {
   notBeforeMs: 0
 }
 
-/** The least time from one fruitless attempt to the next. */
+/** The least time between an attempt that did not finish the catch-up and the next attempt. */
 export const retryMs = 2000
 
 /** Replaces fields of the catch-up, if one is under way. */
 export const change = (state: State, changes: Partial<CatchUp>): State =>
   state.catchUp === undefined ? state : update(state, { catchUp: { ...state.catchUp, ...changes } })
 
-/** Begins a catch-up, or the one under way anew. */
+/** Begins a catch-up. If one is under way, it starts over, and pulls from every peer again. */
 export const restart = (state: State, changes?: Partial<CatchUp>): State =>
   update(state, {
     catchUp: { ...start, ...state.catchUp, pulled: [], restarts: new Map(), notBeforeMs: 0, ...changes }
   })
 
-/** The connection has broken or is new. `isFirst` says whether the process has just started. */
+/**
+ * Begins a new catch-up, because the connection has broken or is new. `isFirst` says whether the process has just
+ * started. In that case the progress of the initial sync is taken from the journal.
+ */
 export const onSessionChange = (
   state: State,
   isFirst: boolean,
@@ -58,10 +68,13 @@ const updateSources = (state: State, added: ReadonlyArray<NodeId>, removed: Read
   return update(state, { initialSync: { isDone, sources: Arr.difference(Arr.union(sources, added), gone) } })
 }
 
-/** The set and the map warn of the same event. The log is rate-limited by topic, so it shows only the first. */
+/** The set and the map both warn of the same event. The log is rate-limited by topic, so it shows only one warning. */
 const warn = (topic: string, text: string): Note => ({ _tag: "Note", level: "Warn", topic, text })
 
-/** A source that departs may have handed its data to a peer, so what was pulled from those no longer suffices. */
+/**
+ * Handles sources without a disk that have sent a leave message. Such a source may have handed its data to a peer from
+ * which this node has already pulled, so the catch-up starts over.
+ */
 const noteDepartures = (state: State, previous: Link | undefined): Step => {
   const departed = Arr.difference(state.link?.departedSources ?? [], previous?.departedSources ?? [])
   if (state.initialSync.isDone || departed.length === 0) return [state, []]
@@ -70,13 +83,19 @@ const noteDepartures = (state: State, previous: Link | undefined): Step => {
   return [next, [warn("departed source", `${text}: keys and values that no other node has may be missing`)]]
 }
 
-/** With repair turned off, a node pulls only to look for room, and for its initial sync. */
+/**
+ * Whether the node may pull from a peer. With repair turned off, it pulls only for its initial sync, or to try again
+ * after it has dropped items at its memory limit.
+ */
 const mayPullFrom = (state: State, peer: NodeId): boolean =>
   Schedule.repairs(state) || state.isFull || (!state.initialSync.isDone && Legacy.isModern(state, peer))
 
 /**
- * Takes note of the nodes that have newly been heard to have data. If this node has pulled from one before, it does so
- * again, but would not wait for it: in a new cluster, that peer has merely been the first to end its discovery.
+ * Adds the sources that the transport has newly reported, and removes the peers that this node cannot pull from.
+ *
+ * If this node has already pulled from a newly reported source, it pulls from that peer again, but does not add it to
+ * the sources. So the node does not wait for that peer if it dies: in a new cluster, the peer is reported only because
+ * it was the first to finish discovery.
  */
 const noteSources = (state: State, previous: Link | undefined, env: Env): State => {
   const { catchUp: { pulled } = start, initialSync, link } = state
@@ -88,7 +107,7 @@ const noteSources = (state: State, previous: Link | undefined, env: Env): State 
   return change(updateSources(state, Arr.difference(heard, pulled), useless), { pulled: Arr.difference(pulled, heard) })
 }
 
-/** The members have changed. `previous` is the link before. */
+/** Handles a change of the members. `previous` is the link before the change. */
 export const onMembers = (state: State, previous: Link | undefined, env: Env): Step => {
   if (state.catchUp === undefined) return [state, []]
   const restarts = new Map(state.catchUp.restarts)
@@ -99,7 +118,10 @@ export const onMembers = (state: State, previous: Link | undefined, env: Env): S
   return [noteSources(next, previous, env), warnings]
 }
 
-/** A peer in a crash loop is never silent for long, and may yet never answer. */
+/**
+ * Whether the catch-up skips a peer, because the peer is unresponsive or has restarted twice. A peer in a crash loop is
+ * never unresponsive for long, and yet may never answer a pull.
+ */
 const isDown = (state: State, peer: NodeId): boolean =>
   Outbound.isSilent(state, peer) || (state.catchUp?.restarts.get(peer) ?? 0) > 1
 
@@ -110,7 +132,10 @@ const peersLeft = (state: State, env: Env): ReadonlyArray<NodeId> => {
   )
 }
 
-/** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. */
+/**
+ * The peer to pull from next. If there is a choice, it avoids peers whose pulls have timed out, and then prefers peers
+ * that are up to date.
+ */
 export const choosePeer = (state: State, env: Env): NodeId | undefined => {
   const { failed } = state.catchUp ?? start
   const notLast = Outbound.prefer(peersLeft(state, env), (peer) => peer !== failed.at(-1))
@@ -124,14 +149,17 @@ const describeLoss = (sources: ReadonlyArray<NodeId>): string => {
   return `lost ${sources.length > 0 ? shortList(sources) : "its last peer"} before it had all data: ${advice}`
 }
 
-/** No peer is left to pull from, so the node has all that it can get. If it knows of a source, it looks again. */
+/**
+ * Called when no peer is left to pull from. Once discovery is complete, this ends the catch-up, because the node has
+ * all that it can get. But if the initial sync still waits for a source, the node warns and tries again later.
+ */
 export const conclude = (state: State, env: Env): Step => {
   const notBeforeMs = env.now + retryMs
   if (state.link?.isDiscovered === false) return [change(state, { notBeforeMs }), []]
-  // What it had no room for has gone with the peers that had it.
+  // The items that this node dropped at its memory limit are gone with the peers that had them, so `isFull` ends.
   const withRoom = update(state, { isFull: false })
   const { catchUp, initialSync, link } = state
-  // Where the transport names no sources, any lost peer may have been one.
+  // If the transport does not report sources, any peer that was declared dead may have been a source.
   const hasLostPeers = !initialSync.isDone && link?.sources === undefined && link?.isIsolated === true
   if (initialSync.sources.length === 0 && !hasLostPeers)
     return [update(withRoom, { catchUp: undefined, initialSync: InitialSync.done }), []]
@@ -140,8 +168,11 @@ export const conclude = (state: State, env: Env): Step => {
 }
 
 /**
- * What a page says of its sender's initial sync. A source that is lost is not passed on: an operator goes on without it
- * by starting a node that has never heard of it. A full node may have stopped pulling, and would not notice the loss.
+ * The fields in which a page (pull response) describes this node's initial sync. They name one source, so that the
+ * pulling node waits for that source too. No source is named in two cases:
+ * - This node has lost contact with its sources. An operator can then end the wait by starting an extra node, which
+ *   must never hear of them.
+ * - This node is at its memory limit. It may have stopped pulling, and would then not notice the loss of a source.
  */
 export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sync_done" | "source"> => {
   const { catchUp, initialSync, isFull } = state
@@ -150,22 +181,29 @@ export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sy
   return { initial_sync_done: initialSync.isDone, ...(source !== undefined && { source }) }
 }
 
-/** Whether the initial sync of a page's sender is done. That of a peer before 0.7.0 is if it is ready. */
+/**
+ * Whether the sender of a page has finished its initial sync. A peer before 0.7.0 does not report that, and counts as
+ * finished if it is ready.
+ */
 export const isSenderSynced = ({ link }: State, page: Page, peer: NodeId): boolean =>
   page.current || (page.initial_sync_done ?? link?.peers?.get(peer)?.current === true)
 
-/** A peer has sent a page in time. */
+/** Records that a peer has answered a pull request in time, and what its page says about sources. */
 export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): State => {
   const { failed, pulled } = before.catchUp ?? start
-  // Repair with a peer from which it has pulled already says nothing of those that are left.
+  // A page from a peer in `pulled` belongs to an ordinary repair. It is no progress with the remaining peers, so
+  // `failed` is kept.
   const state = change(before, { failed: pulled.includes(peer) ? failed : [], backoffExponent: 0 })
   if (isSenderSynced(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
   return updateSources(state, Arr.difference(Arr.fromNullishOr(page.source), [self, ...pulled]), [])
 }
 
 /**
- * A pull has timed out. A transport that names no sources may list a member that never starts. So there, the initial
- * sync ends if no data is known of, and all peers that are left had timed out before. The catch-up goes on.
+ * Records that a pull has timed out.
+ *
+ * A transport that does not report sources may list a member that never starts, and the initial sync must not wait for
+ * that member for ever. So with such a transport, the initial sync ends if the node knows of no source, and every
+ * remaining peer has timed out before and does not say that it is ready. The catch-up itself goes on.
  */
 export const onTimeout = (state: State, peer: NodeId, env: Env): State => {
   const { catchUp: { backoffExponent, failed } = start, initialSync, link } = state
@@ -176,7 +214,10 @@ export const onTimeout = (state: State, peer: NodeId, env: Env): State => {
   return change(next, { failed: [...Arr.difference(failed, [peer]), peer], backoffExponent: backoffExponent + 1 })
 }
 
-/** A pull is complete. */
+/**
+ * Records a complete pull. It ends the initial sync if the peer had finished its own initial sync, and it ends the
+ * catch-up if the peer was up to date.
+ */
 export const onPulled = (before: State, { peer, transfer }: Pull): State => {
   const state = transfer.isPeerSynced
     ? update(before, { initialSync: InitialSync.done })

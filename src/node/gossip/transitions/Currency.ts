@@ -1,7 +1,10 @@
 /**
- * Whether a node with a link is current. That is a lease, which a proof renews: an equal digest, or a complete pull. A proof counts from
- * when it was made and not from when it is handled, so a backlog, a pause and a link that only sends all let the lease run out.
- * Times are in ms of `Env.now`.
+ * Decides whether a node with a link is up to date (`current`). Times are in ms of `Env.now`.
+ *
+ * Being up to date is a lease, which the node renews with a *proof* that it has all that some peer had. A proof is
+ * either a peer's digest that equals the node's own, or a complete pull. The lease counts from the time to which the
+ * proof refers, not from when the node handles the proof. So the lease runs out by itself if the node has a backlog of
+ * messages, is paused, or can send but not receive.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
@@ -13,20 +16,28 @@ import type { Page } from "../Messages.ts"
 import { digestAsOf, type Lag, type Pull, type State, updateLease } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** For how long a proof lasts. */
+/** For how long a proof keeps the node up to date. */
 export const leaseMs = 5000
 
-/** A node whose proof is this old asks for a new one. In a cluster that publishes, digests come sooner. */
+/**
+ * A node whose latest proof is this old asks a peer for its digest. In a cluster that publishes, digests normally
+ * arrive sooner without being asked for.
+ */
 export const renewAfterMs = 3000
 
-/** A peer that has shown that it is ahead counts as such for this long, because a congested route delivers in bursts. */
+/**
+ * The node remembers for this long that a peer was ahead. A congested route delivers in bursts, so a gap in the
+ * evidence does not mean that the node has caught up.
+ */
 const lagMemoryMs = 10_000
 
 const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
 
 /**
- * When the lease runs out. A node without a ready peer has nothing to compare itself with. A forward jump of the wall clock voids the proofs before
- * it: the machine may have been suspended, and its monotonic clock with it.
+ * When the lease runs out. It never does if repair is off, or if the node has no ready peer to compare itself with.
+ *
+ * A forward jump of the wall clock voids all earlier proofs. The machine may have been suspended, and its monotonic
+ * clock does not count that time.
  */
 export const expiryMs = (state: State): number => {
   const { clock, lease, link } = state
@@ -38,21 +49,28 @@ export const expiryMs = (state: State): number => {
 const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
   [...state.lease.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + lagMemoryMs)
 
-/** The peers that are so far ahead, or have been for so long, that this node is not current. */
+/**
+ * The peers that keep this node from being up to date: those that have a backlog for it, and those that were still
+ * ahead after repair should have closed the gap.
+ */
 export const peersAhead = (state: State): ReadonlyArray<NodeId> => [
   ...state.lease.backlogs.keys(),
   ...lagsOf(state).flatMap(([peer, { overdueMs, shownMs }]) => (shownMs >= overdueMs ? [peer] : []))
 ]
 
-/** The labels of the items that pulls could not bring, because no message can carry them. */
+/** The labels of the items that pulls could not bring, because they are too large for a message. */
 export const tooLargeLabels = ({ lease }: State): ReadonlySet<string> =>
   new Set([...lease.lags.values()].flatMap(({ tooLarge }) => tooLarge))
 
-/** Forgets the backlogs that the node has fetched, or whose peers it has given up. */
+/** Forgets the backlogs for which `isOver` holds: the node has fetched them, or their peers are no longer members. */
 export const dropBacklogs = (state: State, isOver: (peer: NodeId, digest: Digest.Digest) => boolean): State =>
   updateLease(state, { backlogs: new Map([...state.lease.backlogs].filter((backlog) => !isOver(...backlog))) })
 
-/** This node may lack something that a peer had at a time of the meeting clock. Repair gets some time to bring it, unless it is too large. */
+/**
+ * Records that this node may lack items that a peer had at `upToMs`, a time of the meeting clock. Repair then has
+ * `renewAfterMs` from that time to bring them. It gets no such grace period if `omitted` is given, because those items
+ * are too large for a message.
+ */
 export const markBehind = (state: State, peer: NodeId, upToMs: number, omitted?: ReadonlyArray<string>): State => {
   if (state.link === undefined) return state
   const lags = new Map(lagsOf(state))
@@ -65,22 +83,26 @@ export const markBehind = (state: State, peer: NodeId, upToMs: number, omitted?:
 /** Whether a message that was sent at this time of the meeting clock has taken longer than a lease lasts. */
 export const isLate = ({ clock }: State, sentMs: number): boolean => sentMs < clock.timeMs - leaseMs
 
-/** If a peer's message is late, so are its writes since then. The time of a clock that this node does not follow says nothing. */
+/**
+ * Marks this node as behind a peer whose message has arrived late, because the peer's writes since then are late too.
+ * If the peer's clock is more than a day behind, `sentMs` is meaningless, and the present time is used instead.
+ */
 export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
   isLate(state, sentMs)
     ? markBehind(state, peer, sentMs < state.clock.timeMs - maxSkewMs ? state.clock.timeMs : sentMs)
     : state
 
 /**
- * This node has all that a peer had at a time. Only a recent proof also ends the lag behind that peer: on a congested route, a late
- * message would otherwise clear the lag that it has just shown.
+ * Records a proof that this node has all that a peer had at `asOfMs`. Only a recent proof also clears the record that
+ * the peer is ahead. Otherwise, on a congested route, a late message would mark the node as behind and clear that mark
+ * at once.
  */
 const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
   if (nowOf(state) - asOfMs <= renewAfterMs) {
     const settled = new Set(lags.get(peer)?.tooLarge)
     lags.delete(peer)
-    // Other peers may have named the same items.
+    // Other peers may have reported the same items as too large. Those reports are settled too.
     for (const [other, lag] of lags)
       lags.set(other, { ...lag, tooLarge: lag.tooLarge.filter((one) => !settled.has(one)) })
   }
@@ -89,19 +111,22 @@ const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   return dropBacklogs(updateLease(state, { verifiedMs, lags }), (other) => other === peer)
 }
 
-/** This node's digest as of a time of the meeting clock equals a peer's. */
+/** Records that a peer's digest equals this node's, both as of the time `up_to` of the meeting clock. */
 export const markEqual = (state: State, peer: NodeId, { up_to }: Digest.AsOf): State =>
   markVerified(state, peer, up_to - state.clock.leadMs)
 
-/** The state with a renewed lease, if a peer's digest equals this node's as of the same time. */
+/** Renews the lease if a peer's digest equals this node's as of the same time. Otherwise it returns undefined. */
 export const verify = (state: State, peer: NodeId, theirs: Digest.AsOf | undefined): State | undefined => {
   const ours = theirs && digestAsOf(state, theirs.up_to)
   return ours && theirs && Digest.equals(ours, theirs) ? markEqual(state, peer, ours) : undefined
 }
 
 /**
- * A page has come, and the pull goes on. Digests are not compared meanwhile, so its items show that the peer is ahead.
- * More than fits into a page is a **backlog**, which gets no time for repair and is not forgotten.
+ * Records a page (pull response) that is not the last of its pull. Digests are not compared during a pull, so new items
+ * in the page are the evidence that the peer is ahead.
+ *
+ * If the peer has more new items than fit into a page, that is a **backlog**. Unlike a `Lag`, a backlog counts at once,
+ * without a grace period for repair, and does not expire with time.
  */
 export const onPage = (before: State, { peer, transfer }: Pull, { covered, digest }: Page, hasNews: boolean): State => {
   const state = hasNews && before.catchUp === undefined ? markBehind(before, peer, before.clock.timeMs) : before
@@ -113,31 +138,42 @@ export const onPage = (before: State, { peer, transfer }: Pull, { covered, diges
   return updateLease(state, { backlogs: new Map(lease.backlogs).set(peer, digest) })
 }
 
-/** A pull is complete. The proof of a long catch-up is about to run out, so the node counts as behind until it has a new one. */
+/**
+ * Records a complete pull, which is a proof as of the time when the pull began. After a long catch-up, that proof would
+ * be about to run out, so the node instead counts as behind until it has a new proof.
+ */
 export const onPulled = (before: State, { beganMs, peer, transfer }: Pull): State => {
   const { clock, store } = before
   const isLong = before.catchUp !== undefined && nowOf(before) - beganMs > renewAfterMs
-  // The rest of another peer's backlog may have come from this one.
+  // This pull may also have brought the rest of another peer's backlog.
   const fetched = dropBacklogs(before, (other, digest) => other === peer || Digest.equals(store.digest, digest))
   const state = isLong ? markBehind(fetched, peer, clock.timeMs) : markVerified(fetched, peer, beganMs)
   return transfer.omitted === undefined ? state : markBehind(state, peer, clock.timeMs, transfer.omitted)
 }
 
-/** A node that was current without a proof has a whole lease in which to get one. One that hears nobody needs a new one. */
+/**
+ * Adjusts the lease after a change of the members:
+ * - A node that has lost contact with all its peers discards its proof, and needs a new one.
+ * - A node without a ready peer needed no proof. When it gets such a peer, it has a whole lease in which to get a
+ *   proof.
+ */
 export const onMembers = (state: State, previous: Link): State => {
   if (state.link?.isIsolated === true) return updateLease(state, { verifiedMs: -Infinity })
   const wasExempt = hasReadyPeer(previous) === false && previous.isIsolated !== true && state.catchUp === undefined
   return wasExempt && hasReadyPeer(state.link) === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state
 }
 
-/** When the readiness next changes by time alone. */
+/** When the readiness will next change without any input: when the lease runs out, or a `Lag` is forgotten. */
 export const dueMs = (state: State): number => {
   if (state.link === undefined) return Infinity
   const times = [expiryMs(state), ...lagsOf(state).map(([, { shownMs }]) => shownMs + lagMemoryMs)]
   return Math.min(...times.filter((atMs) => atMs > nowOf(state)))
 }
 
-/** Whether a node that has caught up is still current. It has fallen behind if a peer is ahead, and it agrees with none. */
+/**
+ * Whether a node that has finished its catch-up is still up to date. It counts as `catching-up` again only if its lease
+ * has run out and a peer is known to be ahead. If only one of the two holds, it is not up to date, but stays ready.
+ */
 export const assess = (state: State): Readiness.Readiness => {
   if (state.link?.isIsolated === true) return Readiness.isolated
   if (nowOf(state) >= expiryMs(state)) {

@@ -1,10 +1,12 @@
 /**
- * Delivery: a node with a link knows which of its clients' writes no other node has yet.
+ * Delivery: a node with a link (as on NATS) tracks which of its clients' writes no other node has yet.
  *
- * The first message that carries a write asks one receiver for an acknowledgement. Without one, the write is retransmitted with
- * exponential backoff. Before a graceful shutdown the node drains: it waits until a peer has everything.
+ * The first message that carries a write asks one receiver for an acknowledgement. If none comes, the write is
+ * retransmitted with exponential backoff. Before a graceful shutdown the node *drains*: it waits until a peer has
+ * everything.
  *
- * Under Maelstrom there is no link, and so no acknowledgement: every message counts there.
+ * Under Maelstrom there is no link, and nodes send no acknowledgements, because Maelstrom counts every message as a
+ * cost.
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
@@ -60,8 +62,9 @@ export const track = (state: State, items: ReadonlyArray<Item>, env: Env): State
 }
 
 /**
- * Counts what the node has started with as overflow, when it gets its link. The journal does not say which items were
- * acknowledged, so any of them may be on this node alone.
+ * Counts all items that the node has replayed from its journal as unacknowledged, in the overflow (see
+ * Unacknowledged.ts). The journal does not record acknowledgements, so any of these items may exist only on this node.
+ * Called when the node first gets its link.
  */
 export const trackReplayed = (state: State, env: Env): State => {
   const { count } = state.store.digest
@@ -71,7 +74,10 @@ export const trackReplayed = (state: State, env: Env): State => {
   return updateDelivery(state, { replayOfferId, unacknowledged })
 }
 
-/** Whether this node's acknowledgement would mean anything: it has room for the values, and is not about to forget them. */
+/**
+ * Whether this node may acknowledge writes. It may not if it is at its memory limit, or is shutting down without a
+ * disk, because it might not keep the values.
+ */
 export const mayAcknowledge = ({ delivery: { drain }, isFull }: State): boolean =>
   !isFull && (drain === undefined || drain.isDurable)
 
@@ -79,13 +85,19 @@ export const mayAcknowledge = ({ delivery: { drain }, isFull }: State): boolean 
 export const sendAck = ({ options }: State, peer: NodeId, id: number): Output<Sent> =>
   send(peer, options.isDurable ? { type: "gossip_ack", id, durable: true } : { type: "gossip_ack", id })
 
-/** Acknowledges a message whose values were stored, if this node was asked to. The journal syncs them before it is sent. */
+/**
+ * Acknowledges a message whose values were stored, if the message asks this node to. If the node has a journal, the
+ * acknowledgement leaves only after the fsync of the values.
+ */
 export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sender: NodeId, env: Env): Step => [
   state,
   ack?.by === env.self && mayAcknowledge(state) ? [sendAck(state, sender, ack.id)] : []
 ]
 
-/** A peer is receiving this node's data. A drain without a disk extends its deadline for as long as that goes on. */
+/**
+ * Records that a peer is receiving this node's data. A node that drains without a disk extends its deadline for as long
+ * as that goes on.
+ */
 export const onProgress = (state: State, env: Env): State => {
   const { drain } = state.delivery
   if (drain?.deadlineMs === undefined || drain.isDurable) return state
@@ -105,7 +117,10 @@ const copiesAt = ({ delivery }: State, holder: NodeId): number =>
 const isSettled = (unacknowledged: Unacknowledged.Unacknowledged): boolean =>
   Unacknowledged.size(unacknowledged) === 0 && unacknowledged.overflow.offer === undefined
 
-/** A peer has the writes that `unacknowledged` no longer has. `holder` is its name, unless it has them on a disk. */
+/**
+ * Records that a peer has acknowledged some writes. `unacknowledged` has the writes that remain. `holder` is the peer's
+ * name if the peer has the writes only in memory, and undefined if it has them on a disk.
+ */
 const settle = (
   before: State,
   unacknowledged: Unacknowledged.Unacknowledged,
@@ -113,7 +128,7 @@ const settle = (
   env: Env
 ): State => {
   const { retries, retryMs, volatileCopies } = before.delivery
-  // An acknowledgement may be handled after its sender has left.
+  // An acknowledgement may be handled after its sender has left. Without a disk, the sender's copy is gone by then.
   const hasLeft = holder !== undefined && !env.nodes.includes(holder)
   if (hasLeft || unacknowledged === before.delivery.unacknowledged) return before
   const count = Unacknowledged.size(before.delivery.unacknowledged) - Unacknowledged.size(unacknowledged)
@@ -126,7 +141,7 @@ const settle = (
   if (isSettled(unacknowledged)) {
     return endDrain(updateDelivery(state, { unacknowledged, retries: 0, retryMs: undefined }))
   }
-  // After a retransmission has arrived, the next page follows at once.
+  // Once a retransmission has been acknowledged, the next batch of overdue writes follows at once.
   return onProgress(
     updateDelivery(state, { unacknowledged, retries: 0, retryMs: retries > 0 ? env.now : retryMs }),
     env
@@ -142,14 +157,17 @@ export const onAck = (
 ): State =>
   settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), durable === true ? undefined : peer, env)
 
-/** A list may stand for an acknowledgement. */
+/** Treats the list of a host before 0.3.0 as an acknowledgement of the writes in it. */
 export const onList = (state: State, list: List, host: NodeId, env: Env): State => {
   const { unacknowledged } = state.delivery
   if (unacknowledged.tracked.count === 0) return state
   return settle(state, Unacknowledged.removeHashes(unacknowledged, Legacy.acknowledgedBy(state, list, host)), host, env)
 }
 
-/** What these peers have acknowledged may be on this node alone again. */
+/**
+ * Counts the writes that these peers without disks have acknowledged as unacknowledged again, because this node may now
+ * have the only copy.
+ */
 const releaseCopies = (state: State, holders: ReadonlyArray<NodeId>, env: Env): State => {
   const { unacknowledged, volatileCopies } = state.delivery
   const count = holders.reduce((sum, holder) => sum + copiesAt(state, holder), 0)
@@ -160,23 +178,30 @@ const releaseCopies = (state: State, holders: ReadonlyArray<NodeId>, env: Env): 
   })
 }
 
-/** A peer without a disk is leaving. If it is the only one while others are lost, it can hand its copies to nobody else. */
+/**
+ * Handles a peer without a disk that is shutting down. If it is this node's only peer, and other peers were declared
+ * dead, it has no third node to hand its copies to. So the writes that it has acknowledged count as unacknowledged
+ * again.
+ */
 export const onPeerLeaving = (state: State, peer: NodeId, env: Env): State =>
   state.link?.hasLostPeers === true && Outbound.peersOf(env).length <= 1 ? releaseCopies(state, [peer], env) : state
 
-/** A peer's IBLT shows that it lacks nothing. That stands for the acknowledgement of an offer. */
+/** A peer's IBLT shows that the peer has all of this node's values. That counts as acknowledging the pending offer. */
 export const onPeerComplete = (state: State, peer: NodeId, env: Env): State => {
   const { offer } = state.delivery.unacknowledged.overflow
   return offer === undefined ? state : onAck(state, offer, peer, env)
 }
 
-/** A peer's digest equals this node's. Replayed items are in every digest, so the peer has them. */
+/**
+ * A peer's digest equals this node's. Every digest of this node covers the items that it replayed from its journal, so
+ * the peer has those items, and they count as acknowledged.
+ */
 export const onEqualDigest = (state: State, peer: NodeId, env: Env): State => {
   const { replayOfferId } = state.delivery
   return replayOfferId === undefined ? state : onAck(state, { id: replayOfferId }, peer, env)
 }
 
-/** The first of these items, as many as fit into a page. */
+/** The first of these items, as many as fit into the size limit of a page (pull response). */
 const firstPage = (state: State, items: ReadonlyArray<Item>): ReadonlyArray<Item> => {
   const bounds = Pages.boundsOf(boundsOf(state))
   const page: Array<Item> = []
@@ -208,8 +233,9 @@ const offer = (state: State, peer: NodeId, env: Env): Step => {
 }
 
 /**
- * Whether the offer of replayed items waits for this node's own pull. Until that ends, the peer would search all buckets that differ, mostly for
- * items that it has itself.
+ * Whether to put off the offer of the replayed items until this node's own pull has ended. Until then the two nodes
+ * differ mostly by items that this node lacks. A peer that pulled now would search all differing buckets, and find
+ * little that is new to it.
  */
 const defersOffer = ({ delivery: { drain, replayOfferId, unacknowledged }, pulls }: State): boolean =>
   drain === undefined &&
@@ -217,12 +243,13 @@ const defersOffer = ({ delivery: { drain, replayOfferId, unacknowledged }, pulls
   replayOfferId !== undefined &&
   replayOfferId === unacknowledged.overflow.offer?.id
 
-/** Retransmits a page of the writes that are overdue, and offers a peer to pull the overflow. */
+/** Retransmits one batch of the overdue writes. If there is an overflow, it also invites a peer to pull. */
 const retransmit = (before: State, env: Env): Step => {
   const { drain, retries, unacknowledged } = before.delivery
   const peer = before.link?.isConnected === true ? Outbound.choosePeer(before, Outbound.peersOf(env), env) : undefined
   if (peer === undefined) {
-    // The next node to join pulls everything anyway. A change of members starts the timer again.
+    // There is no peer to send to. The next node to join pulls everything anyway, and a change of members starts the
+    // timer again.
     const rest = isAlone(before, env) ? Unacknowledged.untrack(unacknowledged) : unacknowledged
     return [updateDelivery(before, { unacknowledged: rest, retryMs: undefined }), []]
   }
@@ -250,7 +277,7 @@ const retransmit = (before: State, env: Env): Step => {
 export const dueMs = ({ delivery: { drain, retryMs = Infinity } }: State): number =>
   Math.min(retryMs, drain?.deadlineMs ?? Infinity)
 
-/** Gives up a drain, or retransmits. */
+/** Ends a drain whose deadline has passed, or else retransmits if that is due. */
 export const onTick = (state: State, env: Env): Step => {
   const { drain, retryMs = Infinity } = state.delivery
   if ((drain?.deadlineMs ?? Infinity) <= env.now) return [endDrain(state), []]
@@ -261,12 +288,13 @@ export const onTick = (state: State, env: Env): Step => {
 export const onMembers = (before: State, previousLink: Link | undefined, env: Env): State =>
   before.link === undefined ? before : rescheduleRetry(releaseEnded(before, before.link, previousLink, env), env)
 
-/** Releases the copies of holders whose processes have ended. */
+/** Calls {@link releaseCopies} for the peers without disks that have left or restarted. */
 const releaseEnded = (state: State, link: Link, previousLink: Link | undefined, env: Env): State => {
   const hasEnded = (peer: NodeId): boolean =>
     !env.nodes.includes(peer) ||
     link.peers?.get(peer)?.process !== (previousLink?.peers?.get(peer) ?? link.peers?.get(peer))?.process
-  // When a whole cluster shuts down, its nodes lose nothing that was meant to stay.
+  // If this node is shutting down too, and no peer was declared dead, the whole cluster is presumably being stopped on
+  // purpose. Its nodes are then meant to drop their copies, so those do not count as undelivered.
   const isClusterEnding = state.delivery.drain !== undefined && !link.hasLostPeers
   const ended = isClusterEnding ? [] : [...HashMap.keys(state.delivery.volatileCopies)].filter(hasEnded)
   return releaseCopies(state, ended, env)
@@ -288,14 +316,16 @@ const rescheduleRetry = (before: State, env: Env): State => {
   return endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
 }
 
-/** Whether this node has caught up and none of its peers has. */
+/** Whether this node has caught up and none of its peers has, so that it may have the only complete copy. */
 const holdsOnlyCopy = (state: State): boolean =>
   state.catchUp === undefined && hasReadyPeer(state.link) === false && !Legacy.hasCaughtUpPeer(state)
 
 /**
- * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the
- * peers that acknowledged its writes may have left. If the remaining ones are still catching up, all that it holds
- * counts as undelivered until then.
+ * Begins a graceful shutdown.
+ *
+ * A node without a disk also invites a peer to pull its whole replica, because the peers that acknowledged its writes
+ * may have left since. If all remaining peers are still catching up, every item of this node counts as undelivered
+ * until that pull is acknowledged.
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
   const { delivery, link, store } = before
@@ -311,10 +341,10 @@ export const beginDrain = (before: State, isDurable: boolean, env: Env): Step =>
   return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(state, env)
 }
 
-/** How many writes wait for a peer's acknowledgement. None do at a node that has always been alone. */
+/** How many writes wait for a peer's acknowledgement. At a node that has always been alone, this is 0. */
 export const pendingCount = ({ delivery }: State): number =>
   delivery.expectsPeersSinceMs === undefined ? 0 : Unacknowledged.size(delivery.unacknowledged)
 
-/** Since when the oldest of them has waited, in ms of `Env.now`; infinite if there is none. */
+/** Since when the oldest unacknowledged write has waited, in ms of `Env.now`; infinite if there is none. */
 export const pendingSinceMs = ({ delivery }: State): number =>
   Math.max(delivery.expectsPeersSinceMs ?? Infinity, Unacknowledged.oldestMs(delivery.unacknowledged))

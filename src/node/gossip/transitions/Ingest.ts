@@ -1,8 +1,9 @@
 /**
  * Merges items into the replica, and records how far they have spread.
  *
- * Items that were sent to all nodes at once are listed. Others are unlisted, and the node brings them to
- * meetings. A node that takes no part in meetings tracks nothing as unlisted: it only forwards and compares.
+ * An item is *listed* once it has been sent to all nodes, in a host's list or in a publish. Until then it is
+ * *unlisted*, and the node brings it to meetings. A node that takes no part in meetings tracks no item as unlisted,
+ * because it relies on forwarding and anti-entropy alone.
  */
 import * as Metric from "effect/Metric"
 import type { Env } from "../../runtime/parts/Component.ts"
@@ -19,7 +20,10 @@ import * as Schedule from "./Schedule.ts"
 /** The state after a merge, and what the merge has found. */
 export type Stored = readonly [state: State, merged: Merged]
 
-/** Something new was learned, which peers may not have yet: comparisons go back to their base interval. */
+/**
+ * Resets the interval between digest comparisons to its base, because the node has learned something that its peers may
+ * not have yet.
+ */
 export const resetBackoff = (state: State): State => {
   const { backoff } = state.repair
   // The common case under load: the backoff is already reset.
@@ -30,19 +34,22 @@ export const resetBackoff = (state: State): State => {
   })
 }
 
-/** Takes the result of a merge into the state. */
+/** Updates the state with the result of a merge. */
 export const accept = (before: State, { dropped, fresh, replica }: Merged): State => {
   const state = dropped.length === 0 ? before : update(before, { isFull: true })
   return fresh.length === 0 ? state : resetBackoff(update(state, { store: replica }))
 }
 
-/** Merges items, and records nothing else about them. Admission has checked a client's items, so only a peer's can be dropped here. */
+/**
+ * Merges items, without marking them as listed or unlisted. A peer's items are dropped if they exceed the memory limit.
+ * A client's items are never dropped, because Admission.ts has already checked them.
+ */
 export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
   const merged = before.store.merge(values, sender === "peer" ? maxPeerHeapBytes(before) : Infinity)
   return [accept(before, merged), merged]
 }
 
-/** Brings new items to the first meeting that begins at `notBeforeMs` or later. */
+/** Marks new items as unlisted, and schedules them for the next meeting that does not begin before `notBeforeMs`. */
 export const markUnlisted = (state: State, items: ReadonlyArray<Item>, notBeforeMs: number, env: Env): State => {
   if (items.length === 0 || !Schedule.meets(state, env)) return state
   const dueMs = Schedule.nextMeetingMs(state, state.clock.timeMs, notBeforeMs)
@@ -57,8 +64,8 @@ export const storeUnlisted = (before: State, values: ReadonlyArray<Value>, notBe
 }
 
 /**
- * Stores a peer's items that were sent to all nodes: in the meeting that began at `beginMs`, or long ago if that is
- * undefined. Also returns those that were not listed before.
+ * Stores a peer's items that were sent to all nodes. `beginMs` is the start of the meeting that listed them; if it is
+ * undefined, they count as listed long ago. The third result has the items that were not listed at this node before.
  */
 export const storeListed = (
   before: State,
@@ -77,8 +84,11 @@ export const storeListed = (
 }
 
 /**
- * Stores pulled items as listed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
- * next moments would differ for no loss, and each pull would set off the next one.
+ * Stores pulled items as if they had been listed long ago.
+ *
+ * Some of these items may in fact still be in flight, and other nodes will record them as listed at a later time.
+ * Digests would then differ although nothing is lost, and each pull would cause another. So this node computes no
+ * digest as of any time before two meeting intervals from now.
  */
 export const storePulled = (before: State, items: ReadonlyArray<Value>): Stored => {
   const [state, merged] = merge(before, items, "peer")

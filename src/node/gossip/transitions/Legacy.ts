@@ -1,8 +1,9 @@
 /**
- * All that the protocol does for peers before 0.3.0. Such a peer neither pulls nor acknowledges, and does not say whether it has caught up.
+ * All that the protocol does for *legacy* peers, which run a version before 0.3.0. Such a peer does not pull, does not
+ * acknowledge writes, and does not say whether it has caught up.
  *
- * It is repaired by IBLTs instead, a large difference is pushed to it, and its lists and IBLTs stand for acknowledgements. Each function
- * here leaves the other peers' case as it is.
+ * So a node repairs a legacy peer by IBLT, and pushes a large difference to it. The peer's lists and IBLTs take the
+ * place of acknowledgements. For all other peers, the functions here change nothing.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
@@ -21,8 +22,9 @@ export const isModern = ({ link }: State, peer: NodeId): boolean => link?.legacy
 const hasLegacyPeers = ({ link }: State): boolean => (link?.legacyPeers.size ?? 0) > 0
 
 /**
- * Sends a request to pull, or an offer. A legacy peer is made to send an IBLT instead, which shows what either side lacks. It answers only
- * a digest that differs from its own, so this one matches no set.
+ * Sends a `gossip_pull` or a `gossip_offer`. A legacy peer understands neither, so it is sent a digest instead. It
+ * answers a differing digest with an IBLT, which shows what either node lacks. The sum of −1 makes sure that the digest
+ * differs.
  */
 export const sendOrProbe = (
   state: State,
@@ -34,20 +36,26 @@ export const sendOrProbe = (
   return send(peer, { type: "gossip", kind: "compare", confirmed })
 }
 
-/** The least time between two offers to a peer, each of which costs a legacy one an IBLT. */
+/** The least time between two offers to a peer. A legacy peer must compute an IBLT for each offer. */
 export const minOfferIntervalMs = (state: State, peer: NodeId): number => (isModern(state, peer) ? 0 : initialTimeoutMs)
 
-/** Makes the retransmission for a legacy peer, which hosts a meeting for any arrival and answers with a list. Undefined for others. */
+/**
+ * For a legacy peer, returns the function that makes a retransmission; undefined for other peers. The writes are sent
+ * as an arrival, because a legacy peer answers any arrival with a list, which serves as the acknowledgement.
+ */
 export const retransmission = (state: State, peer: NodeId): ((values: ReadonlyArray<Value>) => Arrival) | undefined =>
   isModern(state, peer)
     ? undefined
     : (values) => ({ type: "gossip", kind: "arrival", values, meeting: state.clock.timeMs })
 
-/** The hashes of the values that a host acknowledges by listing them. */
+/** The hashes of the values that a legacy host acknowledges by listing them. Empty for other hosts. */
 export const acknowledgedBy = (state: State, { values }: List, host: NodeId): ReadonlyArray<number> =>
   isModern(state, host) ? [] : values.map(Digest.hash)
 
-/** Whether this node must not send its digest: every legacy peer would push all that a joiner lacks. */
+/**
+ * Whether this node must not send its digest, because it is catching up and has legacy peers. Each of those peers would
+ * respond by pushing everything that this node lacks.
+ */
 export const forbidsComparison = (state: State): boolean => state.catchUp !== undefined && hasLegacyPeers(state)
 
 /** Whether a legacy peer has caught up, as an equal digest or a pull has shown. */
@@ -67,7 +75,7 @@ export const isPushingTo = ({ pushes }: State, peer: NodeId): boolean => pushes.
 /** When the next page of a push is due, in ms of `Env.now`. */
 export const dueMs = ({ pushes }: State): number => pushes[0]?.dueMs ?? Infinity
 
-/** Pushes a page. Pushes take turns. */
+/** Sends the next page of a push. Several pushes are served round-robin. */
 export const onTick = (state: State, env: Env): Step => {
   const [push, ...others] = state.pushes
   if (push === undefined || push.dueMs > env.now) return [state, []]

@@ -1,14 +1,17 @@
 /**
- * Meetings: rounds with a rotating coordinator. Every T ms all nodes turn to the same random host, which sends everybody what everybody
- * has brought.
+ * Meetings: gossip rounds with a rotating coordinator, the *host*. Every T ms (`meeting_ms`), all nodes compute the
+ * same pseudo-random host. A meeting has three steps:
+ * 1. Each node with unlisted values sends them to the host. Such a node is a *guest*, and its message is an *arrival*.
+ * 2. The host waits until nearly all guests have had time to arrive.
+ * 3. The host sends all the values to all nodes. That message is the *list*.
  *
- * A node with unlisted values sends them to the host when the meeting begins: its arrival. The host waits until nearly all guests can
- * have arrived, and then sends all values to all nodes: the list. So 2(n − 1) messages give everybody everything, and no protocol of
- * one-way messages needs fewer (Harary, Schwenk 1974). The next meeting has another host, so nobody is a single point of failure: values
- * that no list names are brought to further meetings.
+ * So 2(n − 1) messages give every node every value, and no protocol of one-way messages needs fewer (Harary, Schwenk
+ * 1974). If no list names a value, its guest brings it to a later meeting. Hosts rotate, so no node is a single point
+ * of failure.
  *
- * A node that is sent an arrival acts as the host, whether or not it thinks that it is. If its list has gone already, it brings the values
- * to its own next meeting. So skewed clocks and differing memberships cost time and messages, but never a value.
+ * A node that receives an arrival acts as the host, even if it has computed another host. If it has closed the meeting
+ * already, it brings the values to a later meeting itself. So skewed clocks and differing membership lists cost time
+ * and messages, but never lose a value.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import * as Output from "../../runtime/parts/Output.ts"
@@ -43,10 +46,13 @@ export const observeClock = (state: State, sentMs: number): State => {
   return clock === state.clock ? state : update(state, { clock })
 }
 
-/** Plans the next meeting again after a change of settings or members. Without meetings, unlisted values are left to anti-entropy. */
+/**
+ * Schedules the next meeting again after a change of settings or members. If the node no longer takes part in meetings,
+ * it leaves its unlisted values to anti-entropy.
+ */
 export const reschedule = (state: State, env: Env): State => {
   if (!Schedule.meets(state, env)) {
-    // Publishes go on, and what they have listed stays true.
+    // A node that publishes goes on doing so without meetings, so its record of listed items stays valid.
     const listed = state.options.publishes ? state.meetings.listed : Listed.none
     const next = updateMeetings(state, { dueMs: undefined, hosting: undefined, listed })
     return update(next, { unlisted: Unlisted.none })
@@ -55,7 +61,10 @@ export const reschedule = (state: State, env: Env): State => {
   return updateMeetings(state, { dueMs })
 }
 
-/** Reads the meeting clock. If it has gone back, every timer that was set by it would wait for as long as it was wrong, so they start again. */
+/**
+ * Reads the meeting clock. If the clock has gone back, every timer that was set by it would fire late by that amount.
+ * So the node then resets its meetings and comparisons, and schedules them again.
+ */
 export const advanceClock = (state: State, env: Env): State => {
   const clock = MeetingClock.read(state.clock, env.now, env.wall)
   if (clock === state.clock) return state
@@ -65,8 +74,9 @@ export const advanceClock = (state: State, env: Env): State => {
 }
 
 /**
- * A host that does not know the latencies admits no guest that is this late: the guest's clock is behind. Otherwise a
- * clock that shows 1970 would keep its meeting open for years.
+ * A host without a measurement of the latencies extends its wait for each guest. It refuses a guest that seems this
+ * late, because that guest's clock must be behind. Otherwise a guest whose clock shows 1970 would keep the meeting open
+ * for years.
  */
 const maxLatenessMs = 20 * Wait.initialWaitMs
 
@@ -80,7 +90,7 @@ const open = (beginMs: number, waitMs: number | undefined): Hosting => ({
   reportedMs: []
 })
 
-/** Sends items to the hosts of a meeting. A node that is a host itself opens the meeting. */
+/** Sends items to the hosts of a meeting. If this node is one of the hosts, it also opens the meeting. */
 const sendArrival = (state: State, items: ReadonlyArray<Item>, beginMs: number, env: Env): Step => {
   const { selection, settings } = state
   const { hosted, hosting, waitMs } = state.meetings
@@ -116,7 +126,7 @@ const noteUnanswered = ({ selection, settings }: State, brought: Unlisted.Brough
   return Output.note(`no answer from ${[...hosts].join()}: ${outcomes.join(", ")}`)
 }
 
-/** Goes to a meeting with the unlisted items that are due. */
+/** Attends a meeting: sends its hosts the unlisted items that are due. */
 const attend = (before: State, beginMs: number, env: Env): Step => {
   const brought = Unlisted.bring(before.unlisted, {
     beginMs,
@@ -132,8 +142,9 @@ const attend = (before: State, beginMs: number, env: Env): Step => {
 }
 
 /**
- * Goes to the meeting that is due, unless this node would come too late, as after a pause. But it skips only one. On a busy machine it may
- * be too late for many, and a late guest costs less than values that nobody else has.
+ * Attends the meeting that is due, unless this node would arrive too late, as after a pause. It never skips two
+ * meetings in a row. On a busy machine it might be too late for many meetings, and arriving late is better than keeping
+ * values that no other node has.
  */
 const attendIfDue = (state: State, env: Env): Step => {
   const { dueMs, hasMissed, waitMs = Wait.initialWaitMs } = state.meetings
@@ -145,10 +156,11 @@ const attendIfDue = (state: State, env: Env): Step => {
   return [updateMeetings(state, { dueMs: Schedule.nextMeetingMs(state, nowMs), hasMissed: true }), []]
 }
 
-/** The meeting that a guest joins; undefined if its list has gone, or the guest's clock is wrong. */
+/** The meeting that an arriving guest joins. Undefined if that meeting is closed, or if the guest's clock is wrong. */
 const meetingFor = ({ meetings, settings }: State, beginMs: number, latenessMs: number): Hosting | undefined => {
   const { hosted, hosting, waitMs } = meetings
-  // A guest is early only if its clock is so far ahead that no peer follows it.
+  // This node's clock has just been advanced to the guest's. So the lateness is negative only if the guest's clock is
+  // more than a day ahead, which no peer follows.
   if (latenessMs < 0 || beginMs < hosted.beginMs) return undefined
   const isListed = beginMs === hosted.beginMs
   // If more guests are late than were in time, the latencies have changed.
@@ -167,7 +179,7 @@ export const onArrival = (received: State, arrival: Arrival, guest: NodeId, env:
   const before = observeClock(received, beginMs)
   const latenessMs = before.clock.timeMs - beginMs
   const meeting = meetingFor(before, beginMs, latenessMs)
-  // The values of a guest that joins no meeting go to this node's next one.
+  // If the guest joins no meeting, this node brings the guest's values to the next meeting itself.
   const notBeforeMs = meeting === undefined ? -Infinity : Schedule.listDeadlineMs(before, beginMs)
   const [stored, merged] = Ingest.storeUnlisted(before, values, notBeforeMs, env)
   const state =
@@ -177,7 +189,10 @@ export const onArrival = (received: State, arrival: Arrival, guest: NodeId, env:
   return [state, Ingest.countDuplicates(merged)]
 }
 
-/** If a guest has just missed the list, this node reports at its next meeting how late it was. */
+/**
+ * Records a guest that missed the list of this node's last hosted meeting. In its next arrival, this node reports how
+ * long it should have waited.
+ */
 const recordLateGuest = (state: State, beginMs: number, latenessMs: number): State => {
   const { hosted } = state.meetings
   if (beginMs !== hosted.beginMs) return state
@@ -185,7 +200,7 @@ const recordLateGuest = (state: State, beginMs: number, latenessMs: number): Sta
   return updateMeetings(state, { hosted: { ...hosted, latenessesMs, hasReport: true } })
 }
 
-/** A guest has come in time. `known` is what it has brought that this node had already. */
+/** Adds a guest that has come in time to the meeting. `known` has the guest's items that this node already had. */
 const admitGuest = (
   state: State,
   meeting: Hosting,
@@ -206,13 +221,15 @@ const admitGuest = (
     }
   })
 
-/** Adds those of the known items that are listed at this node, each once. */
+/** Adds to `repeats` the `known` items that are already listed at this node, without duplicates. */
 const addRepeats = (state: State, repeats: ReadonlyArray<Item>, known: ReadonlyArray<Item>): ReadonlyArray<Item> => {
   const listed = new Set([...repeats, ...Unlisted.items(state.unlisted)].map(({ hash }) => hash))
   return [...repeats, ...known.filter(({ hash }) => !listed.has(hash) && listed.add(hash))]
 }
 
-/** How long hosts should have waited, as far as the host of this meeting knows; undefined if it cannot tell. */
+/**
+ * How long a host should wait, from this host's own measurement and its guests' reports. Undefined if there is neither.
+ */
 const measureWait = (
   { beginMs, guests, isGuess, reportedMs, waitMs }: Hosting,
   nowMs: number,
@@ -225,7 +242,10 @@ const measureWait = (
   return Wait.combine(ownMs === undefined ? reportedMs : [...reportedMs, ownMs], attendance)
 }
 
-/** The host sends the list to everybody. If all of it was listed already, only to its guests. */
+/**
+ * Ends the meeting by sending its list to all nodes. If the meeting has no item that is still unlisted, the list goes
+ * only to the guests.
+ */
 const sendList = (before: State, hosting: Hosting, env: Env): Step => {
   const { meetings, settings } = before
   const { beginMs, guests, isGuess, repeats } = hosting
@@ -286,26 +306,33 @@ export const dueMs = (state: State): number => Math.min(state.meetings.dueMs ?? 
 /** Sends the list that is due, and goes to the meeting that is due. */
 export const onTick = (state: State, env: Env): Step => {
   const attended = andThen(sendListIfDue(state, env), (next) => attendIfDue(next, env))
-  // A node that comes late to a meeting of its own, whose wait is short, sends the list at once.
+  // If this node has just opened its own meeting so late that the wait is already over, it sends the list at once.
   return andThen(attended, (next) => sendListIfDue(next, env))
 }
 
-/** The end of input: a host sends its list, and a node that has sent its values nowhere yet brings them to the present hosts. */
+/**
+ * Handles the end of the node's input. A host sends its list at once. Any other node that has values which it has sent
+ * nowhere yet brings them to the hosts of the latest meeting.
+ */
 export const flush = (state: State, env: Env): Step => {
   const hasUnsent = state.settings.fanout === 0 && Unlisted.hasUnsent(state.unlisted)
   const attended: Step =
     state.meetings.hosting === undefined && hasUnsent ? attend(state, Schedule.lastMeetingMs(state), env) : [state, []]
-  // No tick will come when the wait is over.
+  // No further tick will come, so a host cannot wait for its guests.
   return andThen(attended, (next) =>
     next.meetings.hosting === undefined ? [next, []] : sendList(next, next.meetings.hosting, env)
   )
 }
 
-/** `gossip` of kind `list`: the values of a meeting or of a publish, and what was listed at the sender before. */
+/**
+ * `gossip` of kind `list`: stores the values of a meeting or of a publish. If the list has the sender's digest, this
+ * node compares it with its own.
+ */
 export const onList = (received: State, list: List, host: NodeId, env: Env): Step => {
   const { earlier, meeting, needed, values, wait } = list
   const before = observeClock(received, meeting + wait)
-  // A meeting in the future comes from a broken clock, which no peer follows.
+  // A meeting can lie in the future only if the sender's clock is more than a day ahead, which no peer follows. Its
+  // values count as listed now.
   const [stored, merged] = Ingest.storeListed(before, values, Math.min(meeting, before.clock.timeMs))
   const state =
     needed === undefined ? stored : updateMeetings(stored, { waitMs: Wait.adapt(stored.meetings.waitMs, needed) })

@@ -1,5 +1,6 @@
 /**
- * Sends items to peers: in messages of bounded size, with a request for an acknowledgement if some of them need one.
+ * Sends items to peers, in messages of bounded size. A message that carries an unacknowledged write also asks for an
+ * acknowledgement.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { Output } from "../../runtime/parts/Output.ts"
@@ -15,15 +16,18 @@ import * as Legacy from "./Legacy.ts"
 /** All other nodes. */
 export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.filter((node) => node !== self)
 
-/** Whether a member has not been heard for seconds. */
+/** Whether a member is unresponsive: no message from it has arrived for seconds, but it is not yet declared dead. */
 export const isSilent = ({ link }: Pick<Env, "link">, peer: NodeId): boolean =>
   link?.peers?.get(peer)?.isSilent === true
 
-/** The peers that satisfy a condition; all if none does. */
+/** The peers that satisfy a condition, or all peers if none satisfies it. */
 export const prefer = (peers: ReadonlyArray<NodeId>, holds: (peer: NodeId) => boolean): ReadonlyArray<NodeId> =>
   peers.some(holds) ? peers.filter(holds) : peers
 
-/** Chooses a random peer for a pull or an acknowledgement. */
+/**
+ * Chooses a random peer for a pull or an acknowledgement. It avoids unresponsive peers if it can, and then peers that
+ * run a version before 0.3.0.
+ */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
   const heard = prefer(peers, (peer) => !isSilent(state, peer))
   const candidates = prefer(heard, (peer) => Legacy.isModern(state, peer))
@@ -62,7 +66,8 @@ export const sendItems = (
   for (const values of Batches.chunkPacked(items, boundsOf(state))) {
     const to = from + values.length
     const [next, body] = requestAck(state, bodyOf(values, to === items.length), items.slice(from, to), receivers, env)
-    // Batch by batch, because a body that goes to many nodes in a row is encoded and printed once.
+    // Each batch goes to all receivers before the next batch does, because consecutive messages with the same body are
+    // encoded and printed only once.
     for (const receiver of receivers) outputs.push(send(receiver, body))
     state = next
     from = to
@@ -70,13 +75,16 @@ export const sendItems = (
   return [countSent(state, outputs.length), outputs]
 }
 
-/** Publishes of this span of time count as one meeting, so that a node need not remember each of them. */
+/**
+ * All publishes within one time slot of this length count as one meeting, so that a node need not remember each publish
+ * separately (see Listed.ts).
+ */
 const slotMs = 20
 
-/** The meeting that a publish belongs to if it is sent now, in ms of the meeting clock. */
+/** The start of the present time slot, in ms of the meeting clock. A publish names it as its meeting. */
 export const publishSlotMs = ({ clock }: State): number => Math.floor(clock.timeMs / slotMs) * slotMs
 
-/** Sends items to the address of all nodes, as a list. */
+/** Publishes items as a `gossip` of kind `list`. `all` is the address that reaches all nodes. */
 export const publish = (state: State, all: NodeId, items: ReadonlyArray<Item>, env: Env): Step => {
   const meeting = publishSlotMs(state)
   const wait = state.clock.timeMs - meeting

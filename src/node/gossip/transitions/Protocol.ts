@@ -1,5 +1,6 @@
 /**
- * The gossip protocol for any replica: which transition handles which event. A component adds its clients' requests.
+ * The entry points of the gossip protocol, for any replica: this module says which transition handles which event. The
+ * components of the set and of the map call it, and handle their clients' requests themselves.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { Health, Link } from "../../runtime/transport/Link.ts"
@@ -34,8 +35,8 @@ export const write = (state: State, values: ReadonlyArray<Value>, env: Env): Ste
     : [Publish.enqueue(state, values, env), []]
 
 /**
- * A write that every node would derive by itself, such as an expiry. It is spread, but nothing is lost if no peer gets
- * it.
+ * Like {@link write}, for a write that any other node could also make by itself, such as the removal of an expired key.
+ * Nothing is lost if no peer gets such a write, so the node does not wait for an acknowledgement.
  */
 export const derive = (state: State, values: ReadonlyArray<Value>, env: Env): Step => {
   const [next, outputs] = write(state, values, env)
@@ -67,7 +68,9 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
       AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, peer, env) : state, offer, peer, env),
     gossip_pull: (request) => PullServer.onRequest(state, request, peer, env),
     gossip_page: (page) => {
-      // A late page counts too: a node with a backlog gets no others, and its peers do better.
+      // Any page (pull response) from an up-to-date peer resets the count of timeouts, even a page that comes too late.
+      // A node with a backlog gets only late pages, and must not conclude that its peers hang. See
+      // `Assessment.hasBetterPeer`.
       const answered = page.current ? updatePulls(state, { timeouts: 0 }) : state
       return (page.id === Renewal.requestId ? Renewal.onAnswer : Pull.onPage)(answered, page, peer, env)
     },
@@ -76,7 +79,7 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
   })
 }
 
-/** Takes several transitions, one after the other. */
+/** Combines several transitions into one that runs them in order. */
 const inOrder =
   (...transitions: ReadonlyArray<(state: State, env: Env) => Step>) =>
   (state: State, env: Env): Step =>
@@ -93,14 +96,14 @@ export const onTick = inOrder(
   Delivery.onTick
 )
 
-/** The end of input: what was never sent is sent now. */
+/** Handles the end of the node's input: sends the items that have not been sent anywhere yet. */
 export const onEnd = inOrder(Publish.flush, Meetings.flush)
 
 /** Sends the batches that need not wait any longer. */
 export const flush = (state: State, env: Env): Step =>
   andThen(env.more === true ? [state, []] : Forwarding.flush(state, env), (next) => Publish.flushIfDue(next, env))
 
-/** Takes a transition at the time of `env`, and then flushes. */
+/** Advances the meeting clock to the time of `env`, runs `transition`, and then sends the batches that are due. */
 export const step = (before: State, env: Env, transition: (state: State) => Step): Step => {
   const [state, outputs] = transition(Meetings.advanceClock(before, env))
   if (state.unforwarded.length === 0 && state.publishing.items.length === 0) return [state, outputs]
@@ -126,13 +129,16 @@ export const onMembers = (before: State, env: Env): Step => {
   return Pull.onMembers(Delivery.onMembers(AntiEntropy.compareNow(state, env), before.link, env), before.link, env)
 }
 
-/** The error with which a node answers `configure` if it was told to. */
+/** The error with which a node answers `configure` if it was started with `--refuse-configure`. */
 export const configureRefusal = {
   code: ErrorCode.notSupported,
   text: "configure: this node was started with --refuse-configure; restart it with other settings instead"
 }
 
-/** `configure`: the given settings override those of the given profile, or else the present ones. */
+/**
+ * `configure`: starts from the given profile, or from the present settings if no profile is given, and applies the
+ * given settings.
+ */
 export const reconfigure = (state: State, { profile, ...changes }: typeof Configure.Type, env: Env): State => {
   const settings = Settings.change(profile === undefined ? state.settings : Settings.profiles[profile], changes)
   // As at startup, naming a profile or a fanout switches from publishing to gossip among random peers.
@@ -148,7 +154,10 @@ export const reconfigure = (state: State, { profile, ...changes }: typeof Config
 export const onDrain = (before: State, env: Env, isDurable: boolean): Step =>
   andThen(Publish.flush(Meetings.advanceClock(before, env), env), (state) => Delivery.beginDrain(state, isDurable, env))
 
-/** When the next tick is due, in ms of `Env.now`; infinite if none is. `awakeMs` is when the node handled its first message. */
+/**
+ * When the next tick is due, in ms of `Env.now`; infinite if no tick is needed. `awakeMs` is when the node handled its
+ * first message.
+ */
 export const dueMs = (state: State, awakeMs: number): number => {
   const { leadMs, timeMs } = state.clock
   if (state.unforwarded.length > 0) return timeMs - leadMs
@@ -165,7 +174,7 @@ export const dueMs = (state: State, awakeMs: number): number => {
   return Math.ceil(Math.min(byMeetingClock - leadMs, Math.max(own, timeMs - leadMs)))
 }
 
-/** Whether the replica has caught up, and what a shutdown would lose. */
+/** What the replica reports to the node: whether it is up to date, and how many writes a shutdown would lose. */
 export const health = (
   state: State,
   readiness = Assessment.assess(state),
@@ -187,6 +196,6 @@ export const health = (
 export const unconfirmedCount = (state: State): number =>
   Math.max(Unlisted.size(state.unlisted), Delivery.pendingCount(state))
 
-/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
+/** For how long the oldest unconfirmed item has been waiting, in ms. `nowMs` is a time of `Env.now`. */
 export const lagMs = (state: State, nowMs: number): number =>
   Math.max(0, nowMs - Math.min(Unlisted.oldestMs(state.unlisted), Delivery.pendingSinceMs(state)))

@@ -1,7 +1,9 @@
 /**
- * Publishing: where one message reaches all nodes, a node sends its clients' writes once, and anti-entropy repairs what is lost.
+ * Publishing: if the transport can reach all nodes with one message, a node sends its clients' writes once, to all.
+ * Anti-entropy repairs what is lost.
  *
- * On the wire a publish is the list of a meeting without guests. So every version stores its values as listed, and sends them nowhere.
+ * On the wire, a publish looks like the list of a meeting without guests. So nodes of every version store its values as
+ * listed, and do not pass them on.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/parts/Component.ts"
@@ -14,9 +16,12 @@ import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 
 /**
- * The least time between two publishes, of which the smaller has this many items. Every message costs each receiver a step, so a node
- * lingers, as Nagle's algorithm does, and longer while the load lasts: at 500 writes a second, for about 30 ms. An idle node publishes at
- * once. A burst after a pause, and a lone write after a burst, wait 4 ms at most.
+ * The least time between two publishes. `itemCount` is the size of the previous batch or of the next batch, whichever
+ * is smaller.
+ *
+ * Every message costs each receiver a step, so a busy node waits to collect more writes, as Nagle's algorithm does. At
+ * 500 writes a second it waits about 30 ms. An idle node publishes at once. A burst after a lone write, and a lone
+ * write after a burst, wait 4 ms at most.
  */
 const lingerMs = (itemCount: number): number => Math.min(4 * itemCount, 8 * Math.sqrt(itemCount), 80)
 /** A batch of this size is sent at once. */
@@ -39,8 +44,8 @@ export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): 
 }
 
 /**
- * Publishes the batch now. It does so even without a known peer, because one may have subscribed while its heartbeat is
- * still in transit.
+ * Publishes the batch now. It does so even if the node knows no peer, because a peer may already have subscribed while
+ * its first heartbeat is still in transit.
  */
 export const flush = (before: State, env: Env): Step => {
   const { link, meetings, publishing } = before

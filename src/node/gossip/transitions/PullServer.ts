@@ -1,8 +1,11 @@
 /**
- * The peer's side of a pull: it answers each request with a page.
+ * The serving side of a pull: this node answers each `gossip_pull` with a page, which is a response of bounded size.
  *
- * A replica with removals serves all pages of a pull from one snapshot. Otherwise a write during the pull could put its removal into a later
- * page, and its replacement into an earlier one. States are immutable, so a snapshot costs only what has been replaced since.
+ * A replica with removals (the map) serves all pages of a pull from one snapshot. Without a snapshot, suppose that a
+ * key is overwritten during the pull. The new version might belong to a page that was already sent, and the removal of
+ * the old version to a page still to come. The pulling node would then get the removal without the replacement.
+ *
+ * States are immutable, so a snapshot costs only the memory of the items that have been replaced since it was taken.
  */
 import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -24,14 +27,17 @@ import * as Ingest from "./Ingest.ts"
 /** A snapshot is dropped this long after its last request: longer than the largest page takes on the slowest link. */
 const snapshotTimeoutMs = 20_000
 
-/** The state that a request asks for; undefined if this node no longer has it. */
+/**
+ * The state of the replica to serve a request from, given the digest of the snapshot that the request asks for.
+ * Undefined if this node no longer has that snapshot.
+ */
 const findSnapshot = ({ snapshots, store }: State, digest: Digest.Digest | undefined): Replica | undefined => {
   if (digest === undefined || store.removals === undefined || Digest.equals(store.digest, digest)) return store
   const found = snapshots.find((snapshot) => Digest.equals(snapshot.store.digest, digest))
   return found && store.removals.rewindTo(found.store)
 }
 
-/** `gossip_pull`. */
+/** `gossip_pull`: answers with one page, and keeps a snapshot if further requests may need it. */
 export const onRequest = (before: State, request: typeof GossipPull.Type, peer: NodeId, env: Env): Step => {
   const { buckets, full = false, id, max_bytes = Infinity, snapshot, up_to } = request
   const found = findSnapshot(before, snapshot)

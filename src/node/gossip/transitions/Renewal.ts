@@ -1,8 +1,12 @@
 /**
- * Renews the lease of a node that hears no equal digest in time: the one that publishes the digests, for one. It asks a random ready peer for
- * its digest, and pulls if that differs. The request is a pull of no buckets, which needs no state at either end and holds up no repair.
+ * Renews the lease (see Currency.ts) of a node that has not received an equal digest in time. That happens, for
+ * example, to the node that publishes the digests, because nobody answers an equal digest.
  *
- * A node also asks the peers that it takes to be ahead. After its own pause it may have all their writes, but a quiet peer would not prove that.
+ * The node asks a random ready peer for its digest, and pulls if the digest differs. The request is a `gossip_pull`
+ * without buckets, so it needs no state at either node, and does not hold up a repair.
+ *
+ * A node also asks the peers that it believes to be ahead. After a pause, the node may have handled all their writes,
+ * but a peer that sends nothing more would never prove that.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
@@ -14,15 +18,22 @@ import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** The id of the request, which no pull has. */
+/** The id of every renewal request. No real pull uses this id. */
 export const requestId = 0
 
-/** The least time between two requests, so that a few dead peers cost no lease. A peer that is not ahead gets one a second at most, on average. */
+/**
+ * The least time between two requests. It is short, so that the node can try a few dead peers before its lease runs
+ * out. With fewer than four peers, `dueMs` uses a longer interval, so that a peer that is not ahead gets at most one
+ * request a second on average.
+ */
 const minIntervalMs = 250
 
 const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency.leaseMs + Currency.renewAfterMs
 
-/** The peers that may only seem to be ahead. No digest agrees while a value is too large, and a legacy peer cannot answer. */
+/**
+ * The peers that seem to be ahead, and whose digests could show that they no longer are. There are none while an item
+ * is too large for a message, because no digest can be equal then. Peers before 0.3.0 cannot answer the request.
+ */
 const peersToRecheck = (state: State): ReadonlyArray<NodeId> =>
   Schedule.repairs(state) && Currency.tooLargeLabels(state).size === 0
     ? Currency.peersAhead(state).filter((peer) => Legacy.isModern(state, peer) && !Outbound.isSilent(state, peer))
@@ -36,10 +47,11 @@ export const dueMs = (state: State): number => {
   return Math.max(peersToRecheck(state).length > 0 ? -Infinity : leaseDueMs(state), lease.askedMs + intervalMs)
 }
 
-/** Asks a peer, if that is due. */
+/** Asks a peer for its digest, if a request is due. */
 export const onTick = (state: State, env: Env): Step => {
   if (dueMs(state) > env.now) return [state, []]
-  // The lease comes first, or a peer that does not answer would cost it.
+  // Renewing the lease takes priority over rechecking. Otherwise a peer that seems to be ahead and never answers would
+  // get all requests, and the lease would run out.
   const ahead = peersToRecheck(state)
   const candidates = Outbound.peersOf(env).filter((peer) =>
     leaseDueMs(state) <= env.now ? state.link?.peers?.get(peer)?.current === true : ahead.includes(peer)
@@ -49,7 +61,7 @@ export const onTick = (state: State, env: Env): Step => {
   return [updateLease(state, { askedMs: env.now }), peer === undefined ? [] : [send(peer, request)]]
 }
 
-/** The answer of a peer. */
+/** Handles a peer's answer: an equal digest renews the lease, and any other answer starts a pull. */
 export const onAnswer = (state: State, { confirmed }: Page, peer: NodeId, env: Env): Step => {
   const verified = Currency.verify(state, peer, confirmed)
   if (verified !== undefined) return [verified, []]

@@ -17,19 +17,19 @@ export const nextMeetingMs = ({ settings: { meeting_ms } }: State, afterMs: numb
 export const lastMeetingMs = ({ clock, settings: { meeting_ms } }: State): number =>
   Math.floor(clock.timeMs / meeting_ms) * meeting_ms
 
-/** When the list of a meeting must have arrived. */
+/** By when a guest expects the list of the meeting that begins at `beginMs`. */
 export const listDeadlineMs = ({ meetings, settings }: State, beginMs: number): number =>
   beginMs + Wait.listTimeoutMs(meetings.waitMs ?? Wait.initialWaitMs, settings.attendance)
 
 /**
- * A node compares at most once in this many meeting intervals. While values spread, every list carries a digest, so a further comparison
- * would be a message for nothing. The quarter is for the time that a list takes.
+ * The interval between comparisons is at least this many meeting intervals. While values spread, every list carries a
+ * digest, so a separate comparison would waste a message. The extra quarter gives the list time to arrive.
  */
 export const meetingsPerComparison = 1.25
 
 /** Whether anti-entropy is on. */
 export const repairs = ({ settings }: State): boolean => settings.repair_interval_ms > 0
 
-/** The base interval of comparisons. */
+/** The interval between digest comparisons, before any backoff. */
 export const comparisonIntervalMs = ({ publishing, settings }: State): number =>
   Math.max(settings.repair_interval_ms, meetingsPerComparison * settings.meeting_ms) * (1 + publishing.jitter)

@@ -1,8 +1,10 @@
 /**
- * Repair by IBLTs (see Reconciliation): under Maelstrom for small differences, and with legacy peers for all.
+ * Repair by IBLT (invertible Bloom lookup table; see Reconciliation.ts). Nodes use it for small differences under
+ * Maelstrom, and for differences of any size with legacy peers, which run a version before 0.3.0.
  *
- * When a partition heals, many nodes find the same difference to the same host at once. The host reconciles with the first of them, sends
- * the others what it sends the first, and lists what the first has sent to everybody else.
+ * When a partition heals, one host's list shows the same difference to many nodes at once. Nodes with equal digests
+ * form a *group*, and the host reconciles only with the first of them. It sends the rest of the group the same values
+ * as the first. It sends the values that it gets from the first to all nodes outside the group, as a list.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { Output } from "../../runtime/parts/Output.ts"
@@ -25,13 +27,16 @@ import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** A step lists or sends at most this many values at once. Beyond it, repair goes in pages. */
+/**
+ * A step sends at most this many values to a peer; more are pushed in pages. If a set is larger than this and the peer
+ * can pull, the nodes also use a pull instead of sending all the set's hashes.
+ */
 const maxValuesPerStep = 10_000
 
 /** The largest IBLT decodes a difference of about this size. */
 const maxDecodable = 1000
 
-/** A peer's answer is expected within this many waits of a host. */
+/** A peer's answer is expected within this multiple of a host's wait. */
 const waitsPerAnswer = 2.5
 
 const answerTimeoutMs = ({ meetings }: State): number =>
@@ -46,8 +51,9 @@ const sideOf = (state: State): Reconciliation.Side => ({
 const maxHashesPerStep = 250_000
 
 /**
- * Continues with `next` once the replica's IBLT is up to date. If more was learned since the last repair than a step may add, it adds a
- * slice and drops this comparison, as if its message were lost. The next one goes on from there.
+ * Brings the replica's IBLT up to date, and continues with `next`. If more hashes are missing from the IBLT than one
+ * step may add, it adds only that many and skips this comparison, as if the message had been lost. The next comparison
+ * goes on from there.
  */
 const withIblt = (state: State, next: (state: State) => Step): Step => {
   const { repair, store } = state
@@ -61,7 +67,10 @@ const withIblt = (state: State, next: (state: State) => Step): Step => {
 const sendSummary = (peer: NodeId, summary: Reconciliation.Summary, confirmed?: Digest.AsOf): Output<Sent> =>
   send(peer, { type: "gossip_sketch", ...summary, confirmed, pulls: true })
 
-/** Begins a reconciliation. `ours` is this node's digest if it differs from that in a host's list. */
+/**
+ * Begins a reconciliation by sending a peer the first summary. `ours` is this node's digest, and is given only if the
+ * cause is a different digest in a host's list.
+ */
 export const begin = (state: State, peer: NodeId, minDifference: number, ours?: Digest.AsOf): Step =>
   withIblt(state, (before) => {
     const summary = Reconciliation.begin(sideOf(before), minDifference, boundsOf(before).message_bytes)
@@ -76,7 +85,10 @@ export const begin = (state: State, peer: NodeId, minDifference: number, ours?: 
 const sendRepair = (peer: NodeId, messages: ReadonlyArray<Value>, want: ReadonlyArray<number>): Output<Sent> =>
   send(peer, { type: "gossip_repair", messages, want })
 
-/** Sends a peer the values with these hashes, and asks it for those in `want`: in the last message with values, as far as that fits. */
+/**
+ * Sends a peer the values with these `hashes`, and asks it for the values with the hashes in `want`. The request shares
+ * the last message with values if it fits there.
+ */
 const repairPeer = (
   state: State,
   peer: NodeId,
@@ -100,7 +112,7 @@ const repairPeer = (
 const liveGroups = (state: State): ReadonlyArray<Group> =>
   state.repair.groups.filter(({ expiresMs }) => state.clock.timeMs < expiresMs)
 
-/** The group for which the host reconciles with this peer. */
+/** The group whose first peer is `peer`, if there is one. */
 const groupOf = (state: State, peer: NodeId): Group | undefined => liveGroups(state).find(({ first }) => first === peer)
 
 const putGroup = (state: State, group: Omit<Group, "expiresMs">): State =>
@@ -111,7 +123,7 @@ const putGroup = (state: State, group: Omit<Group, "expiresMs">): State =>
     ]
   })
 
-/** Repairs a peer, and the others of its group, which lack the same values. */
+/** Sends a peer the values that it lacks. If the peer is the first of a group, the rest of the group gets them too. */
 const repairGroup = (
   state: State,
   peer: NodeId,
@@ -130,13 +142,16 @@ const repairGroup = (
 /** Whether a summary covers all hashes. */
 const isComplete = ({ parts }: Reconciliation.Summary): boolean => parts === 1
 
-/** Leaves a difference to a pull, by the node that has fewer values. */
+/** Switches from IBLTs to a pull. The node with fewer values pulls, so this node either pulls or sends an offer. */
 const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeId, env: Env): Step =>
   Reconciliation.hashCount(summary) >= state.store.size
     ? Pull.enqueue(state, { peer, mayOffer: true }, env)
     : [state, [send(peer, { type: "gossip_offer" })]]
 
-/** `gossip_sketch`: the peer is sent what it lacks and asked for the rest, or it gets summaries that show more. */
+/**
+ * `gossip_sketch`: decodes the difference, sends the peer the values that it lacks, and asks for the values that this
+ * node lacks. If the difference is too large to decode, it answers with more detailed summaries, or switches to a pull.
+ */
 export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
   const { pulls = false } = summary
   const isUnderWay = Pull.isTransferring(received) || Legacy.isPushingTo(received, peer)
@@ -181,8 +196,9 @@ const answerSummary = (
 }
 
 /**
- * A peer has sent values that this node had missed, so the next difference is another one. Unless the peer is the host that everybody
- * reconciles with at present, another one is likely, and the next comparison comes soon.
+ * A peer has sent values that this node had missed. That repair is over, so the next differing digest may start
+ * another. More values are likely to be missing, so the next comparison comes soon. That is not needed if the peer is
+ * the host whose list started the repair, because all nodes are reconciling with that host.
  */
 const onRepaired = (state: State, peer: NodeId): State => {
   if (peer === state.repair.host) return updateRepair(state, { busyUntilMs: -Infinity })
@@ -209,10 +225,13 @@ const listToOthers = (
 }
 
 /**
- * `gossip_repair`: values are stored, and the peer is sent what it wants.
- *
- * What a host sends was listed to everybody, and what a joiner is sent is old news. What the first of a group sends is listed to everybody
- * else at once. Everything else is brought to the next meeting, or forwarded if this node takes no part in meetings.
+ * `gossip_repair`: stores the values, and sends the peer the values that it asks for. The first of these cases that
+ * applies decides how the new values are passed on:
+ * - This node takes no part in meetings, and is not catching up. It forwards the values.
+ * - The sender is the first peer of a group. This node sends the values to all nodes outside the group, as a list.
+ * - This node is catching up, or the sender is the host whose list started the repair. The other nodes have already
+ *   been sent the values, so they are not passed on.
+ * - Otherwise this node brings the values to the next meeting.
  */
 export const onRepair = (before: State, { messages, want }: typeof GossipRepair.Type, peer: NodeId, env: Env): Step => {
   const sendWanted = (state: State): Step => repairGroup(state, peer, want, [], env)
