@@ -1,9 +1,11 @@
 /**
- * Exponential backoff of comparisons, as in Trickle (RFC 6206).
- *
- * The interval doubles with every peer whose digest is equal, and anything new resets it. So does a long silence, for as long as it
- * lasts: a node that hears from nobody may be partitioned. Silence never makes a node back off, because a lost message is silent too.
- * Only a comparison postpones the next one: if news did, busy clients would postpone it for ever.
+ * Exponential backoff of digest comparisons, as in Trickle (RFC 6206).
+ * - The interval doubles each time a peer's digest is equal.
+ * - A new item resets the interval to its base. It never postpones a comparison that is already scheduled, or else busy
+ *   clients would postpone it for ever.
+ * - Getting no answer does not lengthen the interval, because the digest or the answer may have been lost.
+ * - A node that has received nothing from any peer for a long time may be partitioned. It compares at the base interval
+ *   until a peer's message arrives.
  */
 
 /** All times are in ms of the meeting clock. */
@@ -12,15 +14,16 @@ export interface Backoff {
   readonly factor: number
   /** When the next comparison is due. */
   readonly dueMs: number
-  /** When a peer was last heard from. */
+  /** When a message from any peer last arrived. */
   readonly peerSeenMs: number
 }
 
 /** The longest interval, as a multiple of the base interval. */
 export const maxFactor = 32
 /**
- * After this many base intervals without a message from any peer, a node may be partitioned. At the longest interval, a healthy node
- * hears nothing for four of them one time in 55, and for eight one time in 3,000.
+ * After this many base intervals without a message from any peer, a node may be partitioned. The limit is eight of the
+ * longest intervals. A healthy, idle node receives nothing for that long one time in 3,000. For four of the longest
+ * intervals, it would be one time in 55.
  */
 export const silenceIntervals = 8 * maxFactor
 
@@ -31,7 +34,10 @@ export const start = (nowMs: number, baseMs: number): Backoff => ({
   peerSeenMs: nowMs
 })
 
-/** Something new was learned: back to the base interval. The next comparison may come sooner than before, but not later. */
+/**
+ * Goes back to the base interval, because the node has learned something new. The next comparison may come sooner than
+ * it was scheduled, but not later.
+ */
 export const reset = (backoff: Backoff, nowMs: number, baseMs: number): Backoff => {
   const dueMs = Math.min(backoff.dueMs, nowMs + baseMs)
   return backoff.factor === 1 && backoff.dueMs === dueMs ? backoff : { ...backoff, factor: 1, dueMs }
@@ -46,8 +52,9 @@ export const startWithin = (nowMs: number, baseMs: number, delayMs: number): Bac
   start(nowMs, Math.min(baseMs, delayMs))
 
 /**
- * A peer's digest was equal. The next comparison is postponed, but not at the longest interval: a peer that compares often would
- * postpone it for ever, and never back off itself because nobody compares with it.
+ * Doubles the interval, because a peer's digest was equal, and postpones the next comparison. At the longest interval
+ * the comparison is not postponed. Otherwise a peer that compares often would keep this node from ever sending its
+ * digest, and that peer would never get the equal digest that makes it back off too.
  */
 export const increase = (backoff: Backoff, nowMs: number, baseMs: number): Backoff => {
   const factor = Math.min(2 * backoff.factor, maxFactor)
@@ -55,21 +62,27 @@ export const increase = (backoff: Backoff, nowMs: number, baseMs: number): Backo
   return { factor, dueMs: factor > backoff.factor ? dueMs : Math.min(backoff.dueMs, dueMs), peerSeenMs: nowMs }
 }
 
-/** This node's digest, or an equal one, has gone to all nodes. They need one at short intervals to stay current, so there is no further backoff. */
+/**
+ * This node's digest, or an equal digest, has been published to all nodes. The interval is then twice the base and
+ * grows no further, because nodes need frequent digests to renew their leases.
+ */
 export const afterPublish = (nowMs: number, baseMs: number): Backoff => ({
   factor: 2,
   dueMs: nowMs + 2 * baseMs,
   peerSeenMs: nowMs
 })
 
-/** A peer was heard from. */
+/** Records that a message from some peer has arrived. */
 export const markPeerSeen = ({ dueMs, factor }: Backoff, nowMs: number): Backoff => ({
   factor,
   dueMs,
   peerSeenMs: nowMs
 })
 
-/** A comparison was sent. A node that may be partitioned compares at the base interval until it hears from a peer. */
+/**
+ * Schedules the next comparison after this node has sent its digest. A node that may be partitioned compares at the
+ * base interval until a peer's message arrives.
+ */
 export const onSent = (backoff: Backoff, nowMs: number, baseMs: number): Backoff => {
   const mayBePartitioned = nowMs - backoff.peerSeenMs > silenceIntervals * baseMs
   return { ...backoff, dueMs: nowMs + (mayBePartitioned ? baseMs : backoff.factor * baseMs) }

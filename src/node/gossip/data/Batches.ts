@@ -12,7 +12,7 @@ import { type Packed, unpack } from "./Packed.ts"
 export interface Bounds {
   /** At least 1. */
   readonly message_values: number
-  /** The line feed included. A value that is larger has a message of its own. */
+  /** The most bytes in a message, including its line feed. A value that exceeds this gets a message of its own. */
   readonly message_bytes: number
 }
 
@@ -33,7 +33,7 @@ export const roomBytes = ({ message_bytes }: Pick<Bounds, "message_bytes">): num
 /** How many bytes a value takes in a batch. */
 export const bytesOf = (value: Value): number => byteLength(print(value)) + separatorBytes
 
-/** An upper bound of {@link bytesOf}, for which scalars need not be printed. */
+/** An upper bound of {@link bytesOf} that is cheap to compute, because it does not print scalars. */
 const maxBytesOf = (value: Value): number => {
   switch (typeof value) {
     case "number":
@@ -78,7 +78,10 @@ export const chunk = <A extends Value>(values: ReadonlyArray<A>, bounds: Bounds)
   return fitsAtOnce ? [values] : [...chunkLazily(values, bounds, bytesOf)]
 }
 
-/** As {@link chunk}. A character of a packed value takes at most three bytes in a message, so most values need not be printed again. */
+/**
+ * Like {@link chunk}, for packed values. A character of a packed value takes at most three bytes in a message. That
+ * bound usually shows that all values fit, so they need not be printed again to be measured.
+ */
 export const chunkPacked = (
   all: ReadonlyArray<{ readonly packed: Packed; readonly value?: Value }>,
   bounds: Bounds

@@ -1,8 +1,8 @@
 /**
- * A fingerprint of a set: the number of its values and the sum of their hashes.
+ * A digest is a fingerprint of a set: the number of its values and the sum of their hashes.
  *
- * The sum does not depend on the order of insertion, and adding a value costs one hash. Two different sets collide with a
- * probability of 2^−52. The hash is not cryptographic: it does not protect against a malicious sender.
+ * The sum does not depend on the order of insertion, and adding a value costs one hash. Two different sets collide with
+ * a probability of 2^−52. The hash is not cryptographic: it does not protect against a malicious sender.
  */
 import { key, type Value } from "../../protocol/Value.ts"
 
@@ -13,7 +13,7 @@ export interface Digest {
   readonly sum: number
 }
 
-/** The digest of what was listed up to a time, in ms of the meeting clock. */
+/** The digest of the items that were listed (sent to all nodes) up to the time `up_to`, in ms of the meeting clock. */
 export interface AsOf extends Digest {
   readonly up_to: number
 }
@@ -21,7 +21,7 @@ export interface AsOf extends Digest {
 /** Hashes and their sums are below this, so that adding two of them is exact in a float. */
 export const modulus = 2 ** 52
 
-/** Addition modulo 2^52. It has no branch, because sums of hashes would take each side at random. */
+/** Addition modulo 2^52. It avoids a branch, which the CPU could not predict because sums of hashes are random. */
 export const plus = (a: number, b: number): number => a + b - modulus * Math.floor((a + b) / modulus)
 
 /** Subtraction modulo 2^52. */

@@ -1,9 +1,9 @@
 /**
  * The grow-only set of values (a G-Set), in the order in which they were learned.
  *
- * A set is immutable: it is a view of the first `size` values of an append-only log. Merging into the newest view appends to the log,
- * which later views share; merging into an older view copies its part of the log first. The log hashes each value once, and
- * indexes it by that hash.
+ * A set is immutable: it is a view of the first `size` values of an append-only log. Merging into the newest view
+ * appends to the log, which later views share. Merging into an older view copies its part of the log first. The log
+ * hashes each value once, and indexes it by that hash.
  */
 import * as JsonText from "../../protocol/JsonText.ts"
 import type { Value } from "../../protocol/Value.ts"
@@ -15,13 +15,13 @@ import * as Packed from "./Packed.ts"
 import type { Item, Merged, Replica } from "./Replica.ts"
 import { Summaries } from "./Summaries.ts"
 
-/** At most what the log and its index take for each value, with the spare room of their arrays. */
+/** The most heap that the log and its index take for each value, including the spare capacity of their arrays. */
 const overheadBytes = 56
 
 /** How much of the heap a value takes in a set. */
 export const heapBytesOf = (packed: Packed.Packed): number => overheadBytes + Packed.heapBytes(packed)
 
-/** A rough size of a printed number. Those are stored without their text. */
+/** A rough size of a number as JSON. It is an estimate, because numbers are stored without their text. */
 const bytesPerScalar = 8
 
 /** How many values one block of printed text holds. */
@@ -35,7 +35,7 @@ class Log {
   /** The text of all full blocks, so that a `read` prints only what is new. V8 keeps it as a rope until it is read. */
   #blocks = ""
   #valuesInBlocks = 0
-  /** The text of each value after the last full block, as far as values were printed. */
+  /** The text of each value after the last full block, up to the last value that has been printed. */
   #tail: Array<string> = []
 
   /** The position of a value, or {@link none}. */
@@ -138,7 +138,7 @@ export class GSet implements Replica {
     return { replica, fresh, known, dropped }
   }
 
-  /** The beginning of the value. */
+  /** A set's values have no keys, so the label is the first 40 characters of the value's JSON. */
   labelOf(value: Value): string {
     return `${JsonText.printCompact(value).slice(0, 40)}…`
   }
@@ -195,7 +195,7 @@ export class GSet implements Replica {
     this.#ownLog().summaries.updateIblt(Math.min(count, this.size))
   }
 
-  /** The invariant that is broken if this set follows another one, as a sentence: a set only grows. */
+  /** Checks the invariant that a set only grows, given the set before a step. Returns a sentence if it is violated. */
   violations(before: GSet): ReadonlyArray<string> {
     if (this.size < before.size) return [`the set shrank from ${before.size} to ${this.size} values`]
     const [earlier, later] = [before.#log.values, this.#log.values]

@@ -1,8 +1,9 @@
 /**
- * The positions of an append-only log by their hashes: a chained hash table in typed arrays. Mutable.
+ * Finds the positions in an append-only log by their hashes: a chained hash table in typed arrays. Mutable.
  *
- * It grows by linear hashing (Litwin 1980): every append splits one chain, so none rehashes the table. A chain holds the hashes with the
- * same low bits, and so does a bucket of repair. So the table lists a bucket's hashes without a trie.
+ * The table grows by linear hashing (Litwin 1980): every append splits one chain, so no append rehashes the whole
+ * table. A chain holds the hashes with the same low bits, and repair defines its buckets by low bits too (see
+ * HashTrie.ts). So the table can list the hashes of a bucket without a trie.
  */
 import { type Bucket, modulusOf } from "./HashTrie.ts"
 
@@ -32,14 +33,14 @@ export class HashIndex {
     return this.#hashes.subarray(from, to)
   }
 
-  /** A position with this hash, or {@link none}. Pass it as `after` to get the next one. */
+  /** A position with this hash, or {@link none}. To get the next such position, pass the result as `after`. */
   find(hash: number, after: number = none): number {
     let position = after === none ? this.#first(this.#chainOf(hash)) : this.#next(after)
     while (position !== none && this.#hashes[position] !== hash) position = this.#next(position)
     return position
   }
 
-  /** Adds the position `size`. */
+  /** Adds a hash at the next position, which is `size`. */
   append(hash: number): void {
     if (this.size + 1 === this.#heads.length) this.#grow()
     this.#hashes[this.size] = hash
@@ -72,7 +73,7 @@ export class HashIndex {
     return this.#links[position] ?? none
   }
 
-  /** The remainder modulo twice the modulus if that chain exists already, else that modulo the modulus. */
+  /** The chain of a hash: `hash % (2 * modulus)` if that chain exists already, and otherwise `hash % modulus`. */
   #chainOf(hash: number): number {
     const chain = hash & (2 * this.#modulus - 1)
     return chain <= this.size ? chain : chain - this.#modulus
@@ -84,7 +85,7 @@ export class HashIndex {
     this.#heads[chain] = position
   }
 
-  /** Fills the new last chain from the one that has held its hashes so far. */
+  /** Adds a chain at the end, and moves its hashes there from the chain that has held them so far. */
   #split(): void {
     if (this.size === 2 * this.#modulus) this.#modulus *= 2
     const chain = this.size - this.#modulus

@@ -2,15 +2,16 @@
  * A Merkle trie over 52-bit hashes: every node has the digest of all hashes below it. So the digest of a bucket costs
  * O(log n), and no insertion ever rehashes more than one leaf.
  *
- * The trie is persistent, with transients as Clojure has them: an update copies the nodes on its path, except those that the same
- * {@link Owner} has created, which it changes in place. To keep a version, never use its owner again. The versions of a leaf share its arrays
- * for as long as they only append.
+ * The trie is persistent, with transients as in Clojure. An update copies the nodes on its path, but changes in place
+ * the nodes that were created under the same {@link Owner}. So to keep a version of the trie unchanged, never use its
+ * owner again. Successive versions of a leaf share the same arrays for as long as updates only append to them.
  */
 import * as Digest from "./Digest.ts"
 
 /**
- * The hashes with the remainder r modulo m, where m is a power of 16, written as m + r. So 1 is all hashes, and 16 to 31 are its
- * sixteenths. Buckets are part of the wire protocol.
+ * A bucket is the set of hashes for which `hash % m === r`, where m is a power of 16. It is written as the number m +
+ * r. So bucket 1 has all hashes, and buckets 16 to 31 each have a sixteenth of them. Buckets are part of the wire
+ * protocol.
  */
 export type Bucket = number
 
@@ -31,7 +32,7 @@ export const modulusOf = (bucket: Bucket): number => {
 export const isBucket = (number: number): boolean =>
   Number.isSafeInteger(number) && number >= root && number < 2 * modulusOf(number)
 
-/** The buckets that a bucket is split into. None if it has room for a single hash only. */
+/** The 16 sub-buckets of a bucket. A bucket that covers only a single hash has none. */
 export const split = (bucket: Bucket): ReadonlyArray<Bucket> => {
   const modulus = modulusOf(bucket)
   if (modulus === Digest.modulus) return []
@@ -48,12 +49,18 @@ export interface HashTrie<A> {
   sum: number
   /** Undefined in a leaf. */
   children: Array<HashTrie<A>> | undefined
-  /** Only a leaf has hashes, and an item for each. Its later versions append to the same arrays, so only the first `count` are its own. */
+  /**
+   * Only a leaf has hashes, and an item for each hash. Later versions of the leaf append to the same arrays, so only
+   * the first `count` entries belong to this version.
+   */
   hashes: Array<number>
   items: Array<A>
 }
 
-/** A leaf with more hashes is split. Smaller leaves would take more memory than their items, larger ones longer to copy. */
+/**
+ * A leaf with more hashes than this is split. With smaller leaves, the trie would take more memory than its items.
+ * Larger leaves would take longer to copy.
+ */
 const maxLeafSize = 128
 
 /** The empty trie. It has no owner, so it is never mutated. */
@@ -73,7 +80,7 @@ const itemsOf = <A>({ count, items }: HashTrie<A>): Array<A> => items.slice(0, c
 
 const insertAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, item: A, owner: Owner): HashTrie<A> => {
   const node = editable(trie, owner)
-  // The arrays of `empty` stay empty, and those that another version has appended to are copied.
+  // Copy the arrays before appending if they belong to `empty`, or if another version has already appended to them.
   if (node.children === undefined && (node.count === 0 || node.count < node.hashes.length)) {
     node.hashes = hashesOf(node)
     node.items = itemsOf(node)

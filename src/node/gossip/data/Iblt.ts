@@ -1,10 +1,14 @@
 /**
- * An invertible Bloom lookup table (IBLT) of a set of hashes; a sketch, on the wire. The difference of two IBLTs decodes to the
- * difference of the sets. So its size depends on how much the sets differ, not on how large they are.
+ * An invertible Bloom lookup table (IBLT) of a set of hashes. Messages call it a sketch. The difference of two IBLTs
+ * decodes to the difference of the two sets. So the size that an IBLT needs depends on how much the sets differ, not on
+ * how large they are.
  *
- * Every hash is added to one cell of each of three tables. What both sets have cancels in the subtraction. A cell that then holds a
- * single hash reveals it, and peeling that hash off its other cells reveals more.
- * Eppstein, Goodrich, Uyeda, Varghese: What's the Difference? Efficient Set Reconciliation without Prior Context (2011).
+ * Every hash is added to one cell in each of three tables. When one IBLT is subtracted from another, the hashes that
+ * both sets have cancel out. A cell that then holds a single hash reveals that hash, and removing the hash from its
+ * other two cells reveals further hashes.
+ *
+ * See Eppstein, Goodrich, Uyeda, Varghese: What's the Difference? Efficient Set Reconciliation without Prior Context
+ * (2011).
  */
 import { minus, plus } from "./Digest.ts"
 
@@ -17,11 +21,11 @@ export interface Difference {
   readonly theirs: ReadonlyArray<number>
 }
 
-/** Decodes a difference of 30 nineteen times out of twenty. */
+/** An IBLT of this size decodes a difference of 30 hashes in 19 of 20 cases. */
 export const smallCellCount = 60
-/** Decodes a difference of 1,000 nearly always. It is 80 kB as JSON. */
+/** An IBLT of this size nearly always decodes a difference of 1,000 hashes. It takes 80 kB as JSON. */
 export const largeCellCount = 1920
-/** The sizes that nodes send, unless their messages are too small. */
+/** The sizes of the IBLTs that nodes send, unless the size limit of a message is too low for the large IBLT. */
 export const cellCounts: ReadonlyArray<number> = [smallCellCount, largeCellCount]
 
 const tables = 3
@@ -64,7 +68,10 @@ export const insertAll = (cells: Array<number>, hashes: ArrayLike<number>): void
   for (let index = 0; index < hashes.length; index++) change(cells, hashes[index] ?? 0, 1)
 }
 
-/** The IBLT of a set of hashes in `cellCount` cells, rounded down to a multiple of the three tables; at least three. */
+/**
+ * The IBLT of a set of hashes. `cellCount` is rounded down to a multiple of three, the number of tables, and is at
+ * least three.
+ */
 export const make = (hashes: ArrayLike<number>, cellCount: number): Array<number> => {
   const cells = Array.from({ length: Math.max(1, Math.floor(cellCount / tables)) * tables * numbersPerCell }, () => 0)
   insertAll(cells, hashes)
@@ -72,8 +79,8 @@ export const make = (hashes: ArrayLike<number>, cellCount: number): Array<number
 }
 
 /**
- * The IBLT of the same set in `cellCount` cells, which must be a multiple of three that divides the present number. A hash's cell in a
- * table is a remainder, so cells with equal remainders add up.
+ * Shrinks an IBLT to `cellCount` cells, which must be a multiple of three and divide the present number of cells. A
+ * hash's cell is chosen modulo the size of its table, so the cells with equal remainders are simply added up.
  */
 export const fold = (cells: Cells, cellCount: number): Cells => {
   const folded = make([], cellCount)
@@ -100,8 +107,8 @@ export const hashCount = (cells: Cells): number =>
   cells.reduce((sum, number, offset) => (offset % numbersPerCell === 0 ? sum + number : sum), 0) / tables
 
 /**
- * The difference of two sets, from IBLTs with equally many cells. Undefined if there are too few cells: about two thirds as many
- * hashes as cells can be decoded.
+ * The difference of two sets, from IBLTs with equally many cells. Undefined if there are too few cells: about two
+ * thirds as many hashes as cells can be decoded.
  */
 export const difference = (ours: Cells, theirs: Cells): Difference | undefined => {
   const cells = ours.map((number, offset) =>

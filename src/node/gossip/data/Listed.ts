@@ -1,17 +1,19 @@
 /**
- * What recent meetings have listed, so that a node can compute its digest as of a past time.
+ * Records which items each recent meeting has listed, so that a node can compute its digest as of a past time.
  *
- * The present digests of two nodes differ all the time, by what is in flight. So they compare what was listed up to the same
- * time, early enough for all lists to have arrived. Then a difference is a loss. If several meetings list the same item, the
- * earliest counts, whichever list comes first. A publish counts as a meeting.
+ * The present digests of two busy nodes always differ, because of the items in flight. So nodes compare only the items
+ * that were listed up to some past time, which is so long ago that all those lists have arrived. A difference then
+ * means that a message was lost. If several meetings list the same item, the earliest meeting counts, in whatever order
+ * the lists arrive. A publish counts as a meeting.
  *
- * The digest as of a time is that of all listed items, less what later meetings have listed. So only recent meetings are kept.
+ * The digest as of a time is the digest of all listed items, minus the items of the meetings after that time. So only
+ * recent meetings need to be kept.
  */
 import * as Chunk from "effect/Chunk"
 import * as Digest from "./Digest.ts"
 import type { Item } from "./Replica.ts"
 
-/** An item without its value, which the replica may have dropped since. */
+/** An item's hash and digest, without its value. The value is not kept, because the replica may have dropped it. */
 type Delta = Omit<Item, "packed">
 
 /** What the meeting that begins at `beginMs` has listed. */
@@ -21,7 +23,9 @@ interface Meeting {
   readonly digest: Digest.Digest
 }
 
-/** All listed items that are not in here were listed earlier. Times are in ms of the meeting clock. */
+/**
+ * The recent meetings. A listed item that is in none of them was listed earlier. Times are in ms of the meeting clock.
+ */
 export interface Listed {
   /** No digest as of an earlier time is known. */
   readonly validFromMs: number
@@ -29,20 +33,23 @@ export interface Listed {
   readonly meetings: ReadonlyArray<Meeting>
 }
 
-/** A meeting is forgotten once it is neither among this many latest ones nor within {@link minWindowMs} of the latest. */
+/** A node keeps the latest 100 meetings, and more if they all fall within {@link minWindowMs}. */
 const minMeetings = 100
 const minWindowMs = 5000
-/** Peers choose the times of their lists, so the window alone bounds nothing. */
+/** A hard limit. Peers choose the times in their lists, so any number of meetings could fall within the window. */
 const maxMeetings = 1000
 
 /** No meeting has listed anything. */
 export const none: Listed = { validFromMs: -Infinity, meetings: [] }
 
-/** How many of the meetings have begun by a time. That is usually recent, so the search begins at the end. */
+/** How many of the meetings have begun by `timeMs`. That time is usually recent, so the search begins at the end. */
 const countUpTo = (meetings: ReadonlyArray<Meeting>, timeMs: number): number =>
   meetings.findLastIndex(({ beginMs }) => beginMs <= timeMs) + 1
 
-/** The digest of what was listed up to a time; undefined if that is too long ago. `all` is that of what is listed by now. */
+/**
+ * The digest of the items that were listed up to `timeMs`; undefined if that time is before `validFromMs`. `all` is the
+ * digest of all items that are listed by now.
+ */
 export const asOf = (listed: Listed, all: Digest.Digest, timeMs: number): Digest.Digest | undefined => {
   const { meetings, validFromMs } = listed
   if (timeMs < validFromMs) return undefined
@@ -78,8 +85,9 @@ const insert = (listed: Listed, added: Meeting): Listed => {
 }
 
 /**
- * Adds what the meeting that begins at `beginMs` has listed: the `fresh` items, which were not listed so far, and those with the
- * `known` hashes, which a later meeting may have listed already.
+ * Records what the meeting that begins at `beginMs` has listed. `fresh` has the items that were not listed before.
+ * `known` has the hashes of items that the node already had. If a later meeting has listed one of those, the item moves
+ * to this earlier meeting.
  */
 export const add = (
   listed: Listed,
@@ -101,8 +109,10 @@ export const add = (
 }
 
 /**
- * The invariants that are broken if `after` follows `before`, one sentence each: no meeting has listed an unlisted item, and all
- * meetings together no more than the replica's digest counts.
+ * Checks two invariants after a step, and returns one sentence for each violation:
+ * - No item is both in a meeting's list and unlisted.
+ * - The items of the meetings and the unlisted items together number at most `total`, the count of the replica's
+ *   digest.
  */
 export const violations = (
   before: Listed,
@@ -118,7 +128,7 @@ export const violations = (
   if (after === before || unlisted.length === 0) return []
   const hashes = new Set(unlisted.map(({ hash }) => hash))
   const broken: Array<string> = []
-  // Both lists are in order of time, so one pass finds the meetings that are new or have changed.
+  // Both arrays of meetings are in order of time, so one pass finds the meetings that are new or have changed.
   let index = 0
   for (const meeting of after.meetings) {
     while ((before.meetings[index]?.beginMs ?? Infinity) < meeting.beginMs) index++

@@ -59,8 +59,9 @@ const countOf = (text: string, character: string): number => {
 export const textHeapBytes = (text: string): number => headerBytes + (/[^\0-\xff]/.test(text) ? 2 : 1) * text.length
 
 /**
- * How much of V8's heap a value counts for. Usually that is its text. But a megabyte of `{},` is twenty when it is parsed, as it is to be
- * sent or read. Such a value counts for that much.
+ * How much of V8's heap a value counts for. Usually that is the size of its text. But a value is parsed whenever it is
+ * sent or read, and many small arrays or objects then take far more: 1 MB of `{},` becomes 20 MB. Such a value counts
+ * for its parsed size.
  */
 export const heapBytes = (packed: Packed): number => {
   if (typeof packed !== "string") return headerBytes

@@ -1,9 +1,11 @@
 /**
- * Set reconciliation by Merkle trie, one bounded page at a time. It finds a difference of any size, at a cost that follows the
- * difference. Meyer: Range-Based Set Reconciliation (2023).
+ * Set reconciliation by Merkle trie. It finds a difference of any size, at a cost that grows with the difference. See
+ * Meyer: Range-Based Set Reconciliation (2023).
  *
- * The puller sends its digests of some buckets. For each that differs, the peer sends the items that the puller lacks if it can tell
- * which, and otherwise its digests of the 16 sub-buckets. The puller goes on with those that differ.
+ * Hashes are grouped into buckets (see HashTrie.ts). The pulling node sends its digests of some buckets, and the peer
+ * answers with a *page*, a response of bounded size. For each bucket that differs, the peer sends the missing items if
+ * it can tell which they are, or the whole bucket if that is cheap. Otherwise it sends its digests of the 16
+ * sub-buckets, and the pulling node then asks for the sub-buckets that differ.
  */
 import { byteLength } from "../../protocol/JsonText.ts"
 import * as Batches from "./Batches.ts"
@@ -20,11 +22,11 @@ export type Split = ReadonlyArray<number>
 
 /** The answer to a request for some buckets. */
 export interface Page {
-  /** How many of the buckets it covers, from the first on. The puller asks again for the others. */
+  /** How many of the requested buckets the page answers, counted from the first. The puller asks again for the rest. */
   readonly covered: number
   readonly items: ReadonlyArray<Packed>
   readonly splits: ReadonlyArray<Split>
-  /** The labels of the items that are left out for their size. */
+  /** The labels of the items that are left out because they are too large for a message. */
   readonly omitted: ReadonlyArray<string>
 }
 
@@ -32,16 +34,16 @@ export interface Page {
 const maxPageBytes = 128 * 1024
 const maxPageValues = 4096
 
-/** The most that a printed {@link BucketDigest} and a printed {@link Split} take. */
+/** The most bytes that a {@link BucketDigest} and a {@link Split} take as JSON. */
 const bucketDigestBytes = 50
 const splitBytes = 500
 
-/** How many buckets a request has at most. Their splits fill a page. */
+/** The most buckets in one request. If the peer splits all of them, the splits about fill a page. */
 export const maxBuckets = 256
 
 /**
- * A bucket is sent whole if the puller has at most this share of it: identifying that share would cost more bytes than
- * resending it.
+ * A bucket is sent whole if the puller has at most this share of its items. Finding out which items the puller has
+ * would cost more bytes than sending them again.
  */
 const maxRedundancy = 1 / 4
 
@@ -51,7 +53,7 @@ export const boundsOf = ({ message_bytes, message_values }: Batches.Bounds): Bat
   message_values: Math.min(message_values, maxPageValues)
 })
 
-/** The puller's request for the first of these buckets. */
+/** The puller's request: its digests of as many of these buckets as fit into one request, from the first on. */
 export const request = (
   replica: Replica,
   buckets: ReadonlyArray<HashTrie.Bucket>,
@@ -63,8 +65,8 @@ export const request = (
   })
 
 /**
- * If this replica has exactly one item more than the peer in a bucket, the difference of their sums is that item's
- * hash.
+ * If this replica has exactly one item more than the other node in a bucket, returns that item's hash, which is the
+ * difference of the two sums. Otherwise it returns undefined.
  */
 const soleSurplus = (replica: Replica, ours: Digest.Digest, theirs: Digest.Digest): number | undefined => {
   const { count, sum } = Digest.without(ours, theirs)
@@ -81,7 +83,7 @@ interface Answer {
   readonly wastedBytes: number
 }
 
-/** From this many items on, their mean size predicts that of their bucket. */
+/** Once this many items of a bucket are measured, their mean size is used to estimate the size of the whole bucket. */
 const sampleSize = 16
 
 /** Measures items, and stops early if they are likely to take more than `maxBytes`. */
@@ -127,7 +129,10 @@ const answerBucket = (
   return { hashes: [], split, bytes: splitBytes, wastedBytes: bytes }
 }
 
-/** The peer's answer to a request. An item of more than `maxItemBytes`, which the transport does not carry any more, is left out. */
+/**
+ * The peer's answer to a request. An item of more than `maxItemBytes` is left out. Such an item can exist if the
+ * transport's size limit was higher when the item was written.
+ */
 export const answer = (
   replica: Replica,
   buckets: ReadonlyArray<BucketDigest>,
@@ -149,13 +154,15 @@ export const answer = (
     omitted.push(...(next.omitted ?? []))
     bytes += next.bytes
     wastedBytes += next.wastedBytes
-    // The work of a step is bounded, not only its result.
+    // Measuring items takes time even if they are not sent, so that work is bounded too.
     if (wastedBytes > roomBytes) break
   }
   return { covered, items: replica.select(hashes), splits, omitted }
 }
 
-/** The sub-buckets in which the peer may have an item that this replica lacks. */
+/**
+ * Given a peer's split of a bucket, returns the sub-buckets in which the peer may have an item that this replica lacks.
+ */
 export const differing = (
   replica: Replica,
   [bucket = HashTrie.root, ...numbers]: Split

@@ -1,17 +1,20 @@
 /**
- * Set reconciliation by IBLTs: it finds a small difference in one round trip, and it is all that nodes before 0.3.0 speak.
+ * Set reconciliation by IBLT (see Iblt.ts). It finds a small difference in one round trip, and it is the only kind of
+ * repair that nodes before 0.3.0 support.
+ * 1. Node A sends node B an IBLT of the hashes of its listed values.
+ * 2. B decodes the difference, sends the values that A lacks, and asks by hash for the values that B lacks.
+ * 3. If the IBLT is too small to decode, B instead answers with a larger IBLT of its own, and the roles are swapped.
+ * 4. If that IBLT is too small as well, A sends all its hashes. If they are very many, A splits them into 32 parts, and
+ *    sends an IBLT of each part.
  *
- * One node sends an IBLT of the hashes of its listed values. The other decodes the difference, sends what the first lacks and asks
- * for the rest by hash. If the IBLT is too small, the other answers with a larger one of its own. If that is too small as well, all
- * hashes are listed or, if they are very many, IBLTs of 32 parts follow. Every message stands alone, so a lost one only costs the
- * time until the next comparison.
+ * Every message can be handled on its own, so a lost message costs only the time until the next comparison.
  */
 import * as Digest from "./Digest.ts"
 import * as HashTrie from "./HashTrie.ts"
 import * as Iblt from "./Iblt.ts"
 import type { Replica } from "./Replica.ts"
 
-/** The hashes with the remainder `part` modulo `parts`. */
+/** A part of the hash space: the hashes for which `hash % parts === part`. */
 interface Part {
   readonly part: number
   readonly parts: number
@@ -35,7 +38,10 @@ const bytesPerCell = 42
 const hashesPerCell = 2
 /** Into how many parts a part is split if its difference is too large for one message. */
 const partsPerSplit = 32
-/** The share of a message that is filled with hashes: parts are of equal size only on average. */
+/**
+ * The share of a message that is planned to be filled with hashes. The rest is a margin, because parts are of equal
+ * size only on average.
+ */
 const fillFactor = 0.8
 
 const everything: Part = { part: 0, parts: 1 }
@@ -67,15 +73,16 @@ const summarise = (side: Side, { part, parts }: Part, cellCount: number): Summar
 }
 
 /**
- * How many cells fit into a message. It is a multiple of the three tables, so that an IBLT has exactly as many: one that came out
- * smaller would be answered with a larger one for ever.
+ * How many cells the largest IBLT in a message has. The number is a multiple of three, because `Iblt.make` rounds down
+ * to such a multiple. If an IBLT came out smaller than this number, `canGrow` would always hold, and two nodes would
+ * answer each other's IBLTs for ever.
  */
 const maxCellCount = (messageBytes: number): number =>
   Math.max(Iblt.smallCellCount, Math.min(Iblt.largeCellCount, 3 * Math.floor(messageBytes / (3 * bytesPerCell))))
 
 /**
- * The first summary, for a peer whose set differs by at least `minDifference` values. It takes at most `messageBytes`, unless not even
- * the smallest IBLT fits.
+ * The first summary, for a peer whose set differs by at least `minDifference` values. It takes at most `messageBytes`,
+ * unless not even the smallest IBLT fits.
  */
 export const begin = (side: Side, minDifference: number, messageBytes: number): Summary =>
   summarise(
@@ -102,13 +109,13 @@ const split = (count: number, { part, parts }: Part): ReadonlyArray<Part> =>
   Array.from({ length: count }, (_, index) => ({ part: part + index * parts, parts: parts * count }))
 
 /**
- * The answer to an IBLT that was too small: a larger one; or else all hashes of its part, or IBLTs of smaller parts if those take fewer
- * bytes.
+ * The answer to an IBLT that was too small to decode. It is a larger IBLT, if one fits into a message. Otherwise it is
+ * either all hashes of that IBLT's part, or IBLTs of smaller parts, whichever takes fewer bytes.
  */
 export const refine = (side: Side, summary: Summary, messageBytes: number): ReadonlyArray<Summary> => {
   const cellCount = maxCellCount(messageBytes)
   if (canGrow(summary, messageBytes)) return [summarise(side, summary, cellCount)]
-  // No node sends an IBLT of a part that does not exist, or that is too small to be split.
+  // No correct node sends an IBLT of a part that does not exist, or that is too small to be split. Ignore it.
   if (summary.part >= summary.parts || summary.parts * partsPerSplit > Digest.modulus) return []
   const hashes = hashesIn(side, summary)
   const bytes = (hashes.length * bytesPerCell) / hashesPerCell

@@ -1,9 +1,9 @@
 /**
- * What gossip replicates: a CRDT whose state is made of items. An item is a JSON value that is true by itself, so items may be lost,
- * duplicated and reordered.
+ * What gossip replicates: a CRDT whose state is made of items. An item is a JSON value that can be merged on its own,
+ * whichever other items have arrived. So items may be lost, duplicated and reordered.
  *
- * Forwarding, publishing, meetings and repair know a replica by this interface alone. They do not know what its items mean, nor
- * whether one makes another obsolete.
+ * Forwarding, publishing, meetings and repair know a replica by this interface alone. They do not know what its items
+ * mean, nor whether one item makes another obsolete.
  */
 import type { Value } from "../../protocol/Value.ts"
 import type { Digest } from "./Digest.ts"
@@ -11,71 +11,94 @@ import type { Bucket } from "./HashTrie.ts"
 import type { Cells } from "./Iblt.ts"
 import type { Packed } from "./Packed.ts"
 
-/** An item that a replica has merged. As a digest, it is what the item has added to the replica's. */
+/** An item that a replica has merged. Its `count` and `sum` are what the item has added to the replica's digest. */
 export interface Item extends Digest {
   /** Identifies the item at every node. */
   readonly hash: number
-  /** It may be printed only when it is read, from a parsed value that takes much more memory. */
+  /**
+   * The item's stored form. This may be a getter that prints the text on demand, and so keeps alive a parsed value that
+   * takes much more memory. See {@link toRetained}.
+   */
   readonly packed: Packed
-  /** That parsed value, if the item still has it. To send it then takes no second copy. */
+  /** The parsed value, if the item still has it. Sending the item then needs no second copy. */
   readonly value?: Value
 }
 
-/** The item in a form that may be kept for long: with its text, and nothing else. */
+/** A copy of the item without its parsed value, so that keeping it for a long time takes little memory. */
 export const toRetained = ({ count, hash, packed, sum }: Item): Item => ({ hash, packed, count, sum })
 
 /** The result of a merge. */
 export interface Merged<Next extends Replica = Replica> {
-  /** The replica itself if no item was new. */
+  /** The replica after the merge. It is the same object if no item was new. */
   readonly replica: Next
   /** The items that have changed the replica, in the order given. */
   readonly fresh: ReadonlyArray<Item>
-  /** The items that it had already. */
+  /** The items that the replica already had. */
   readonly known: ReadonlyArray<Item>
   /** The items that were left out for lack of memory. */
   readonly dropped: ReadonlyArray<Value>
 }
 
 /**
- * For a replica in which items make others obsolete. A *removal* says that items are obsolete, but not what has replaced them. So it is only
- * safe to merge together with everything that its sender had.
+ * The further operations of a replica in which items make other items obsolete, such as the map.
+ *
+ * A *removal* is an item that says that other items are obsolete, but not what has replaced them. Merged on its own, it
+ * could make a key vanish that was only overwritten. So it is safe to merge a removal only together with everything
+ * else that its sender had.
  */
 export interface Removals {
   readonly isRemoval: (item: Value) => boolean
-  /** Whether the replica has anything under a label. */
+  /** Whether the replica has any item with this label (see `labelOf`). */
   readonly holds: (label: string) => boolean
-  /** The share of some removals that is safe although items with these labels are missing. */
+  /**
+   * Narrows `removals` to this replica's items whose labels are not in `labels`. The result is safe to merge even
+   * though the replacements for those labels are missing.
+   */
   readonly sparing: (removals: ReadonlyArray<Value>, labels: ReadonlySet<string>) => ReadonlyArray<Value>
-  /** An earlier version of the replica, with its items as they would be sent now. */
+  /**
+   * Returns an earlier state of the replica, with its items as they would be sent now. In the map, for example, their
+   * remaining times to live are shorter by now.
+   */
   readonly rewindTo: (earlier: Replica) => Replica
 }
 
 /** One node's copy of a CRDT. Immutable. */
 export interface Replica {
-  /** How many elements it has, as users count them. */
+  /** How many elements the replica has, as users count them: the values of a set, or the keys of a map. */
   readonly size: number
-  /** How much of the heap it takes. */
+  /** How many bytes of the heap the replica takes. */
   readonly heapBytes: number
-  /** How much of that is taken by items that lose against concurrent ones. Default: 0. */
+  /** How many of `heapBytes` are taken by conflicts: items that a concurrent item hides from reads. Default: 0. */
   readonly conflictBytes?: number
-  /** The union of the digests of all items merged. It only grows, and does not depend on their order. */
+  /** The union of the digests of all items ever merged. It only grows, and does not depend on the order of merging. */
   readonly digest: Digest
-  /** Whether it has merged removals that it has not applied yet, so that its items are not up to date. */
+  /** Whether the replica has merged removals that it has not applied yet, so that some of its items are obsolete. */
   readonly hasPendingRemovals?: boolean
   /** Undefined if the replica only grows. */
   readonly removals?: Removals
-  /** What an item is about, as users would name it. Items that replace each other have one label. */
+  /**
+   * An item's *label*: the name by which users would know it, such as its key in the map. Items that replace each other
+   * have the same label.
+   */
   labelOf(item: Value): string
-  /** Merges items, except those that would take it beyond `maxHeapBytes`. */
+  /** Merges items, except those that would take the replica beyond `maxHeapBytes`. */
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged
-  /** The digest of the items in a bucket, of those that make up the present state. It does not visit each item of a large bucket. */
+  /**
+   * The digest of the items in a bucket. Unlike `digest`, it covers only the items of the present state. It is computed
+   * without visiting each item of a large bucket.
+   */
   digestOf(bucket: Bucket): Digest
   /** The hashes of the items in a bucket. */
   hashesIn(bucket: Bucket): ReadonlyArray<number>
   /** The items with these hashes, in the order in which a peer should merge them. */
   select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed>
-  /** An IBLT of all hashes. Only a replica that never drops an item has one; the others repair by pull alone. */
+  /**
+   * An IBLT of all hashes. Only a replica that never removes an item offers this. Other replicas repair by pull alone.
+   */
   iblt?(cellCount: number): Cells
-  /** Does the work of `iblt` for the first `count` items ahead of time. It changes no result. */
+  /**
+   * Adds the first `count` items to the IBLT ahead of time, so that a later call of `iblt` is quick. It changes no
+   * result.
+   */
   prepareIblt?(count: number): void
 }

@@ -1,9 +1,10 @@
 /**
  * Peer sampling without replacement: a shuffled ring, as in SWIM.
  *
- * The peers are shuffled and the list is walked; at its end it is shuffled again. Within a lap each step is a random draw
- * without replacement, so every peer has its turn once a lap and none is unlucky for long. That spreads a value
- * better than independent draws do. In a cluster of thousands, a lap has some peers only.
+ * The node shuffles its peers and walks through the list. One such walk is a *lap*, after which it shuffles again. So
+ * the choice is random, but every peer is chosen once in each lap, and no peer is left out for long. That spreads a
+ * value better than independent random choices do. With more than 1,000 peers, each lap covers only a random sample of
+ * them.
  */
 import { memoize } from "effect/Function"
 import type * as Random from "effect/Random"
@@ -13,7 +14,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 export interface Ring {
   /** The peers, and perhaps the node itself. All nodes of a simulation share this list. */
   readonly nodes: ReadonlyArray<NodeId>
-  /** The node itself, which is no peer. */
+  /** The node itself, which is never chosen. */
   readonly self: NodeId | undefined
   /** How many peers there are, not counting the node itself. */
   readonly size: number
@@ -36,7 +37,10 @@ export const make = (named: ReadonlyArray<NodeId>, self?: NodeId): Ring => {
   return { nodes, self, size, lap: noLap, position: 0, skipped: [] }
 }
 
-/** A lap around more peers would hardly ever end, and shuffling them would dominate the node's running time. */
+/**
+ * The most peers that are shuffled as a whole. A lap around more peers would hardly ever end, and shuffling them would
+ * dominate the node's running time.
+ */
 const maxShuffledPeers = 1000
 
 /** In a larger cluster, each lap is a new random sample of this size. */
@@ -67,8 +71,8 @@ const shuffle = (order: Uint32Array, random: Random.Random): Uint32Array => {
 }
 
 /**
- * The next `count` peers, all different and none of them `except`; fewer only if there are no more. Also the ring after
- * them.
+ * Chooses the next `count` peers, all different and none of them `except`. It returns fewer only if there are no
+ * others. The second result is the ring to use for the next choice.
  */
 export const take = (
   ring: Ring,

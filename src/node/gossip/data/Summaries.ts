@@ -1,18 +1,25 @@
 /**
- * What only repair needs of a log's hashes: the digests of buckets, and IBLTs. Mutable.
+ * The summaries of a set's hashes that only repair needs: the digests of buckets, and IBLTs. Mutable.
  *
- * Appending to the log does not touch them. Each catches up with the log when it is asked for, so a node that never repairs never
- * computes one, and a node that repairs often adds only the hashes that are new.
+ * Appending to the set's log (see GSet.ts) does not update them. A summary is brought up to date only when it is asked
+ * for. So a node that never repairs never computes a summary, and a node that repairs often adds only the new hashes
+ * each time.
  */
 import * as Digest from "./Digest.ts"
 import type { HashIndex } from "./HashIndex.ts"
 import { type Bucket, modulusOf } from "./HashTrie.ts"
 import * as Iblt from "./Iblt.ts"
 
-/** The summaries of a shorter log are computed anew each time. Keeping them would take more memory than its values do. */
+/**
+ * A log with fewer values than this computes its summaries anew each time. Keeping them would take more memory than the
+ * values do.
+ */
 const minSizeToKeep = 4096
 
-/** The digests of the buckets with this modulus are kept. Those of larger buckets are their unions, and smaller ones have few hashes. */
+/**
+ * Digests are kept for the buckets with this modulus. The digest of a larger bucket is a union of kept digests. A
+ * smaller bucket has few hashes, so its digest is computed from them.
+ */
 const keptModulus = 16 ** 4
 
 /** A summary of the first `size` hashes. */
@@ -31,7 +38,7 @@ interface Digests {
 export class Summaries {
   readonly #index: HashIndex
   #digests: Prefix<Digests> | undefined
-  /** The largest IBLT that nodes send. The small one is folded from it. */
+  /** The IBLT of the largest size that nodes send. The small IBLT is derived from it by `Iblt.fold`. */
   #iblt: Prefix<Array<number>> | undefined
 
   constructor(index: HashIndex) {

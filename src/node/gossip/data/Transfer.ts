@@ -1,8 +1,8 @@
 /**
- * What the pages of a pull have brought so far (see Pages). Immutable.
+ * The progress of a pull: what its pages (the peer's responses, see Pages.ts) have brought so far. Immutable.
  *
- * Removals are held back until the last page has come, and are discarded if it does not. So a replica never has a removal without what has
- * replaced the removed item, wherever a transfer breaks.
+ * Removals are held back until the last page has come, and are discarded if it never comes. So wherever a transfer
+ * breaks off, the replica never removes an item without having the item that replaced it.
  */
 import * as Chunk from "effect/Chunk"
 import type { Value } from "../../protocol/Value.ts"
@@ -14,33 +14,42 @@ import type { Merged, Replica } from "./Replica.ts"
 
 /** A transfer in progress. */
 export interface Transfer {
-  /** The buckets that are left, those of the outstanding request first. */
+  /** The buckets that remain to be fetched. The buckets of the outstanding request come first. */
   readonly buckets: ReadonlyArray<HashTrie.Bucket>
   readonly pages: number
-  /** The digest of the peer's state that the pages come from, and whether the peer has lost that state on the way. */
+  /** The digest of the peer's state from which the latest page was served. */
   readonly snapshot: Digest | undefined
+  /** Whether the pages do not all come from one state of the peer, for example because the peer lost its snapshot. */
   readonly isTorn: boolean
   readonly removals: Chunk.Chunk<Value>
   /**
-   * This node's replica at the start. If the transfer lacks items, its removals apply only to what this has: an item that has come since
-   * may be the predecessor of one that is lacking. It keeps replaced items in memory until the transfer ends.
+   * This node's replica at the start of the transfer. If the transfer had to skip items, its removals are applied only
+   * to the items of this baseline. An item that arrived later is spared, because its replacement may be one of the
+   * skipped items. The baseline keeps replaced items in memory until the transfer ends.
    */
   readonly baseline: Replica
-  /** The labels of items that this node has to do without, and whose predecessors the removals must spare. */
+  /**
+   * The labels of the items that the transfer had to skip, for their size or for lack of memory. The removals must
+   * spare this node's older items with these labels.
+   */
   readonly missing: Chunk.Chunk<string>
-  /** The labels of the items that no message can carry, as far as the peer names them; undefined if there are none. */
+  /**
+   * The labels of the items that the peer left out because they are too large for a message. Undefined if it left out
+   * none. A peer before 0.4.0 sends no labels, so the array may be empty.
+   */
   readonly omitted: ReadonlyArray<string> | undefined
   /** Whether this node has dropped items for lack of memory. */
   readonly hasDropped: boolean
-  /** Whether the peer was current at every page, and whether its initial sync was done. */
+  /** Whether the peer was up to date at every page. */
   readonly isPeerCurrent: boolean
+  /** Whether the peer had finished its initial sync at every page. */
   readonly isPeerSynced: boolean
 }
 
 /** A step merges this many removals. */
 const removalsPerStep = 1000
 
-/** A transfer of all that a replica lacks. */
+/** Begins a transfer of all items that the replica `baseline` lacks. */
 export const begin = (baseline: Replica): Transfer => ({
   buckets: [HashTrie.root],
   pages: 0,
@@ -55,10 +64,10 @@ export const begin = (baseline: Replica): Transfer => ({
   isPeerSynced: true
 })
 
-/** Whether an item of a page is held back. */
+/** Whether an item of a page is a removal, and so must be held back. */
 export const isRemoval = ({ baseline }: Transfer, item: Value): boolean => baseline.removals?.isRemoval(item) === true
 
-/** Records a page whose other items have been merged. */
+/** Records a page, and holds back its removals. The caller has already merged the page's other items. */
 export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged, isSynced: boolean): Transfer => {
   const { covered, digest, messages, omitted = 0, omitted_labels = [], splits } = page
   const labels = [...omitted_labels, ...dropped.map((item) => replica.labelOf(item))]
@@ -68,7 +77,7 @@ export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Me
     buckets: [...splits.flatMap((split) => Pages.differing(replica, split)), ...transfer.buckets.slice(covered || 1)],
     pages: transfer.pages + 1,
     snapshot: digest,
-    // A peer that ends its initial sync meanwhile has more than its earlier pages show.
+    // If the peer finishes its initial sync during the transfer, it has more items than its earlier pages showed.
     isTorn: transfer.isTorn || page.torn === true || (isSynced && !transfer.isPeerSynced),
     removals: Chunk.appendAll(transfer.removals, Chunk.fromIterable(removals)),
     baseline: transfer.baseline,
@@ -80,7 +89,10 @@ export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Me
   }
 }
 
-/** All pages have come. Takes a batch of the removals, as far as they are safe to merge. */
+/**
+ * Takes the next batch of removals, once all pages have come. If the transfer had to skip items, the batch is narrowed
+ * to what is safe to merge without them.
+ */
 export const takeRemovals = (transfer: Transfer): readonly [batch: ReadonlyArray<Value>, rest: Transfer] => {
   const { baseline, hasDropped, missing, omitted, removals } = transfer
   const batch = Chunk.toReadonlyArray(Chunk.take(removals, removalsPerStep))

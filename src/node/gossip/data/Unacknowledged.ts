@@ -1,8 +1,9 @@
 /**
- * The writes of this node's clients that no peer has acknowledged yet.
+ * The writes of this node's clients that no peer has acknowledged yet. Times are in ms of `Env.now`.
  *
- * Recent ones are tracked individually, so that they can be retransmitted. Beyond a limit they are only counted, as a
- * overflow, which a peer acknowledges by pulling all that it lacks. Times are in ms of `Env.now`.
+ * Recent writes are tracked individually, so that they can be retransmitted. Beyond a limit, writes move to the
+ * *overflow*, which only counts them. To clear the overflow, the node sends a peer an offer. The peer pulls all that it
+ * lacks, and then acknowledges the offer.
  */
 import * as HashTrie from "./HashTrie.ts"
 import { heapBytes } from "./Packed.ts"
@@ -11,7 +12,7 @@ import { type Item, toRetained } from "./Replica.ts"
 interface Write {
   readonly item: Item
   readonly writtenMs: number
-  /** Orders the writes of one ms. */
+  /** Orders the writes that were made in the same ms. */
   readonly sequence: number
 }
 
@@ -52,7 +53,10 @@ export interface Unacknowledged {
 /** Bounds the memory of a node that is partitioned while its clients go on writing. */
 const maxTracked = { count: 10_000, bytes: 8 * 1024 * 1024 }
 
-/** An acknowledgement of an earlier request is ignored. The writes in it have been retransmitted by then. */
+/**
+ * Only this many of the latest requests are remembered. An acknowledgement of an older request is ignored; its writes
+ * have been retransmitted by then.
+ */
 const maxRequests = 256
 
 const noOverflow: Overflow = { ...zero, offer: undefined }
@@ -70,7 +74,7 @@ export const none: Unacknowledged = {
 /** How many writes are unacknowledged. */
 export const size = ({ overflow, tracked }: Unacknowledged): number => tracked.count + overflow.count
 
-/** When the oldest of them was written; infinite if there is none. */
+/** When the oldest unacknowledged write was made; infinite if there is none. */
 export const oldestMs = ({ overflow, tracked }: Unacknowledged): number =>
   [...HashTrie.values(tracked)].reduce((min, { writtenMs }) => Math.min(min, writtenMs), overflow.oldestMs)
 
@@ -83,7 +87,7 @@ export const untrack = (before: Unacknowledged): Unacknowledged => ({
   overflow: { count: size(before), oldestMs: oldestMs(before), offer: before.overflow.offer }
 })
 
-/** Adds writes to the overflow. An offer that waits does not cover them. */
+/** Adds writes to the overflow. An offer that was sent earlier does not cover them. */
 export const addToOverflow = (before: Unacknowledged, added: Count): Unacknowledged => {
   const { overflow } = before
   return {
@@ -114,17 +118,23 @@ export const add = (before: Unacknowledged, items: ReadonlyArray<Item>, nowMs: n
   return isFull ? untrack(after) : after
 }
 
-/** The tracked writes up to a time, oldest first. */
+/** The tracked writes that were made at or before `timeMs`, oldest first. */
 export const writtenUntil = ({ tracked }: Unacknowledged, timeMs: number): ReadonlyArray<Item> =>
   [...HashTrie.values(tracked)]
     .filter(({ writtenMs }) => writtenMs <= timeMs)
     .toSorted((a, b) => a.sequence - b.sequence)
     .map(({ item }) => item)
 
-/** Ids follow the clock, so that an acknowledgement for an earlier process of this name matches nothing. */
+/**
+ * Ids are derived from the clock, so that a restarted node does not mistake an acknowledgement that was meant for its
+ * previous process for the answer to its own request.
+ */
 const nextId = ({ lastId }: Unacknowledged, nowMs: number): number => Math.max(lastId + 1, Math.floor(nowMs))
 
-/** Registers a message with these items. Its id is undefined if none of them waits for an acknowledgement. */
+/**
+ * Registers a message with these items, and returns the id for its acknowledgement. The id is undefined if none of the
+ * items is a tracked write.
+ */
 export const request = (
   before: Unacknowledged,
   items: ReadonlyArray<Item>,
@@ -136,7 +146,7 @@ export const request = (
   return [id, { ...before, lastId: id, requests: [...before.requests.slice(1 - maxRequests), { id, hashes }] }]
 }
 
-/** Registers an offer to pull. While one waits, it is repeated under the same id. */
+/** Registers an offer to pull, and returns its id. If an earlier offer is still unacknowledged, its id is reused. */
 export const offer = (before: Unacknowledged, nowMs: number): readonly [id: number, after: Unacknowledged] => {
   const { overflow } = before
   if (overflow.offer !== undefined) return [overflow.offer.id, before]

@@ -1,20 +1,26 @@
 /**
- * The items that no host has listed yet.
+ * The *unlisted* items: those that, as far as this node knows, no host has sent to all nodes yet.
  *
- * An item from a client is unlisted, and so is one from a peer that is no host. The node brings it to meetings until a host's list
- * names it.
+ * An item starts as unlisted if it comes from a client, or if a peer has forwarded it or brought it to a meeting. The
+ * node brings the item to meetings until a host's list names it, or until it has used up its attempts.
  */
 import * as Chunk from "effect/Chunk"
 import type { Item } from "./Replica.ts"
 
-/** Items that were learned in a row, and brought to the same meetings. Times of meetings are in ms of the meeting clock. */
+/**
+ * Items that were learned one after another, and have been brought to the same meetings. The times of meetings are in
+ * ms of the meeting clock.
+ */
 interface Cohort {
   readonly items: Chunk.Chunk<Item>
   /** To how many meetings this node has brought them. */
   readonly attempts: number
   /** When the last of these meetings began; −∞ if there was none. */
   readonly lastMeetingMs: number
-  /** They are brought to no meeting that begins earlier. Until then a list is expected, or another node brings them. */
+  /**
+   * The items are not brought to a meeting that begins before this time. Until then, this node expects a list that
+   * names them, or expects another node to bring them.
+   */
   readonly notBeforeMs: number
   /** When the first of them was learned, in ms of `Env.now`. */
   readonly learnedMs: number
@@ -44,11 +50,14 @@ export const hasUnsent = (unlisted: Unlisted): boolean => unlisted.some(({ attem
 export const oldestMs = (unlisted: Unlisted): number =>
   unlisted.reduce((min, { learnedMs }) => Math.min(min, learnedMs), Infinity)
 
-/** When an item may be brought to a meeting at the earliest; infinite if there is none. */
+/** The earliest time at which any of the items may be brought to a meeting; infinite if there are no items. */
 export const earliestMs = (unlisted: Unlisted): number =>
   unlisted.reduce((min, { notBeforeMs }) => Math.min(min, notBeforeMs), Infinity)
 
-/** A cohort with other items. Written out, because Node 20 takes thirty times as long for a spread that replaces a field. */
+/**
+ * A copy of a cohort with other items. The fields are written out, because an object spread that replaces a field takes
+ * thirty times as long on Node 20.
+ */
 const withItems = (cohort: Cohort, others: Chunk.Chunk<Item>): Cohort => {
   const { attempts, lastMeetingMs, learnedMs, notBeforeMs } = cohort
   return { items: others, attempts, lastMeetingMs, notBeforeMs, learnedMs }
@@ -81,11 +90,11 @@ export const resetAttempts = (unlisted: Unlisted): Unlisted =>
 export interface Brought {
   /** The items that are brought, oldest first. */
   readonly items: ReadonlyArray<Item>
-  /** How many of them are retries. */
+  /** How many of `items` were already brought to an earlier meeting. */
   readonly retried: number
   /** How many other items have used up their attempts. They are left to anti-entropy. */
   readonly givenUp: number
-  /** When the meetings began whose hosts have not answered, each once. */
+  /** The start times of the earlier meetings whose hosts have not listed the due items, without duplicates. */
   readonly unanswered: ReadonlyArray<number>
   readonly unlisted: Unlisted
 }
