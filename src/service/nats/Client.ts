@@ -1,6 +1,6 @@
 /**
- * A `Session` on the official NATS client. This module is loaded only on connect, because the client's package is
- * optional and the executable keeps it in a separate bundle.
+ * Implements `Session` with the official NATS client. This module is loaded only on connect, because the client's
+ * package is optional and the executable keeps it in a separate bundle.
  */
 import { createConnection, isIP, type Socket } from "node:net"
 import { hostname } from "node:os"
@@ -33,7 +33,10 @@ const handshakeTimeoutMs = 5000
 const authenticatorOf = ({ password, user }: Login): Authenticator =>
   password === "" ? tokenAuthenticator(user) : usernamePasswordAuthenticator(user, password)
 
-/** Checks a certificate against the names of an endpoint. Client 3.4 would check every IP address as `localhost`. */
+/**
+ * The TLS options that check a certificate against the names of an endpoint. Without them, version 3.4 of the NATS
+ * client would check the certificate of any IP address against the name `localhost`.
+ */
 const identityOptions = ({ tlsNames }: Endpoint) => {
   const isLoopback = tlsNames[0] === "127.0.0.1" || tlsNames[0] === "::1"
   const names = isLoopback ? [...tlsNames, "localhost"] : tlsNames
@@ -58,9 +61,11 @@ const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Opt
   noEcho: true,
   noAsyncTraces: true,
   timeout: handshakeTimeoutMs,
-  // Of several addresses, the client reports the error of the last. For localhost that should be 127.0.0.1's, not ::1's.
+  // If a name has several addresses, the client reports the error of the last one that it tried. For localhost, that
+  // should be the error of 127.0.0.1, not of ::1.
   noRandomize: endpoint.tlsNames[0] === "localhost",
-  // The client's own reconnect loop stalls when the wall clock goes back, and has one login for all servers.
+  // The client's own reconnect loop stalls when the wall clock goes back, and cannot use a different login for each
+  // server.
   reconnect: false,
   // The client's own keepalive mistakes a busy link for a dead one.
   maxPingOut: Infinity
@@ -86,12 +91,14 @@ const checkOther = async (
   ownId: unknown,
   signal: AbortSignal
 ): Promise<Trust> => {
-  // A session that begins with TLS may go through a proxy, which then has the certificate and sees to failover.
+  // A session that begins with TLS may go through a proxy. The proxy then presents the certificate and handles
+  // failover, so the servers' own certificates do not matter.
   if (options.tlsFirst === true) return { _tag: "Unknown" }
   try {
     const tls = { ...(await readTlsFiles(options.tls ?? {})), ...identityOptions(endpoint) }
     const greeting = await TlsCheck.shakeHands(hostAndPortOf(endpoint), tls, signal)
-    // A server also advertises itself, perhaps at another address than the configured one.
+    // A server also advertises itself, perhaps at another address than the configured one. It does not count as a
+    // server to fail over to.
     return { _tag: greeting?.["server_id"] === ownId ? "Unknown" : "Trusted" }
   } catch (error) {
     const cause = Diagnosis.explain(error, { endpoint, options, bytesRead: undefined })
@@ -124,7 +131,8 @@ const toSession = (
         if (status.type === "error") yield { _tag: "Error", error: status.error }
       }
     },
-    // Buffer takes small payloads from a pool, where the client's TextEncoder would allocate each outside the heap.
+    // `Buffer.from` takes the memory for small payloads from a pool. Given a string, the client would use TextEncoder,
+    // which allocates memory outside the heap for each payload.
     publish: (subject, payload, reply) =>
       connection.publish(subject, Buffer.from(payload), reply === undefined ? {} : { reply }),
     subscribe: ({ onDenied, onMessage, queue, subject }) => {
@@ -164,7 +172,7 @@ const toSession = (
     bytesSent: () => connection.stats().outBytes,
     checkOther: (endpoint, signal) => checkOther(endpoint, options, info?.server_id, signal),
     close: async () => {
-      // The client writes what was just published in a microtask.
+      // The client writes published messages to the socket in a microtask, so let that run first.
       await Promise.resolve()
       socket?.destroy()
       await connection.close()
@@ -172,10 +180,13 @@ const toSession = (
   }
 }
 
-/** Begins with TLS, on a socket of our own: Node 20 does not announce one that `tls.connect` opens. */
+/**
+ * Connects with the TLS handshake first. It opens the socket itself, because Node 20 does not report a socket that
+ * `tls.connect` opens to `Sockets.observe`.
+ */
 const connectTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): Promise<NatsConnection> => {
   const socket = createConnection({ ...hostAndPortOf(endpoint), noDelay: true })
-  // The TLS socket reports the same errors, once the client has made it.
+  // Errors of the plain socket are ignored: the TLS socket that the client wraps around it reports them too.
   const tls = { ...options.tls, handshakeFirst: true, socket: socket.on("error", () => undefined) }
   return connect({ ...options, resolve: false, tls })
 }
@@ -189,7 +200,7 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
   const abort = () => socket?.destroy()
   signal.addEventListener("abort", abort)
   try {
-    // The client tries the addresses of a name one after the other.
+    // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
     const connection = await Sockets.observe(
       () => (isTlsFirst ? connectTlsFirst(endpoint, settings) : connect(settings)),
       (next) => {
@@ -228,8 +239,8 @@ export const open = async (endpoint: Endpoint, options: Options, signal: AbortSi
         throw Diagnosis.isMisconfiguration(second) ? second : error
       })
     }
-    // The server upgraded to TLS on its own, so the client checked the certificate against a name of its own choice.
-    // Retry with ours.
+    // If TLS was not required but the server switched to it, the client has checked the certificate against a name of
+    // its own choice. So after a `WrongName`, retry with TLS required, which checks the endpoint's names.
     if (endpoint.requiresTls || !(error instanceof Diagnosis.WrongName)) throw error
     return open({ ...endpoint, requiresTls: true }, options, signal)
   }

@@ -1,6 +1,6 @@
 /**
- * The codec for NATS payloads. A payload is the body of a message alone; its sender and receiver are in the subject. It has no
- * white space, so that a value takes as many bytes as its writer counts.
+ * The codec for NATS payloads. A payload is only the body of a message; the sender and the receiver are in the subject.
+ * The JSON has no white space, so that a value takes exactly as many bytes as the size limits count for it.
  */
 import * as Result from "effect/Result"
 import { printNested } from "../../node/protocol/JsonText.ts"
@@ -12,8 +12,8 @@ const printIds = (in_reply_to: MessageId | undefined, msg_id: MessageId): string
   `${in_reply_to === undefined ? "" : `,"in_reply_to":${in_reply_to}`},"msg_id":${msg_id}}`
 
 /**
- * Makes the function that serializes the body of a message. It caches the last one, because one body often goes to many
- * nodes.
+ * Makes the function that serializes the body of a message. The function caches the last body, because one body often
+ * goes to many nodes.
  */
 export const printer = (): ((message: Outgoing) => string) => {
   let last: WireBody | undefined
@@ -29,8 +29,8 @@ const decoder = new TextDecoder("utf-8", { fatal: true })
 const notUtf8 = new Unreadable("not UTF-8")
 
 /**
- * Gives a request a default `msg_id`, so that it gets a reply. Its own `msg_id` wins, because `JSON.parse` keeps the
- * last duplicate key.
+ * Gives a request a default `msg_id`, so that it gets a reply. If the request has its own `msg_id`, that one wins,
+ * because `JSON.parse` keeps the last duplicate key.
  */
 const withDefaultId = (body: string): string =>
   body.replace(/^\s*\{(?<end>\s*\})?/, (_, end: string | undefined) => `{"msg_id":0${end ?? ","}`)

@@ -1,5 +1,6 @@
 /**
- * A connection to NATS that outlives its servers: when a session ends, it dials again and restores the subscriptions.
+ * A connection to NATS that survives the failure of a server: when a session ends, it dials again and restores the
+ * subscriptions.
  */
 import * as Deferred from "effect/Deferred"
 import * as Duration from "effect/Duration"
@@ -81,7 +82,7 @@ const subscribe = (
   }
 }
 
-/** Sends a request in the current session, or in the next if that begins within `timeout`. */
+/** Sends a request in the current session. If there is none, it waits up to `timeout` for the next session. */
 const withSession = <A>(
   state: Reconnect.State,
   timeout: Duration.Input,
@@ -139,13 +140,19 @@ const fromState = (state: Reconnect.State): Connection => ({
 /** How long `open` waits for a server when `waitForServer` is false. */
 const startTimeoutMs = 1000
 
-/** An attempt during which this process was paused for `minMs` proves nothing about the server, unless it has run for `excusedMs` in all. */
+/**
+ * An attempt that failed while this process was paused for more than `minMs` says nothing about the server, so the
+ * failure is ignored. That exception ends once `open` has run for `excusedMs`, not counting pauses.
+ */
 const pause = { minMs: 500, excusedMs: 5000 }
 
 /** How a connection begins. */
 interface Startup {
   readonly waitForServer?: boolean | undefined
-  /** Whether a connection with one URL dials the advertised servers, to warn if none of them would do. Default: true. */
+  /**
+   * Whether a connection with a single URL dials the advertised servers, to warn if it could fail over to none of them.
+   * Default: true.
+   */
   readonly checksFailover?: boolean
 }
 
@@ -153,7 +160,8 @@ interface Startup {
  * Connects, and closes the connection with the scope. It fails if the first attempt at every server has failed.
  *
  * With `waitForServer: false` it returns within about a second, and goes on connecting in the background. It then fails
- * only for a misconfiguration detected by then: an invalid URL, an unreadable file, a refused password or certificate.
+ * only if it has found a misconfiguration within that second: an invalid URL, an unreadable file, or a refused password
+ * or certificate.
  */
 export const open = Effect.fnUntraced(function* (
   options: Options,

@@ -1,8 +1,8 @@
 /**
- * Reads the files with which a client proves who it is, and checks who the server is.
+ * Reads the credentials and the TLS files: those that authenticate the client, and the CA that verifies the server.
  *
- * Such files pass through editors, mail and secret stores, which change their line ends, indentation and encoding. None
- * of that matters here. Errors name the file and never quote it.
+ * Such files pass through editors, mail and secret stores, which change their line ends, indentation and encoding. The
+ * readers here accept all such changes. An error names the file, but never quotes its content.
  */
 import { createPrivateKey, X509Certificate } from "node:crypto"
 import { readFile } from "node:fs/promises"
@@ -12,7 +12,10 @@ import type { Options } from "./Options.ts"
 
 const invalid = (file: string, reason: string) => new Misconfiguration(`${file}: ${reason}`)
 
-/** Runs a parser, and replaces its error, which is in OpenSSL's words or may quote a secret. */
+/**
+ * Runs a parser, and replaces its error with `reason`. The original error may be cryptic OpenSSL output, or may quote a
+ * secret.
+ */
 const parseOr = <A>(parse: () => A, file: string, reason: string): A => {
   try {
     return parse()
@@ -24,7 +27,10 @@ const parseOr = <A>(parse: () => A, file: string, reason: string): A => {
 const readBytes = (file: string): Promise<Buffer> =>
   readFile(file).catch((error: Error) => Promise.reject(invalid(file, error.message)))
 
-/** The lines that are not blank, without the white space around them. Windows PowerShell's `>` writes UTF-16. */
+/**
+ * The lines that are not blank, without the white space around them. UTF-16 is detected too, because Windows
+ * PowerShell's `>` writes it.
+ */
 const linesOf = (bytes: Buffer): ReadonlyArray<string> => {
   const isBigEndian = bytes[0] === 0xfe || bytes[0] === 0
   const isLittleEndian = bytes[0] === 0xff || bytes[1] === 0
@@ -37,7 +43,10 @@ const linesOf = (bytes: Buffer): ReadonlyArray<string> => {
 
 const isSeed = (text: string): boolean => /^S[A-Z2-7]{57}$/.test(text)
 
-/** The texts between the lines of dashes that open and close each block. A long one may have been wrapped. */
+/**
+ * The content of each block, between the lines of dashes that open and close it. Its lines are joined, because a long
+ * line may have been wrapped.
+ */
 const blocksOf = (lines: ReadonlyArray<string>): ReadonlyArray<string> =>
   lines
     .join("\n")
@@ -63,7 +72,7 @@ export const readCredentials = async (file: string): Promise<Authenticator> => {
   return jwt === undefined ? nkeyAuthenticator(seed) : jwtAuthenticator(jwt, seed)
 }
 
-/** Reads certificates as PEM. Node would silently ignore a CA in any other form. */
+/** Reads certificates in PEM or DER, and returns them as PEM. Node would silently ignore a CA in any other form. */
 const readCertificates = async (file: string): Promise<string> => {
   const bytes = await readBytes(file)
   const pem = linesOf(bytes).join("\n")
@@ -85,7 +94,10 @@ const readIdentity = async (certificateFile: string, keyFile: string) => {
   throw invalid(keyFile, `this private key does not match the certificate in ${certificateFile}`)
 }
 
-/** Reads and checks the files for TLS, so that a mistake shows even while no server answers. The key may be in the certificate's file. */
+/**
+ * Reads and checks the files for TLS, so that a mistake shows even while no server answers. The key may be in the
+ * certificate's file.
+ */
 export const readTlsFiles = async ({ ca, certificate, key }: NonNullable<Options["tls"]>) => {
   if (key !== undefined && certificate === undefined) {
     throw invalid(key, `a private key needs its certificate (--tlscert, NATS_CERT)`)

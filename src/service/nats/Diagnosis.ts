@@ -1,6 +1,6 @@
 /**
- * Says why an attempt to connect has failed, in terms of what its user can change. OpenSSL and NATS's client only say
- * what they saw.
+ * Explains why an attempt to connect has failed, in terms of the settings that the user can change. The errors of
+ * OpenSSL and of the NATS client only describe the symptom.
  */
 import * as Stray from "../../node/text/Stray.ts"
 import type { Endpoint } from "./Endpoints.ts"
@@ -22,7 +22,7 @@ export const isMisconfiguration = (error: unknown): boolean => error instanceof 
 export interface Attempt {
   readonly endpoint: Endpoint
   readonly options: Options
-  /** How much the server has sent; undefined if it has not accepted the connection. */
+  /** How many bytes the server has sent; undefined if it has not accepted the connection. */
   readonly bytesRead: number | undefined
 }
 
@@ -31,7 +31,10 @@ const codeOf = (error: unknown): string => {
   return "code" in error ? String(error.code) : codeOf(error.cause)
 }
 
-/** OpenSSL's messages begin with addresses and end with source lines; `reason` is the part for people. */
+/**
+ * The readable text of an error. OpenSSL's `message` begins with memory addresses and ends with source locations, so
+ * its `reason` is preferred.
+ */
 const textOf = (error: Error): string => ("reason" in error ? String(error.reason) : error.message.trim())
 
 const clientCertificateProblem = (tls: Options["tls"]): string =>
@@ -70,7 +73,10 @@ const explainSilence = (error: Error, { options }: Attempt): Error => {
   return error.name === "TimeoutError" ? new Error(`timed out: ${message}`) : new ClosedInSilence(message)
 }
 
-/** A login is sent as it is, because the server may have it from the same secret. */
+/**
+ * Names any stray characters in the login, such as a line end or quotes. They are not stripped before sending, because
+ * the server may have read its copy of the login from the same secret.
+ */
 const explainLogin = ({ endpoint: { login } }: Attempt): string => {
   const [user, password] = [Stray.describe(login?.user ?? ""), Stray.describe(login?.password ?? "")]
   return (
@@ -79,7 +85,7 @@ const explainLogin = ({ endpoint: { login } }: Attempt): string => {
   )
 }
 
-/** Replaces an error of the client with one that names the cause, if that is known. */
+/** Replaces an error of the NATS client with an error that names the cause, if the cause is known. */
 export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (!(error instanceof Error)) return error
   const { bytesRead, endpoint, options } = attempt
@@ -87,7 +93,7 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (/CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(code))
     return explainTls(code, text, attempt)
   if (bytesRead === 0) return explainSilence(error, attempt)
-  // The client has no codes for the rest.
+  // The NATS client has no error codes for the remaining cases, so they are recognised by their text.
   if (/does not support 'tls'/.test(text)) {
     const advice =
       options.tlsFirst === true
@@ -105,7 +111,8 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
     const advice = `; ${missing}${mapping}`
     return new Misconfiguration(text + (isAnonymous ? advice : explainLogin(attempt)))
   }
-  // A server that refuses a certificate closes at once, and the reset often overtakes the alert that says why.
+  // A server that refuses a client certificate closes the connection at once. The TCP reset often arrives before the
+  // TLS alert that gives the reason.
   const isBrokenOff = endpoint.requiresTls && bytesRead !== undefined && /^(ECONNRESET|EPIPE)$/.test(code)
   return isBrokenOff
     ? new Error(`${text}: the server has broken off the handshake; perhaps it ${clientCertificateProblem(options.tls)}`)

@@ -1,5 +1,6 @@
 /**
- * Connects to whichever server answers first. Each server has its own retry loop, so one that hangs delays no other.
+ * Connects to whichever server answers first. Each server has its own retry loop, so a server that hangs does not block
+ * the others.
  */
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
@@ -8,10 +9,16 @@ import * as Schedule from "effect/Schedule"
 /** Exponential backoff with jitter: 50 ms at first, and never more than 480 ms. */
 const backoff = Schedule.jittered(Schedule.min([Schedule.exponential("50 millis"), Schedule.spaced("400 millis")]))
 
-/** The head start of a server over the next one, unless it fails earlier (as in Happy Eyeballs, RFC 8305). */
+/**
+ * How long after dialling one server the next server is dialled, unless the first attempt fails sooner (as in Happy
+ * Eyeballs, RFC 8305).
+ */
 const headStart = "250 millis"
 
-/** Retries `attempt` for each server, beginning in their order, until one succeeds. The other attempts are interrupted. */
+/**
+ * Retries `attempt` for each server until one attempt succeeds, and then interrupts the others. The servers are started
+ * in the given order.
+ */
 export const dial = <Server, A, E, R>(
   servers: ReadonlyArray<Server>,
   attempt: (server: Server) => Effect.Effect<A, E, R>

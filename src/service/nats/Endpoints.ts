@@ -1,5 +1,6 @@
 /**
- * The servers that a connection may dial: those of the URLs, and those that their cluster advertises.
+ * The NATS servers that a connection may dial: the servers in the configured URLs, and the servers that those
+ * advertise.
  */
 import * as Result from "effect/Result"
 import * as Stray from "../../node/text/Stray.ts"
@@ -22,11 +23,14 @@ export interface Endpoint {
   readonly login: Login | undefined
 }
 
-/** The servers of its cluster that a server has listed. */
+/** The list in which a NATS server advertises the servers of its cluster. */
 export interface Advertised {
   /** Each as `host:port`. */
   readonly addresses: ReadonlyArray<string>
-  /** How the list came: in a session without TLS, in the clear before the handshake, or from the verified server. */
+  /**
+   * How the list arrived: in a session without TLS (`plain`), unencrypted before the TLS handshake (`before-tls`), or
+   * through TLS from the verified server (`tls`).
+   */
   readonly channel: "plain" | "before-tls" | "tls"
 }
 
@@ -51,16 +55,23 @@ const parseUrl = (text: string): Endpoint | undefined =>
 const urlsOf = (servers: Options["servers"]): ReadonlyArray<string> =>
   (typeof servers === "string" ? servers.split(",") : servers).map((url) => url.trim())
 
-/** Any other scheme is refused. Taken for `nats://`, one that promises encryption would send the password in the clear. */
+/**
+ * The supported schemes. Any other is refused: if a scheme that promises encryption, such as `wss://`, were treated as
+ * `nats://`, the password would be sent unencrypted.
+ */
 const schemes = new Set(["nats", "tls"])
 
-/** Why a URL cannot be used. It is not quoted, because any part of it might be a password. */
+/**
+ * Why a URL cannot be used; undefined if it can. The reason does not quote the URL, because any part of it might be a
+ * password.
+ */
 const flawOf = (url: string): string | undefined => {
   const scheme = /^[a-z][a-z\d+.-]*(?=:\/\/)/i.exec(url)?.[0].toLowerCase() ?? "nats"
   if (!schemes.has(scheme)) {
     return `has the scheme ${scheme}://, which is not supported; write tls:// or nats://, with the server's port for clients (${defaultPort})`
   }
-  // Without its slashes, a scheme would be taken for the user, and the login would go in the clear.
+  // In `tls:user:password@host`, which lacks the slashes, `tls` would be parsed as the user, and the login would be
+  // sent unencrypted.
   const lacksSlashes = /^(tls|wss?|https?):(?!\/\/)[^@]*:[^@]*@/i.test(url)
   if (!lacksSlashes && parseUrl(url) !== undefined) return undefined
   const stray = Stray.describe(url)
@@ -69,7 +80,7 @@ const flawOf = (url: string): string | undefined => {
 
 const refuse = (reason: string) => Result.fail(new NatsError({ message: `cannot connect to NATS: ${reason}` }))
 
-/** The servers that the options name. If one needs TLS, all do. */
+/** Parses the servers in the options. If any of them requires TLS, TLS is required for all of them. */
 export const parse = (options: Options): Result.Result<ReadonlyArray<Endpoint>, NatsError> => {
   const { password = "", servers, tls, tlsFirst = false, user = "" } = options
   const urls = urlsOf(servers)
@@ -93,11 +104,15 @@ export const describe = (servers: Options["servers"]): string =>
     .join(", ")
 
 /**
- * The configured servers, and the others that the server `source` has advertised, which get its login.
+ * The configured servers, followed by the other servers that the server `source` has advertised. The advertised servers
+ * get the login of `source`.
  *
- * If `source` spoke TLS, they must prove that they belong to its cluster: by a certificate for a configured name, or by
- * one for their own name if a verified server has listed it. That may have been in an earlier session, whose endpoints
- * are `known`.
+ * If the session with `source` used TLS, an advertised server must prove that it belongs to the same cluster. Its
+ * certificate must be for one of these names:
+ *
+ * - the name of a configured server
+ * - its own name, but only if a verified server has listed it through TLS. That may have happened in an earlier
+ *   session; `known` holds the endpoints from then.
  */
 export const withAdvertised = (
   configured: ReadonlyArray<Endpoint>,

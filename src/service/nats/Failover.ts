@@ -1,6 +1,7 @@
 /**
- * Warns if a connection with one URL has no failover, because it must refuse the certificates of the other servers that NATS advertises.
- * That would otherwise show only in an outage. One server's certificate tells nothing of the others', so each is dialled.
+ * Warns if a connection with a single URL could not fail over, because it would refuse the certificates of the other
+ * servers that NATS advertises. Without the warning, an operator would find that out only in an outage. Each server may
+ * have a different certificate, so each is dialled.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -11,18 +12,21 @@ import * as Words from "../../node/text/Words.ts"
 import type { Endpoint } from "./Endpoints.ts"
 import type { Session, Trust } from "./Session.ts"
 
-/** An advertised address may be on a network that this machine does not reach. */
+/** The time limit for checking one server. An advertised address may be on a network that this machine cannot reach. */
 const timeoutMs = 5000
 
 const unknown: Trust = { _tag: "Unknown" }
 
-/** The warning, if some server is refused and no other would do. */
+/**
+ * Returns the warning if some advertised server's certificate is refused, and no other advertised server's is accepted.
+ */
 const findWarning = Effect.fnUntraced(function* (
   session: Session,
   getAdvertised: () => ReadonlyArray<Endpoint>
 ): Effect.fn.Return<string | undefined> {
   if (!getAdvertised().some(({ requiresTls }) => requiresTls)) return undefined
-  // A server may repeat its list through TLS right after the login, and that list is trusted further.
+  // Right after the login, a server may repeat its list of servers through TLS. That list allows more certificate names
+  // (see `Endpoints.withAdvertised`), so wait for it with a ping.
   yield* Effect.promise(session.ping)
   const check = (endpoint: Endpoint) =>
     Effect.promise((signal) => session.checkOther(endpoint, signal)).pipe(

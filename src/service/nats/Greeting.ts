@@ -1,9 +1,10 @@
 /**
- * The greeting is a server's first `INFO`. It comes before the TLS handshake, so anybody on the path can have written
- * it, and it is the only place where nats-server 2.9 lists the other servers of a cluster that does not change.
+ * Reads a NATS server's greeting: its first `INFO`. The greeting comes before the TLS handshake, so anybody on the
+ * network path may have forged it. It is still needed, because nats-server 2.9 lists the other servers of its cluster
+ * only there, unless that cluster changes later.
  *
- * It is read from the socket, because client 3.4 does not tell it from an `INFO` that came through TLS, and client 3.5
- * drops its list.
+ * The greeting is read directly from the socket. Version 3.4 of the NATS client does not distinguish it from an `INFO`
+ * that came through TLS, and version 3.5 discards its list of servers.
  */
 import type { Socket } from "node:net"
 import { isDeepStrictEqual } from "node:util"
@@ -13,7 +14,10 @@ import type { Advertised } from "./Endpoints.ts"
 /** The fields of an `INFO`. */
 export type Greeting = Readonly<Record<string, unknown>>
 
-/** Undefined unless the text is exactly one `INFO`: client 3.4 would take what follows it for encrypted data. */
+/**
+ * Parses a greeting. Returns undefined unless the text is exactly one `INFO`, because version 3.4 of the NATS client
+ * would treat any unencrypted text after it as if it had come through TLS.
+ */
 const parse = (text: string): Greeting | undefined => {
   try {
     return JSON.parse(/^INFO\s+(\{[^\r\n]*)\r\n$/i.exec(text)?.[1] ?? "")
@@ -22,7 +26,7 @@ const parse = (text: string): Greeting | undefined => {
   }
 }
 
-/** Listens beside the client on a socket that has just connected. */
+/** Reads the greeting from a socket that has just connected. The NATS client still receives the same bytes. */
 export const listen = (socket: Socket, onGreeting: (greeting: Greeting | undefined) => void): void => {
   const chunks: Array<Buffer> = []
   const onData = (chunk: Buffer): void => {
@@ -41,11 +45,17 @@ const addressesOf = (urls: unknown): ReadonlyArray<string> =>
 export interface Handshake {
   readonly isTlsFirst: boolean
   readonly isEncrypted: boolean
-  /** Undefined if it could not be read. No later `INFO` can then be told from it. */
+  /**
+   * Undefined if the greeting could not be read. It is then impossible to tell whether the client's latest `INFO` is
+   * still the greeting.
+   */
   readonly greeting: Greeting | undefined
 }
 
-/** The servers that a session advertises, given the client's view of its latest `INFO`. */
+/**
+ * The other servers that a session's server advertises, and how their list arrived. `latest` is the latest `INFO` as
+ * the NATS client reports it.
+ */
 export const advertised = (
   { greeting, isEncrypted, isTlsFirst }: Handshake,
   latest: ServerInfo | undefined

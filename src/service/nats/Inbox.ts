@@ -1,6 +1,6 @@
 /**
- * The bounded queue of messages that wait for the node. When it overflows, the oldest are dropped: anti-entropy repairs their values, and
- * clients retry.
+ * The bounded queue of received messages that the node has yet to handle. When it overflows, the oldest messages are
+ * dropped. Anti-entropy repairs the values that they carried, and clients retry their requests.
  *
  * Messages wait as bytes, outside the heap, and are decoded when the node takes them.
  */
@@ -12,7 +12,7 @@ import * as Stream from "effect/Stream"
 /** The queue's limits. */
 const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
 
-/** The limits of one chunk, which the node handles in one step, so that timers and heartbeats get their turn. */
+/** The limits of one chunk. The node handles a chunk in one step, so a larger one would delay timers and heartbeats. */
 const maxChunk = { bytes: 128 * 1024, messages: 128 }
 
 /** A queue of messages. */
@@ -49,7 +49,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     }
     return Effect.succeed(chunk)
   })
-  /** Between two steps, the replies of the first leave, and timers fire. */
+  /** Yields between two chunks, so that the replies to the first chunk are sent, and timers can fire. */
   const pull = Effect.suspend(() => (waiting.length > 0 ? Effect.andThen(Effect.yieldNow, takeChunk) : takeChunk))
 
   return {

@@ -1,22 +1,24 @@
 /**
  * The connection's keepalive, which distinguishes a dead link from a slow one.
  *
- * Any byte that arrives proves the link alive. In the other direction a ping queues behind all that was sent before it. So pings are
- * interleaved with the data, and the timeout grows with the bytes ahead of the oldest unanswered one. It does not grow at a node that expects
- * heartbeats, because those arrive during an upload too.
+ * Any byte that arrives shows that the link is alive. While the node only uploads, nothing but the answers to its pings
+ * arrives, and a ping queues behind all data that was sent before it. So pings are interleaved with the data, and the
+ * timeout grows with the number of bytes ahead of the oldest unanswered ping. The timeout does not grow at a node that
+ * expects heartbeats from peers, because those arrive during an upload too.
  */
 import * as Effect from "effect/Effect"
 import type { Session } from "./Session.ts"
 
-/** How often the link is looked at. */
+/** How often the link is checked. */
 const tickMs = 250
 
-/** A link that is silent for this long is pinged. */
+/** The server is pinged after this long without a byte from it. */
 const pingAfterMs = 1000
 
 /**
- * How long a link may be silent while nothing is being uploaded. With another server to turn to, the node must be there before its peers
- * take it for dead, which they may do 3.5 s after its server has frozen.
+ * After how long without a byte from the server the link counts as dead, while nothing is being uploaded. Peers may
+ * declare a node dead 3.5 s after its server has frozen. So a node that can fail over to another server gives up
+ * sooner, to be connected there in time.
  */
 const timeoutMs = { withFailover: 2250, without: 4000 }
 
@@ -27,7 +29,7 @@ const minBytesPerSecond = 64 * 1024
 export interface Keepalive {
   /** To be called after each send. */
   readonly onSend: () => void
-  /** Sets whether peers send something every second. At first they do not. */
+  /** Sets whether the node expects heartbeats from peers every second. Default: false. */
   readonly expectHeartbeats: (areExpected: boolean) => void
   /** Runs the keepalive, and returns when the link is dead. */
   readonly untilDead: Effect.Effect<void>
@@ -38,7 +40,7 @@ export const make = (
   session: Pick<Session, "bytesReceived" | "bytesSent" | "ping">,
   canFailOver: () => boolean = () => false
 ): Keepalive => {
-  /** For each unanswered ping, oldest first: the bytes between the ping before it and itself. */
+  /** For each unanswered ping, oldest first: how many bytes were sent between the previous ping and this one. */
   const bytesAhead: Array<number> = []
   let sentAtLastPing = 0
   let expectsHeartbeats = false
@@ -55,7 +57,7 @@ export const make = (
     expectHeartbeats: (areExpected) => void (expectsHeartbeats = areExpected),
     untilDead: Effect.gen(function* () {
       let received = session.bytesReceived()
-      // Ticks are counted instead of reading a clock, so that a pause of this process is not held against the server.
+      // Count ticks instead of reading a clock, so that a pause of this process is not mistaken for a dead link.
       let silentMs = 0
       const uploadMs = (): number => (expectsHeartbeats ? 0 : (1000 * (bytesAhead[0] ?? 0)) / minBytesPerSecond)
       const limitMs = (): number => (canFailOver() ? timeoutMs.withFailover : timeoutMs.without) + uploadMs()

@@ -1,5 +1,6 @@
 /**
- * Tells an operator what happens to a node's peers. Changes of one kind share a line, so a node logs a few lines a second at most.
+ * Logs the changes of a node's peers for the operator. Changes of the same kind share a line, so a node logs a few
+ * lines a second at most.
  */
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"

@@ -16,7 +16,7 @@ export class NoResponders extends NatsError {}
 /** The server does not let this user publish to the subject of a request, so it definitely did not take effect. */
 export class PublishDenied extends NatsError {}
 
-/** Describes an error. For network errors, often only the cause has a useful message. */
+/** Describes an error. A network error often has a useful message only in its `cause`. */
 export const reasonOf = (error: unknown): string => {
   if (!Predicate.isError(error)) return String(error)
   const inner = error instanceof AggregateError ? error.errors[0] : error.cause

@@ -1,9 +1,11 @@
 /**
- * The transport of nodes on several machines: they talk over [NATS](https://nats.io), and find each other by heartbeats.
+ * The transport for nodes on several machines: they talk over [NATS](https://nats.io), and find each other by
+ * heartbeats.
  *
- * NATS drops messages silently, for instance while its server is down. Anti-entropy detects and repairs such losses.
- * Clients may also write to a node: a plain NATS request to `gossip.<cluster>.<node>.<your name>`, with the body of a
- * message, is answered.
+ * NATS drops messages silently, for instance while a NATS server is down. Anti-entropy detects and repairs such losses.
+ *
+ * Any NATS client can also send a request to a node. It sends a plain NATS request to the subject
+ * `gossip.<cluster>.<node>.<client's name>`, with the body of a message as the payload, and the node replies.
  *
  * @module
  * @since 0.2.0
@@ -36,19 +38,21 @@ export { NatsError } from "./Connection.ts"
  * @since 0.2.0
  */
 export interface Options extends Omit<Connection.Options, "name"> {
-  /** The name of the cluster. Several may share their servers. */
+  /** The name of the cluster. Several clusters may share the same NATS servers. */
   readonly cluster: string
   /** The name of this node, unique among the live nodes of the cluster. Default: the host name. */
   readonly node?: string | undefined
   /**
-   * Whether the node fails if no server answers at its start. Otherwise it starts without one, and connects in the background. Default: true.
+   * Whether the node fails to start if no NATS server answers. If false, the node starts anyway, and connects in the
+   * background. Default: true.
    *
    * @since 0.3.0
    */
   readonly waitForServer?: boolean | undefined
   /**
-   * For how long this node may be silent before its peers give it up and drop the keys that it announces: a number of ms, or a text such as
-   * `"30s"`. Raise it for an application that blocks its event loop. Default and minimum: 4.5 s.
+   * For how long this node may send no heartbeats before its peers declare it dead, and drop the keys that it
+   * announces. It is a number of ms, or a text such as `"30s"`. Raise it for an application that blocks its event loop.
+   * Default and minimum: 4.5 s. Maximum: 1 h.
    *
    * @since 0.5.0
    */
@@ -56,7 +60,7 @@ export interface Options extends Omit<Connection.Options, "name"> {
 }
 
 /**
- * Why a node had to leave its cluster: another node took its name, or the server denied it access.
+ * Why a node had to leave its cluster: another process took its name, or the NATS server denied it access.
  *
  * @category errors
  * @since 0.2.0
@@ -64,16 +68,16 @@ export interface Options extends Omit<Connection.Options, "name"> {
 export const reasonOf = ({ cause }: OutputClosed): Connection.NatsError =>
   cause instanceof Connection.NatsError ? cause : new Connection.NatsError({ message: Connection.reasonOf(cause) })
 
-/** How many bytes may be on their way to the server before the node waits for it: backpressure. */
+/** Backpressure: after sending this many bytes, the node waits until the NATS server has read them. */
 const windowBytes = 4 * 1024 * 1024
 
 /** How long each phase of a graceful shutdown may take. */
 const shutdownGrace = "450 millis"
 
-/** A message that is too large for the server is logged at most once in this time. */
+/** The minimum time between two warnings about messages that are too large for the NATS server. */
 const warningIntervalMs = 10_000
 
-/** Makes the function that publishes a node's messages. `onDrop` is called for each one that is not sent. */
+/** Makes the function that publishes a node's messages. `onDrop` is called for each message that is not sent. */
 const makeSender = Effect.fnUntraced(function* (
   connection: Connection.Connection,
   { maxBytesTo }: Presence.Presence,
@@ -86,8 +90,8 @@ const makeSender = Effect.fnUntraced(function* (
   let warnedMs = -Infinity
 
   /**
-   * An oversized reply is replaced by an error reply. Any other oversized message is dropped, and the reason returned
-   * for the log.
+   * Publishes one message. A reply that is too large is replaced by an error reply. Any other message that is too large
+   * is dropped, and the function then returns the reason, for the log.
    */
   const publish = (message: Outgoing, print: (message: Outgoing) => string): string | undefined => {
     const { body, dest, in_reply_to, src } = message

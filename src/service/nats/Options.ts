@@ -6,46 +6,55 @@ import * as Stray from "../../node/text/Stray.ts"
 import { NatsError } from "./NatsError.ts"
 
 /**
- * The servers to connect to, and the client's credentials.
+ * The NATS servers to connect to, and the client's credentials.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Options {
   /**
-   * The URLs of servers of one NATS cluster, as a list or separated by commas: `nats://host`, or `tls://host`. Each URL may have its
-   * own user and password, or token: `nats://user:password@host`. A URL with neither uses those of the last URL that has them.
+   * The URLs of servers of one NATS cluster, as a list or separated by commas: `nats://host`, or `tls://host`. A URL
+   * may include a login, which is a user and password (`nats://user:password@host`) or a token (`nats://token@host`). A
+   * URL without a login uses the login of the last URL that has one.
    */
   readonly servers: string | ReadonlyArray<string>
   /**
-   * The user, if no URL has one. Without a password, it is a token.
+   * The user to log in as, if no URL has a login. Without `password`, it is sent as a token. Default: none, but `join`
+   * of the promises API reads `NATS_USER`.
    *
    * @since 0.4.0
    */
   readonly user?: string | undefined
   /**
-   * The password of `user`.
+   * The password of `user`. Default: none, but `join` of the promises API reads `NATS_PASSWORD`.
    *
    * @since 0.4.0
    */
   readonly password?: string | undefined
-  /** A `.creds` file, as NATS's own tools write it, or a file with a user's NKey seed. It is read again for every connection attempt. */
+  /**
+   * The path of a `.creds` file, as NATS's own tools write it, or of a file with a user's NKey seed. The file is read
+   * again for every connection attempt. Default: none, but `join` of the promises API reads `NATS_CREDS`.
+   */
   readonly credentials?: string | undefined
   /**
-   * Files for TLS: the certificate authority (CA) of the server, and the client's own certificate with its key. They
-   * are read again for every connection attempt.
+   * The paths of the files for TLS: the certificate authority (CA) of the NATS server, and the client's own certificate
+   * and key. The files are read again for every connection attempt. If this option is given, TLS is required. Default:
+   * none, but `join` of the promises API reads `NATS_CA`, `NATS_CERT` and `NATS_KEY`.
    */
   readonly tls?:
     | { readonly ca?: string | undefined; readonly certificate?: string | undefined; readonly key?: string | undefined }
     | undefined
   /**
-   * Begins with the TLS handshake, for servers with `handshake_first`. Default: false; such a server is then recognised
-   * only when it gives up waiting, two seconds into each attempt.
+   * Whether to begin each connection with the TLS handshake, as a NATS server with `handshake_first` expects. Default:
+   * false, but `join` of the promises API reads `NATS_TLSFIRST`.
+   *
+   * If it is false and TLS is required, the client can still connect to such a server: each attempt first waits two
+   * seconds, until the server closes the connection, and then tries again with the handshake first.
    *
    * @since 0.4.0
    */
   readonly tlsFirst?: boolean | undefined
-  /** The connection's name in the server's monitoring. */
+  /** The connection's name in the NATS server's monitoring. Default: none. */
   readonly name?: string | undefined
 }
 
@@ -61,16 +70,19 @@ export const variables = {
   tlsFirst: "NATS_TLSFIRST"
 } as const
 
-/** Options of which any may be missing. */
+/** The options as a caller gives them. Even `servers` may be missing, because it can come from the environment. */
 export interface Given extends Omit<Options, "servers"> {
   readonly servers?: Options["servers"] | undefined
 }
 
-/** The given value, or else that of an environment variable. An empty variable counts as unset. */
+/** The given value, or else the value of an environment variable. An empty variable counts as unset. */
 export const givenOrVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
   given === undefined ? Effect.orDie(Config.withDefault(Config.String(name), undefined)) : Effect.succeed(given)
 
-/** The same for a URL, a file or a switch, in which a variable's line end or quotes cannot be meant. In a login they can. */
+/**
+ * Like {@link givenOrVariable}, but strips stray line ends and quotes from the variable. Use it for a URL, a path or a
+ * boolean, where they cannot be intended. In a user name or a password they can.
+ */
 export const givenOrStripped = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
   given === undefined
     ? Effect.map(givenOrVariable<string>(undefined, name), (text = "") => Stray.strip(text) || undefined)
@@ -83,7 +95,7 @@ const tlsFirstVariable = Effect.flatMap(givenOrStripped(undefined, variables.tls
   )
 )
 
-/** Fills each option that is not given from its variable. Other fields stay as they are. */
+/** Fills each option that is not given from its environment variable. Other fields stay as they are. */
 export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(given: A) {
   const servers = yield* givenOrStripped(given.servers, variables.servers)
   if (servers === undefined) {

@@ -1,6 +1,6 @@
 /**
- * Runs the membership protocol (see membership/) on a connection: its messages, its timers and its pings. It reports every change of the
- * members or of the connection.
+ * Runs the pure membership protocol (see membership/) on a connection: sends and receives its messages, runs its
+ * timers, and pings the NATS server. It reports every change of the members or of the connection.
  */
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
@@ -30,7 +30,10 @@ import { summarize } from "./membership/Summary.ts"
 import { NatsError } from "./NatsError.ts"
 import * as Subjects from "./Subjects.ts"
 
-/** After one change of members, others are likely to follow: when a server is back, nodes return one by one. */
+/**
+ * How long to wait before a change of the members is reported. More changes are likely to follow: when a NATS server is
+ * back, the nodes return one by one.
+ */
 const debounce = "100 millis"
 
 const goodbyeTimeout = "300 millis"
@@ -42,31 +45,40 @@ const receivedCount = Metric.counter("gossip_membership_messages", {
 
 const decoder = new TextDecoder()
 
-/** How the payloads begin that the protocol sends to single nodes. An application's message may begin so too. */
+/**
+ * The first bytes of the membership messages that are sent to a single node. An application's message may begin with
+ * the same bytes, so a match still has to be decoded.
+ */
 const directPrefixes = ['{"type":"here",', '{"type":"probe"}'].map((text) => new TextEncoder().encode(text))
 
 /** A node's membership in its cluster. */
 export interface Presence {
-  /** The members and the state of the link: at once, and after each change. */
+  /** Emits the members and the state of the link: once at the start, and again after each change. */
   readonly members: Stream.Stream<Identity>
   /** Fails if another process has this node's name. */
   readonly nameTaken: Effect.Effect<never, NatsError>
   /**
-   * Makes this node a member until the scope closes. `onServing` is called with whether it should serve requests
-   * addressed to any node: it should if it has caught up, or if no other node has.
+   * Makes this node a member until the scope closes. `onServing` is called with whether the node should serve the
+   * requests that are addressed to any node. It should if it is ready, or if no other node is ready.
    */
   readonly join: (onServing: (isServing: boolean) => void) => Effect.Effect<void, never, Scope.Scope>
   /** Sets what this node's heartbeats say about it. */
   readonly onHealth: (health: Health, components: ReadonlyArray<string>) => void
   /** Tells all nodes that this one, which has not joined yet, has data in its journal. */
   readonly onStoredData: () => void
-  /** Takes a message on the node's own subject if it belongs to the membership, and says whether it did. */
+  /** Handles a message on the node's own subject if it is a membership message, and returns whether it was one. */
   readonly intercept: (message: Message) => boolean
-  /** The size limit of a message to a node, or to all. A larger one would end the connection of a leaf server on its way. */
+  /**
+   * The size limit of a message to one node, or to all. If the receiver is on a NATS leaf server with a smaller
+   * `max_payload`, a larger message would end that leaf server's connection.
+   */
   readonly maxBytesTo: (dest: NodeId) => number
 }
 
-/** Runs `action` whenever the time that `dueMs` returns has come. `onChange` is to be called when that time may have moved closer. */
+/**
+ * A timer that runs `action` whenever the time that `dueMs` returns has come. Call `onChange` when that time may have
+ * become earlier.
+ */
 const makeTimer = (nowMs: () => number, dueMs: () => number, action: Effect.Effect<void>) => {
   const moved = Latch.makeUnsafe()
   let sleepsUntilMs = -Infinity
@@ -79,7 +91,10 @@ const makeTimer = (nowMs: () => number, dueMs: () => number, action: Effect.Effe
   return { run: Effect.forever(once), onChange: () => void (dueMs() < sleepsUntilMs && moved.openUnsafe()) }
 }
 
-/** Checks that no other node has this name. Peers do not learn of this node until it joins. */
+/**
+ * Makes the presence of a node, and fails if another node has its name. Peers do not add the node to their members
+ * until `join` is called.
+ */
 export const make = Effect.fnUntraced(function* (
   connection: Connection,
   cluster: string,
@@ -115,7 +130,7 @@ export const make = Effect.fnUntraced(function* (
     const { message, to } = output
     const subject =
       to === undefined ? Subjects.toGroup(cluster, Subjects.members, self) : Subjects.to(cluster, to, self)
-    // The server answers at this subject if nobody subscribes.
+    // If nobody subscribes to the `who`, the NATS server reports that on this reply subject.
     const reply = message.type === "who" ? Subjects.probe(cluster, self) : undefined
     connection.publish(subject, JSON.stringify(message), reply)
   }
@@ -130,7 +145,8 @@ export const make = Effect.fnUntraced(function* (
     state = next
     outputs.forEach(perform)
     if (next.contacts !== before.contacts) connection.expectHeartbeats(Members.size(next.members) > 1)
-    // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
+    // A node that believes that it is alone shuts down without handing over its writes. So its first peer is reported
+    // at once, without the debounce.
     const isFirstPeer =
       before.discovery === undefined && Members.size(before.members) === 1 && Members.size(next.members) > 1
     const hasChanged =
@@ -157,7 +173,7 @@ export const make = Effect.fnUntraced(function* (
     Effect.gen(function* () {
       const [beganMs, session] = [nowMs(), connects]
       yield* connection.flush
-      // The flush also ends when the session does.
+      // `flush` also returns when the session ends. The round must not count then.
       if (isOnline() && connects === session) apply(Membership.onRound(state, beganMs, nowMs()))
     })
   )
@@ -168,7 +184,8 @@ export const make = Effect.fnUntraced(function* (
     if (from === undefined || message === undefined) return false
     if (message.type === "probe" && Members.get(state.members, from) === undefined) return false
     receivedCount.updateUnsafe(1, context)
-    // A source that the journal names may say goodbye during the replay.
+    // Leave messages are handled even before the node joins: a source of the initial sync that is recorded in the
+    // journal may leave while the journal is being replayed.
     if (hasJoined || from === self || message.type === "gone")
       apply(Membership.onMessage(state, from, message, nowMs()))
     else if (message.type === "who") sayStarting()
@@ -189,14 +206,16 @@ export const make = Effect.fnUntraced(function* (
   })
 
   const unsubscribe = connection.subscribe(Subjects.groupWildcard(cluster, Subjects.members), onMessage)
-  // Until the node subscribes to all its subjects, it needs the one on which a process of the same name answers.
+  // The node subscribes to its own subjects only when it joins. The name check needs one of them earlier: the subject
+  // on which another process of the same name answers.
   const endNameCheck = connection.subscribe(Subjects.to(cluster, self, self), onMessage)
   connection.subscribe(Subjects.probe(cluster, self), ({ isNoResponders }) => {
     if (isNoResponders && hasJoined) apply(Membership.onNoResponders(state, nowMs()))
   })
   yield* onConnectionChange
   yield* Effect.forkScoped(Stream.runForEach(connection.changes, () => onConnectionChange))
-  // A node whose name is taken fails here, before it opens a journal or announces itself. The last ping outlasts a pause.
+  // A node whose name is taken fails here, before it opens a journal or joins. If this process is paused during the
+  // sleep, the second flush makes sure that a rival's answer is read before the check ends.
   const checkName = Effect.all([connection.flush, Effect.sleep(debounce), connection.flush])
   yield* Effect.raceAllFirst([checkName, Deferred.await(nameTaken), connection.refused])
 
@@ -224,7 +243,8 @@ export const make = Effect.fnUntraced(function* (
     ),
     nameTaken: Deferred.await(nameTaken),
     join: Effect.fnUntraced(function* (listener) {
-      // The node itself joins. The transport may have been made outside the scope of its journal.
+      // The journal is looked up here, because the node calls `join` with its journal in context. The transport may
+      // have been made outside that context.
       const durable = (yield* Journal.Journal) !== Journal.none
       hasJoined = true
       onServing = listener
@@ -232,7 +252,7 @@ export const make = Effect.fnUntraced(function* (
       yield* Effect.addFinalizer(() => {
         const { has_data = false, initial_sync_done = false } = state.own
         perform(send(undefined, { type: "gone", process, initial_sync_done, has_data, durable }))
-        // A heartbeat after the goodbye would only cause challenges.
+        // Stop the heartbeats: after the leave message, peers would only answer them with challenges.
         hasJoined = false
         unsubscribe()
         return Effect.timeoutOption(connection.flush, goodbyeTimeout)

@@ -1,6 +1,6 @@
 /**
  * The reconnect loop: dials a server, restores the subscriptions, and starts over when the session ends. It never gives
- * up, not even on a refused password, which may be in the middle of being changed.
+ * up, not even if the password is refused, because an operator may be in the middle of changing that password.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -20,7 +20,10 @@ import type { Session, Subscription } from "./Session.ts"
 
 const defaultMaxBytes = 1024 * 1024
 
-/** A server that accepts and then drops each session is dialled no more often than this. */
+/**
+ * The minimum time between two sessions, so that a server that accepts and then drops each session is not dialled in a
+ * tight loop.
+ */
 const minSessionSpacing = "250 millis"
 
 /** The current session. */
@@ -66,7 +69,7 @@ export interface Failure {
   readonly isMisconfiguration: boolean
 }
 
-/** Makes a session the active one, until it ends or its link is dead. */
+/** Makes a session the active one, and runs it until it ends or the keepalive finds its link dead. */
 const runSession = Effect.fnUntraced(function* (
   state: State,
   session: Session,
@@ -75,7 +78,7 @@ const runSession = Effect.fnUntraced(function* (
 ) {
   const keepalive = Keepalive.make(session, canFailOver)
   const notify = PubSub.publish(state.changes, undefined)
-  // Subscriptions go first on the wire, so that no reply to a publish can miss them.
+  // Send the subscriptions before any publish, so that no reply can arrive before its subscription exists.
   for (const subscription of state.subscriptions.keys()) {
     state.subscriptions.set(subscription, session.subscribe(subscription))
   }
@@ -98,7 +101,8 @@ const runSession = Effect.fnUntraced(function* (
       state.maxBytes = session.info().maxBytes
       return Effect.andThen(onInfo, state.maxBytes === before ? Effect.void : notify)
     }
-    // Further errors are likely the same, and a denied subscription is reported by `refused`.
+    // Log only the first error of a session, because further errors are likely the same. A denied subscription is not
+    // logged, because `Connection.refused` reports it.
     if (hasLoggedError || Deferred.isDoneUnsafe(state.refusal)) return Effect.void
     hasLoggedError = true
     return Effect.logWarning(`the NATS server says: ${reasonOf(event.error)}`)

@@ -17,24 +17,27 @@ export interface Call<Reply extends Tagged> {
   readonly request: WireBody
   readonly reply: BodySchema<Reply>
   /**
-   * Whether it must reach the process that answered an earlier request. If that one is gone, the request fails without
-   * waiting for a successor.
+   * Whether the request must reach the process that answered an earlier request. If that process has ended, the request
+   * fails at once, rather than waiting for the node to restart. Default: false.
    */
   readonly isFollowUp?: boolean
-  /** Whether it is a read that a starting node may hold until it knows that its cluster is new. Default: false. */
+  /**
+   * Whether the request is a read that a starting node may delay until it knows whether its cluster is new. Such a read
+   * gets a longer timeout. Default: false.
+   */
   readonly mayBeHeld?: boolean
 }
 
 /** The replies to a request that was sent to all nodes. */
 export interface Answers<Reply> {
   readonly replies: ReadonlyArray<Reply>
-  /** An error does not say which node it is from. */
+  /** The error replies. They do not say which node sent them. */
   readonly errors: ReadonlyArray<CallError.CallError>
 }
 
 const requestTimeout = "5 seconds"
 
-/** It outlasts a node's grace period of 6 s. */
+/** The timeout of a read with `mayBeHeld`. It is longer than the 6 s for which a starting node may delay a read. */
 const heldReadTimeout = "8 seconds"
 
 /** Retries for five seconds while nobody subscribes: a node may have just been started. */
@@ -44,7 +47,10 @@ const untilSubscribed = {
   times: 50
 }
 
-/** Of several nodes, the server may pick one that has just died or is stopped. A retry is likely to reach another. */
+/**
+ * Retries a request to any node. The NATS server may have picked a node that has just died or is paused, and a retry is
+ * likely to reach another node.
+ */
 const failover = { while: (error: NatsError) => !(error instanceof NoResponders), times: 2 }
 
 /** Makes the request functions for a cluster, with `self` as the sender. */
@@ -67,7 +73,7 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
       return error instanceof NoResponders ? new NoResponders({ message }) : new NatsError({ message })
     }
   return {
-    /** Asks a node, or any if none is named. */
+    /** Sends a request to the given node, or to any one node if `node` is undefined. */
     ask: Effect.fnUntraced(function* <Reply extends Tagged>(node: NodeId | undefined, call: Call<Reply>) {
       const subject =
         node === undefined ? Subjects.toGroup(cluster, Subjects.anyNode, self) : Subjects.to(cluster, node, self)
@@ -89,7 +95,10 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
       )
       return yield* Effect.fromResult(decode(node ?? cluster, call, payload))
     }),
-    /** Asks all nodes, and collects answers until `areEnough` accepts them, or for a few seconds. It fails if all are errors. */
+    /**
+     * Sends a request to all nodes, and collects answers until `areEnough` accepts them, or for a few seconds. It fails
+     * if all answers are errors.
+     */
     askAll: Effect.fnUntraced(function* <Reply extends Tagged>(
       call: Call<Reply>,
       areEnough: (answers: Answers<Reply>) => boolean

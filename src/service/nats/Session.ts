@@ -1,8 +1,9 @@
 /**
- * One TCP connection to one NATS server, from its handshake to its end. It never reconnects: `Connection` does.
+ * A session: one TCP connection to one NATS server, from its handshake to its end. A session never reconnects;
+ * `Connection` opens a new one.
  *
- * Only plain values and promises cross this interface, because the executable keeps `Client`, which implements it, in a bundle
- * without Effect.
+ * This interface uses only plain values and promises. Client.ts implements it, and the executable keeps that module in
+ * a bundle without Effect.
  */
 import type { Advertised, Endpoint } from "./Endpoints.ts"
 
@@ -12,7 +13,10 @@ export interface Message {
   readonly payload: Uint8Array
   /** The reply subject, if the sender waits for a reply. */
   readonly reply: string | undefined
-  /** Whether this is the server's notice (status 503) that nobody subscribes to what was published with this reply subject. */
+  /**
+   * Whether this is the server's "no responders" notice (status 503): a message was published with this subject as its
+   * reply subject, and nobody subscribed to that message.
+   */
   readonly isNoResponders: boolean
 }
 
@@ -34,13 +38,16 @@ export interface ServerInfo {
 /** A notification from the server other than a message. */
 export type ServerEvent = { readonly _tag: "Info" } | { readonly _tag: "Error"; readonly error: Error }
 
-/** Whether another server's certificate would be accepted. Nothing is known of one that cannot be reached. */
+/**
+ * Whether another server's certificate would be accepted. It is `Unknown` if, for example, that server cannot be
+ * reached.
+ */
 export type Trust = { readonly _tag: "Trusted" | "Unknown" } | { readonly _tag: "Refused"; readonly reason: string }
 
 /** An established connection. */
 export interface Session {
   readonly info: () => ServerInfo
-  /** Ends with the session. The session cannot close unless this is read. */
+  /** The server's notifications, until the session ends. The caller must read them, or the session cannot close. */
   readonly events: () => AsyncIterable<ServerEvent>
   /** Throws if a subject is invalid, the payload is too large, or the session is closed. */
   readonly publish: (subject: string, payload: string, reply: string | undefined) => void

@@ -1,8 +1,10 @@
 /**
- * Captures the sockets that the NATS client opens, which it does not expose.
+ * Captures the sockets that the NATS client opens, which it does not expose. Without access to them, there would be
+ * three problems:
  *
- * Without them, a connection attempt cannot be cancelled, one that times out leaks its socket (client 3.4), and a large
- * message on a slow link looks like silence until its last byte.
+ * - A connection attempt could not be cancelled.
+ * - An attempt that times out would leak its socket, with version 3.4 of the client.
+ * - While a large message arrives over a slow link, the link would look dead until the last byte.
  */
 import { AsyncLocalStorage } from "node:async_hooks"
 import { subscribe, unsubscribe } from "node:diagnostics_channel"
@@ -10,12 +12,16 @@ import { Socket } from "node:net"
 
 const channel = "net.client.socket"
 
-/** Runs `dial`, and calls `onSocket` with each TCP socket that it opens. Sockets of the rest of the process are left alone. */
+/**
+ * Runs `dial`, and calls `onSocket` with each TCP socket that it opens. Sockets of the rest of the process are left
+ * alone.
+ */
 export const observe = async <A>(dial: () => Promise<A>, onSocket: (socket: Socket) => void): Promise<A> => {
   const isDialing = new AsyncLocalStorage<true>()
   const listener = (event: unknown): void => {
     const socket = typeof event === "object" && event !== null && "socket" in event ? event.socket : undefined
-    // Node announces a socket just before it connects, and connecting would undo a `destroy`.
+    // Node reports a socket just before it connects, and connecting would undo a `destroy`. So `onSocket`, which may
+    // destroy the socket, is called a moment later.
     if (isDialing.getStore() && socket instanceof Socket) queueMicrotask(() => onSocket(socket))
   }
   subscribe(channel, listener)
@@ -23,7 +29,7 @@ export const observe = async <A>(dial: () => Promise<A>, onSocket: (socket: Sock
     return await isDialing.run(true, dial)
   } finally {
     unsubscribe(channel, listener)
-    // While it is enabled, every promise of the process is slower.
+    // An enabled AsyncLocalStorage slows down every promise of the process.
     isDialing.disable()
   }
 }

@@ -1,15 +1,15 @@
 /**
  * The layout of NATS subjects: `gossip.<cluster>.<to>.<from>`.
  *
- * The receiver takes the sender from the subject, not from the payload. So the server's subject permissions prevent
- * spoofing.
+ * The receiver takes the sender's name from the subject, not from the payload. So the NATS server's permissions on
+ * subjects can prevent a sender from posing as another.
  */
 import * as Result from "effect/Result"
 import type { NodeId } from "../../node/protocol/Message.ts"
 
 /**
- * The group address at which any one node gets the message. No encoded name starts with `@`, so groups cannot collide
- * with nodes.
+ * The group address whose messages go to just one node, which the NATS server chooses. No encoded name starts with `@`,
+ * so a group address cannot collide with a node's name.
  */
 export const anyNode = "@any"
 /** The group address at which every node gets the message. */
@@ -18,12 +18,12 @@ export const allNodes = "@all"
 export const members = "@members"
 
 /**
- * The address under which a node's parts know {@link allNodes}. It begins with a space, so it is neither a node nor a
- * client's inbox.
+ * The `dest` with which a node's components send to {@link allNodes}. It begins with a space, so it cannot be the name
+ * of a node or the address of a client's inbox.
  */
 export const allAddress: NodeId = " all"
 
-/** A name that is its own subject token. */
+/** Matches the names that can be used as a subject token without encoding. */
 const plainName = /^[\w-]+$/
 
 /** Encodes a name as one subject token. */
@@ -63,8 +63,8 @@ export const groupWildcard = (cluster: string, group: typeof anyNode | typeof al
   subject(cluster, group, "*")
 
 /**
- * The reply subject of discovery requests, at which the server reports "no responders". It matches the node's own
- * wildcard, so it needs no extra permission.
+ * The reply subject of `who` messages, on which the NATS server reports "no responders". It matches the node's own
+ * wildcard subject, so it needs no extra permission.
  */
 export const probe = (cluster: string, node: NodeId): string => subject(cluster, encode(node), "@probe")
 
@@ -88,7 +88,7 @@ const inboxOf = (name: NodeId): string | undefined => {
 }
 
 /**
- * Whether a reply subject is safe to publish to. Without this check, a client could make a node write under its own
- * name to other nodes or to the server's system subjects.
+ * Whether a reply subject is safe to publish to. Without this check, a client could choose a reply subject that makes
+ * the node publish, with the node's permissions, to other nodes or to the NATS server's system subjects.
  */
 export const isSafeInbox = (inbox: string): boolean => !/^(gossip\.|\$)/.test(inbox)

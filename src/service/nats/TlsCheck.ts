@@ -20,7 +20,8 @@ export const shakeHands = async (
     })
     const secure = connect({ ...tls, socket }).on("error", () => undefined)
     await once(secure, "secureConnect", { signal })
-    // The last bytes of the handshake must leave first, or the server would log an error.
+    // Wait until the last bytes of the handshake are sent before destroying the socket, or the server would log an
+    // error.
     await new Promise<void>((resolve) => secure.end(resolve))
     return greeting
   } finally {

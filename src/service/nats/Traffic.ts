@@ -9,7 +9,8 @@ const directions = {
 } as const
 
 /**
- * Bounds the cardinality: further types count as `other`. Any sender can invent types, and each series stays in memory.
+ * The maximum number of time series. Once it is reached, new message types are counted as `other`. Any sender can
+ * invent types, and each series stays in memory.
  */
 const maxSeries = 50
 

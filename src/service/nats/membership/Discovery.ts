@@ -1,6 +1,7 @@
 /**
- * Discovery: decides when a node that has connected may assume that it knows all its peers, or that it has none. It counts rounds of probes
- * rather than time, so a pause of the node proves nothing.
+ * Discovery: decides when a node that has connected may assume that it knows all its peers, or that it has none. It
+ * counts rounds of probes (see FailureDetector.ts) rather than time, so that a node that was paused does not mistake
+ * the pause for a lack of answers.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Members from "./Members.ts"
@@ -9,21 +10,34 @@ import type { Message } from "./Messages.ts"
 /** The evidence, since the last connect, of whether other nodes are running. */
 export interface Discovery {
   readonly rounds: number
-  /** How many members there are according to the last reliable peer that has answered. It is 1 if nobody subscribes, and at first infinite. */
+  /**
+   * The number of members, as reported by the last ready peer whose count this node trusts. It is infinite until such a
+   * peer has answered, and 1 if the NATS server reports that nobody subscribes to heartbeats.
+   */
   readonly clusterSize: number
-  /** Whether this is the first discovery of the process. Only that waits for what is on the disks of starting nodes. */
+  /**
+   * Whether this is the first discovery of the process. Only the first one waits for nodes that are still replaying
+   * their journals.
+   */
   readonly isFirst: boolean
-  /** Nodes that are not members yet: the first process that has said so, and the round in which it last did. */
+  /**
+   * The nodes that have sent `starting`. For each: the first process that sent it under this name, and the round in
+   * which that process last sent it.
+   */
   readonly starting: ReadonlyMap<NodeId, { readonly process: string | undefined; readonly round: number }>
 }
 
 /**
- * After a server has restarted, its other clients take 3 rounds to reconnect, and its routes to other servers, which
- * are dialled once a second, are up within 6. A heartbeat comes within 6 too, and a silence of 20 is a stall.
+ * How many rounds to allow for each of these. A round takes 250 ms.
+ *
+ * - `reconnect`: for the other clients of a restarted NATS server to reconnect.
+ * - `route`: for a restarted NATS server to restore its routes to the other servers, which are dialled once a second.
+ * - `heartbeat`: for a heartbeat of a live peer to arrive.
+ * - `stall`: for any message to arrive; after that, the node stops waiting.
  */
 const roundsFor = { reconnect: 3, route: 6, heartbeat: 6, stall: 20 }
 
-/** A connection was established. */
+/** The state of discovery just after a connect. */
 export const begin = (isFirst: boolean): Discovery => ({
   rounds: 0,
   clusterSize: Infinity,
@@ -31,20 +45,29 @@ export const begin = (isFirst: boolean): Discovery => ({
   starting: new Map()
 })
 
-/** Such a node would conclude for good that its cluster is new, so it asks once more when the routes are up. */
+/**
+ * Whether this node is in its initial sync. If such a node finds no peers, it concludes permanently that its cluster is
+ * new. So it waits until the routes between NATS servers are up, and then asks once more.
+ */
 const isInInitialSync = (members: Members.Members): boolean =>
   Members.get(members, members.self)?.initial_sync_done === false
 
-/** The server says that nobody subscribes to heartbeats. */
+/**
+ * The NATS server has reported that nobody subscribes to heartbeats. Early reports are ignored, because the peers may
+ * still be reconnecting.
+ */
 export const onNoResponders = (discovery: Discovery, members: Members.Members): Discovery =>
   discovery.rounds < (isInInitialSync(members) ? roundsFor.route : roundsFor.reconnect)
     ? discovery
     : { ...discovery, clusterSize: 1 }
 
 /**
- * A node says that it is starting. A crash loop must not make the wait endless. So a new process does not renew it, and
- * after `roundsFor.stall` rounds a new name begins one only if it may have data. Journals are kept by name, so a
- * loop under new names has none.
+ * Handles a `starting` message, which makes discovery wait for its sender. A node in a crash loop must not make that
+ * wait endless, so there are two limits:
+ *
+ * - A new process under a known name does not extend the wait.
+ * - After `roundsFor.stall` rounds, a new name starts a wait only if it may have data. Journals are stored by node
+ *   name, so a node that gets a new name at every crash has no data.
  */
 export const onStarting = (
   discovery: Discovery,
@@ -58,7 +81,10 @@ export const onStarting = (
   return { ...discovery, starting: new Map(starting).set(node, { process, round: rounds }) }
 }
 
-/** The starting nodes. They are awaited only if no current peer has answered, as in the cold start of a cluster. */
+/**
+ * The starting nodes that discovery still waits for. It waits for them only while `clusterSize` is unknown, as in the
+ * cold start of a cluster, when no peer is ready yet.
+ */
 export const awaited = (discovery: Discovery | undefined, members: Members.Members): ReadonlyArray<NodeId> => {
   if (discovery?.clusterSize !== Infinity) return []
   return [...discovery.starting].flatMap(([node, { round }]) =>
@@ -66,13 +92,13 @@ export const awaited = (discovery: Discovery | undefined, members: Members.Membe
   )
 }
 
-/** Whether the node asks all others again in this round. */
+/** Whether the node sends another `who` to all nodes in this round. */
 export const isAsking = (discovery: Discovery, members: Members.Members): boolean =>
   Members.size(members) === 1 ||
   awaited(discovery, members).length > 0 ||
   (isInInitialSync(members) && discovery.rounds === roundsFor.route)
 
-/** Whether discovery is over, if so many of the members have answered. */
+/** Whether discovery is over. `answeredCount` is the number of members that have answered, including this node. */
 export const isComplete = (discovery: Discovery, members: Members.Members, answeredCount: number): boolean => {
   if (awaited(discovery, members).length > 0) return false
   const withPeers = isInInitialSync(members) ? roundsFor.route + 1 : roundsFor.heartbeat

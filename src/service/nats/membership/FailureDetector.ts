@@ -1,8 +1,10 @@
 /**
- * The failure detector, after SWIM and Rapid. A silent peer is probed in rounds, and is lost after a number of them.
+ * The failure detector, modelled on SWIM and Rapid. A peer whose heartbeat is late is probed in rounds, and is declared
+ * dead (`lost`) after it has missed enough rounds.
  *
- * A round counts only when the server has answered a ping that was sent after it began. So a node judges others only while it could hear
- * them: not while it is disconnected, nor while its server hangs. Only a sign of life takes a missed round back.
+ * A round counts only when the NATS server has answered a ping that was sent after the round began. So a node counts
+ * missed rounds only while it could have received an answer: not while it is disconnected, nor while its NATS server
+ * hangs. Only a heartbeat from the peer resets the count.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -23,29 +25,41 @@ import {
   type Transition
 } from "./State.ts"
 
-/** The time between two rounds of probes. The first begins when a heartbeat is this late. */
+/** The time between two rounds of probes. The first round begins when a heartbeat is this late. */
 const roundMs = 250
 
-/** What happens after a peer has missed so many rounds. From the last heartbeat, the suspicion takes 2 s. */
+/** The counts of missed rounds at which something happens. A peer reaches `suspected` 2 s after its last heartbeat. */
 export const misses = {
   /** After a connect, the count begins below zero, because the peer may still be reconnecting too. */
   afterConnect: -6,
-  /** Its watchers tell all nodes. From the next round on, those probe it too, because they may have missed its refutation. */
+  /**
+   * The peer's watchers report it to all nodes. From the next round on, all nodes that still suspect it probe it too,
+   * because they may have missed its refutation.
+   */
   suspected: 4,
-  /** They repeat that, for nodes that have missed it. */
+  /** The watchers repeat their report, for nodes that have missed it. */
   repeated: 6,
-  /** If all peers get this far, the node is isolated. That is before the first of them is lost. */
+  /**
+   * If all peers reach this count, this node considers itself isolated. That happens before it declares any of them
+   * dead.
+   */
   unreachable: 9,
-  /** It is lost, unless it has asked for longer. Then it is `silent` among the members, and is probed only once a second. */
+  /**
+   * The peer is declared dead, unless it has asked for a longer failure timeout. In that case it is marked as
+   * unresponsive (`Members.silent`), and is probed only once a second.
+   */
   silent: (FailureTimeout.defaultMs - heartbeatIntervalMs) / roundMs
 }
 
 const rollCallSpacingMs = 2500
 
-/** The most rounds that one pause or slow ping stands for. The server may have been paused too, so one alone must lose no peer. */
+/**
+ * The most rounds that one pause of this node, or one slow ping, can count as. The NATS server may have been paused
+ * too, so a single pause must not be enough to declare a peer dead.
+ */
 const maxRoundsAtOnce = 8
 
-/** Suspects peers of having missed at least this many rounds. */
+/** Makes these peers suspects, and raises the count of missed rounds of each to at least `rounds`. */
 export const suspect = (state: State, names: ReadonlyArray<NodeId>, rounds: number, nowMs: number): State => ({
   ...state,
   roundBeganMs: HashMap.isEmpty(state.suspects) && state.discovery === undefined ? nowMs : state.roundBeganMs,
@@ -55,21 +69,27 @@ export const suspect = (state: State, names: ReadonlyArray<NodeId>, rounds: numb
   }, state.suspects)
 })
 
-/** Suspects every node on the ring, and refutes the same suspicion at the others. */
+/**
+ * Takes part in a roll call: suspects every peer on the ring, and sends a heartbeat to all nodes, which now suspect
+ * this node too.
+ */
 export const callRoll = (state: State, nowMs: number): State => {
   if (nowMs - state.rollCallMs < rollCallSpacingMs) return state
   const peers = state.members.ring.filter((name) => name !== state.members.self)
   return broadcastHeartbeat(suspect({ ...state, rollCallMs: nowMs }, peers, misses.suspected, nowMs), nowMs)
 }
 
-/** Whether this node has had peers, and hears none of them. */
+/** Whether this node has had peers, but now receives nothing from any of them. */
 export const isIsolated = ({ lost, members, suspects }: State): boolean =>
   Members.size(members) === 1
     ? !HashMap.isEmpty(lost)
     : HashMap.size(suspects) === Members.size(members) - 1 &&
       HashMap.every(suspects, ({ rounds }) => rounds >= misses.unreachable)
 
-/** Whether rounds are so slow that a suspect has outlasted its failure timeout by the clock. Other nodes may have dropped it. */
+/**
+ * Whether rounds are so slow that a suspect is still a member although its failure timeout has passed by the clock.
+ * Other nodes may have declared it dead already.
+ */
 export const isViewStale = ({ members, suspects }: State, nowMs: number): boolean =>
   HashMap.some(
     suspects,
@@ -86,7 +106,7 @@ const deadlines = ({ contacts, members }: State): ReadonlyArray<readonly [name: 
   ]
 }
 
-/** When the next round should begin, with a ping to the server. */
+/** When the next round should begin. A round begins with a ping to the NATS server. */
 export const roundDueMs = (state: State): number => {
   const isIdle = HashMap.isEmpty(state.suspects) && state.discovery === undefined
   const lateMs = isIdle ? Math.min(...deadlines(state).map(([, atMs]) => atMs)) : -Infinity
@@ -94,8 +114,9 @@ export const roundDueMs = (state: State): number => {
 }
 
 /**
- * How many rounds a ping stands for, against a suspect that had been probed. The suspect could have answered while this node was paused, or while a
- * slow link carried the ping. One slow ping may mean that the server has hung, so the shorter of the last two round trips counts.
+ * How many missed rounds this round counts as, for a suspect that has already been probed. It can be more than one,
+ * because the suspect had time to answer while this node was paused, or while the ping crossed a slow link. A single
+ * slow ping may instead mean that the NATS server hung, so only the shorter of the last two round trips counts.
  */
 const roundsElapsed = ({ probedMs, roundBeganMs }: State, beganMs: number, nowMs: number): number => {
   const previousRoundTripMs = Math.max(0, probedMs - roundBeganMs)
@@ -104,8 +125,10 @@ const roundsElapsed = ({ probedMs, roundBeganMs }: State, beganMs: number, nowMs
 }
 
 /**
- * No round counts during an outage. But a member that is silent before and after it has been silent throughout, so its
- * count catches up with the clock. It keeps as many rounds to answer as any peer has after a connect.
+ * A suspect's count of missed rounds, corrected for an outage of this node's connection. No round counts during an
+ * outage. But a member that is unresponsive before and after the outage is assumed to have been so throughout, so its
+ * count catches up with the clock. The count is capped, so that the member still has as many rounds to answer as any
+ * peer has after a connect.
  */
 const roundsMissed = ({ rounds, sinceMs }: Suspect, timeoutMs: number, untilMs: number): number => {
   if (rounds < misses.silent) return rounds
@@ -113,7 +136,10 @@ const roundsMissed = ({ rounds, sinceMs }: Suspect, timeoutMs: number, untilMs: 
   return Math.max(rounds, Math.floor(Math.min((untilMs - sinceMs) / roundMs, maxRounds)))
 }
 
-/** The server has answered a ping that was sent at `beganMs`, so all that it had for this node until then has arrived. */
+/**
+ * Ends a round. The NATS server has answered a ping that was sent at `beganMs`, so every message that it had queued for
+ * this node by then has arrived.
+ */
 export const onRound = (before: State, beganMs: number, nowMs: number): Transition => {
   const late = deadlines(before).flatMap(([name, lateMs]) =>
     lateMs <= beganMs && !HashMap.has(before.suspects, name) ? [name] : []
@@ -151,10 +177,12 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
     )
   )
   outputs.push(...accused.map((node) => send(undefined, { type: "suspect", node })))
-  // If all nodes that this one watches are down, nobody is left to watch the node before them on the ring.
+  // If all nodes that this one watches are down, the node before them on the ring has no watcher left, and may be down
+  // unnoticed.
   const hasBlindSpot =
     before.members.ring.length > watched.length + 1 && watched.every((name) => roundsOf(name) >= misses.suspected)
-  // The call is repeated with the accusations. A node that has heard it before ignores it.
+  // The roll call is sent again when the `suspect` messages are repeated. A node that has received the first call
+  // ignores the second.
   return accused.length > 0 && hasBlindSpot
     ? [callRoll(state, nowMs), [...outputs, send(undefined, { type: "roll_call" })]]
     : [state, outputs]

@@ -1,8 +1,10 @@
 /**
- * Which heartbeats a node believes. After a stalled route or a failover they arrive late and out of order, and their process may have ended.
+ * Decides which heartbeats a node accepts as a sign of life. After a stalled route between NATS servers, or a failover
+ * to another NATS server, heartbeats arrive late and out of order, and the process that sent them may have ended.
  *
- * So a heartbeat counts only if it is the latest of a member's process, or responds to a recent challenge of this node. Any other
- * gets a challenge. Two strangers thus meet in three messages, and both know each other afterwards.
+ * So a heartbeat counts only if it is the newest one from a process that is already a member, or if it echoes a recent
+ * challenge of this node. The node answers any other heartbeat with a challenge. Two nodes that do not know each other
+ * thus exchange three messages, after which each has accepted the other.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -21,10 +23,13 @@ import {
   type Transition
 } from "./State.ts"
 
-/** Ages that differ by less than this may differ only by latency. */
+/** If the ages of two processes differ by less than this, latency may explain the difference. */
 const ageToleranceMs = 2000
 
-/** A challenge is valid for this long, and a process that is silent for longer can be replaced. Its own failure timeout changes neither. */
+/**
+ * A challenge is valid for this long, and a process that sends nothing for longer can be replaced by another of the
+ * same name. Both hold even if the process has asked for a longer failure timeout.
+ */
 const silenceMs = FailureTimeout.defaultMs
 
 /** Whether a heartbeat responds to a recent challenge, which this node has sent at `sinceMs` or later. */
@@ -35,19 +40,24 @@ const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): bo
   const { age, echo = nowMs, process, seq = 0 } = heartbeat
   const [known, contact] = [Members.get(state.members, from), lookUp(state.contacts, from)]
   if (known?.process === process) {
-    // A response also counts if its numbers have gone back: its process was restored from a snapshot.
+    // A response to a challenge counts even if its `age` or `seq` has gone back: the sender's machine was restored from
+    // a snapshot.
     const isLatest = (age ?? 0) >= (contact?.ageMs ?? 0) && seq >= (known.seq ?? 0)
     return isLatest || isResponse(heartbeat, nowMs, contact?.heardMs)
   }
-  // Late heartbeats make a process seem younger than its successor. So one that is silent gives way to any other.
+  // Only a process that started later may replace the member of its name. But late heartbeats can make the member seem
+  // to have started after its successor. So any process may replace a member that is unresponsive.
   const mayReplace = echo - (age ?? 0) > (contact?.startedMs ?? -Infinity) || state.members.silent.includes(from)
   return mayReplace && (Legacy.lacksHandshake(heartbeat) || isResponse(heartbeat, nowMs))
 }
 
-/** Whether this node has heard no peer for so long that they may have given up on it. */
+/** Whether this node has received no heartbeat for so long that its peers may have declared it dead. */
 const isCutOff = ({ heardMs }: State, nowMs: number): boolean => nowMs - heardMs > silenceMs - heartbeatIntervalMs
 
-/** Records a sign of life. A new process under a known name counts as a change, because it may know less than its predecessor. */
+/**
+ * Records an accepted heartbeat. A new process under a known name counts as a change of the members, because it may
+ * have less data than the process before it.
+ */
 const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Transition => {
   const { age: ageMs = 0, ask: _ask, away: _away, echo: _echo, type: _type, view, ...description } = heartbeat
   const known = Members.get(state.members, peer)
@@ -78,14 +88,17 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
   return [next, isNew ? [{ _tag: "Change", peer, change }] : []]
 }
 
-/** Echoes the challenge in a heartbeat, and sends one in turn if that was not believed. A response is never challenged, so the exchange ends. */
+/**
+ * Answers a heartbeat: echoes its challenge if it has one, and challenges the sender if the heartbeat was not accepted.
+ * A heartbeat that is itself a response is never challenged, so the exchange ends.
+ */
 const respond = (to: NodeId, own: Here, heard: Here, isBelieved: boolean, nowMs: number): ReadonlyArray<Output> => {
   const asks = !isBelieved && heard.echo === undefined && !Legacy.lacksHandshake(heard)
   const fields = { ...(asks && { ask: Math.floor(nowMs) }), ...(heard.ask !== undefined && { echo: heard.ask }) }
   return asks || heard.ask !== undefined ? [send(to, { ...own, ...fields })] : []
 }
 
-/** A heartbeat of another node. */
+/** Handles a heartbeat from another node. */
 export const onHeartbeat = (before: State, from: NodeId, heartbeat: Here, nowMs: number): Transition => {
   const isBelieved = isFresh(before, from, heartbeat, nowMs)
   const [state, changes] = isBelieved ? hear(before, from, heartbeat, nowMs) : [before, []]
@@ -94,8 +107,12 @@ export const onHeartbeat = (before: State, from: NodeId, heartbeat: Here, nowMs:
 }
 
 /**
- * Which of two live processes with one name leaves. It is the one that was away from its peers. Otherwise it is the younger, unless that has
- * had the name for several seconds. Wall clocks only break ties between ages.
+ * Whether this process must exit, because a live rival has the same name. If only one of the two was recently out of
+ * contact with its peers (`away`), that process exits. Otherwise the younger process exits, unless it has run for
+ * longer than `silenceMs`: it has then taken over the name, and the older process exits.
+ *
+ * If the ages are too close to tell which is younger, the process ids decide, which begin with the wall-clock time of
+ * the start.
  */
 const yieldsTo = (own: Here, rival: Here): boolean => {
   const { age = 0 } = own
@@ -107,13 +124,13 @@ const yieldsTo = (own: Here, rival: Here): boolean => {
   return hasYoungerTakenOver ? !isYounger : isYounger
 }
 
-/** This node's heartbeat for a process that has the same name. */
+/** The heartbeat with which this process claims its name against another process of the same name. */
 export const claimOf = (state: State, nowMs: number): Here => ({
   ...heartbeatOf(state, nowMs),
   away: isCutOff(state, nowMs) || nowMs - state.returnedMs < silenceMs
 })
 
-/** A heartbeat of another process with this node's name. */
+/** Handles a heartbeat from another process that has this node's name. */
 export const onRival = (state: State, rival: Here, nowMs: number): Transition => {
   const claim = claimOf(state, nowMs)
   const isLive = Legacy.lacksHandshake(rival) || isResponse(rival, nowMs)

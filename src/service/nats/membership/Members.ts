@@ -1,8 +1,8 @@
 /**
- * The members of a cluster, as one node knows them. Immutable.
+ * The membership list: the members of a cluster, as one node knows them. Immutable.
  *
- * They stand on a ring, in the order of the hashes of their names, so that nodes of one machine or rack are not neighbours. Each sends its
- * heartbeats to its next few successors, which watch it.
+ * The members form a ring, in the order of the hashes of their names, so that nodes of one machine or rack are not
+ * neighbours. Each node sends its heartbeats to the next few nodes on the ring, which watch it for failure.
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
@@ -12,25 +12,29 @@ import type { Description } from "./Messages.ts"
 /** A node and its peers. */
 export interface Members {
   readonly self: NodeId
-  /** This node included. */
+  /** What each member says about itself, including this node. */
   readonly descriptions: HashMap.HashMap<NodeId, Description>
   /** The nodes on the ring, this one included. */
   readonly ring: ReadonlyArray<NodeId>
-  /** The peers before 0.4.0. They send their heartbeats to all and expect the same, so they are not on the ring. */
+  /**
+   * The peers that run a version before 0.4.0. They send their heartbeats to all nodes, and expect all nodes to do the
+   * same, so they are not on the ring.
+   */
   readonly offRing: ReadonlyArray<NodeId>
   /**
-   * The peers that are members only because they have asked for a longer failure timeout. A joiner cannot learn of them, and they watch
-   * nobody, so they are neither on the ring nor in the digest.
+   * The unresponsive peers: those that would have been declared dead by now, had they not asked for a longer failure
+   * timeout. A joining node cannot learn of them, and they watch nobody, so they are neither on the ring nor in the
+   * digest.
    */
   readonly silent: ReadonlyArray<NodeId>
-  /** Equal at nodes that know the same descriptions. */
+  /** The membership digest. Two nodes have the same digest if they know the same descriptions of the same members. */
   readonly digest: number
 }
 
 /** How many nodes watch each node. */
 export const watcherCount = 3
 
-/** FNV-1a with a final mix, because all versions of the package must agree on it. */
+/** FNV-1a with a final mix. It is written out here, because all versions of the package must compute the same hash. */
 const hashOf = (text: string): number => {
   let hash = 0x811c9dc5
   for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193)
@@ -40,7 +44,7 @@ const hashOf = (text: string): number => {
 
 const digestOf = (name: NodeId, { process, seq = 0 }: Description): number => hashOf(`${name} ${process} ${seq}`)
 
-/** Where a name stands on the ring, or would. */
+/** The index of a name on the ring, or the index at which it would be inserted. */
 const indexOn = (ring: ReadonlyArray<NodeId>, name: NodeId): number => {
   const hash = hashOf(name)
   let [low, high] = [0, ring.length]
@@ -68,7 +72,7 @@ export const size = ({ descriptions }: Members): number => HashMap.size(descript
 /** How many members the digest covers. */
 export const viewSize = ({ offRing, ring }: Members): number => ring.length + offRing.length
 
-/** Takes a member off the ring and out of the digest, until it is `set` again. */
+/** Marks a member as unresponsive: takes it off the ring and out of the digest, until `set` is called for it again. */
 export const markSilent = (before: Members, name: NodeId): Members => {
   const { digest, offRing, ring, silent } = before
   const description = get(before, name)

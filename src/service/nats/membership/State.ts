@@ -1,5 +1,6 @@
 /**
- * The state of the membership protocol at one node, and what its transitions share. Times are in ms of a monotonic clock.
+ * The state of the membership protocol at one node, and the helpers that its transitions share. Times are in ms of a
+ * monotonic clock.
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
@@ -12,33 +13,39 @@ import type { Description, Here, Message } from "./Messages.ts"
 /** The time between two heartbeats. */
 export const heartbeatIntervalMs = 1000
 
-/** The least time between two heartbeats to all. */
+/** The minimum time between two heartbeats that are sent to all nodes. */
 const broadcastSpacingMs = 50
 
 /** What a node knows from a peer's heartbeats. */
 export interface Contact {
-  /** When the latest came, and its `age`. */
+  /** When the peer's latest heartbeat arrived, and the `age` (the process's uptime) that it reported. */
   readonly heardMs: number
   readonly ageMs: number
-  /** The peer's process has started by this time. */
+  /** The latest time at which the peer's process can have started, by this node's clock. */
   readonly startedMs: number
   /**
-   * How the two views differ, and the `age` since which they have. It is the XOR of the digests, which stays the same under changes that both
-   * nodes see. For a beacon that knows more nodes it is `"larger"`, because the digests keep changing while the sides of a partition meet.
+   * How the peer's membership list differs from this node's, and the peer's `age` when that difference first appeared.
+   *
+   * The difference is the XOR of the two membership digests, so it stays the same when both nodes see the same change.
+   * It is `"larger"` if the peer is the beacon and has more members than this node. That case needs its own value,
+   * because the XOR keeps changing while the sides of a partition rejoin.
    */
   readonly difference: number | "larger"
   readonly differenceAgeMs: number
 }
 
-/** A peer that owes a sign of life. */
+/** A peer that must send a heartbeat soon, or will be declared dead. */
 export interface Suspect {
-  /** How many rounds of probes it has missed. A pause or a slow link adds fractions. */
+  /**
+   * How many rounds of probes it has missed. A round counts as more than one if this node was paused or its link is
+   * slow, so the number may have a fraction.
+   */
   readonly rounds: number
   /** When this node began to suspect it. */
   readonly sinceMs: number
 }
 
-/** The process that was last heard to have data under some name. */
+/** A source of the initial sync: the latest process of some node name that has said that it has data. */
 export interface Source {
   readonly process: string | undefined
   readonly hasLeftWithoutDisk: boolean
@@ -53,16 +60,25 @@ export interface State {
   readonly startedMs: number
   readonly contacts: HashMap.HashMap<NodeId, Contact>
   readonly suspects: HashMap.HashMap<NodeId, Suspect>
-  /** The peers that have recently failed without a goodbye, and not returned. */
+  /** The peers that were recently declared dead, without having sent a leave message, and have not returned. */
   readonly lost: HashMap.HashMap<NodeId, { readonly process: string; readonly atMs: number }>
-  /** Undefined once the node may assume that it knows its peers. */
+  /** The discovery in progress. Undefined once the node may assume that it knows all its peers. */
   readonly discovery: Discovery | undefined
-  /** Grows when a process joins or leaves, falls silent or is heard again, when its readiness changes, and when this node may have missed messages. */
+  /**
+   * Grows when a peer's process joins or leaves, when a peer becomes unresponsive or responds again, when a peer's
+   * readiness changes, and when this node may have missed messages.
+   */
   readonly epoch: number
-  /** When the next heartbeat is due, and when the next one to all is; infinite if none is wanted. */
+  /**
+   * When the next regular heartbeat is due, and when an extra heartbeat to all nodes is due. The latter is infinite if
+   * none has been requested.
+   */
   readonly heartbeatDueMs: number
   readonly broadcastDueMs: number
-  /** When each of these last happened. A node returns when it hears a peer after a silence in which it may have been given up. */
+  /**
+   * When each of these events last happened. `heardMs`: a peer's heartbeat was accepted. `returnedMs`: a heartbeat was
+   * accepted after so long a gap that the peers may have declared this node dead.
+   */
   readonly heardMs: number
   readonly returnedMs: number
   readonly broadcastMs: number
@@ -75,7 +91,10 @@ export interface State {
 /** What has happened to a peer. */
 export type Change = "joined" | "restarted" | "returned" | "left" | "lost"
 
-/** A message to one node or to all, a change of the members, or the verdict that this process must give up its name. */
+/**
+ * What a transition asks for: to send a message to one node or to all, to log a change of the members, or to end this
+ * process because another process has its name.
+ */
 export type Output =
   | { readonly _tag: "Send"; readonly to: NodeId | undefined; readonly message: Message }
   | { readonly _tag: "Change"; readonly peer: NodeId; readonly change: Change }
@@ -91,12 +110,15 @@ export const send = (to: NodeId | undefined, message: Message): Output => ({ _ta
 export const lookUp = <A>(map: HashMap.HashMap<NodeId, A>, name: NodeId): A | undefined =>
   Option.getOrUndefined(HashMap.get(map, name))
 
-/** For how long a node may be silent. */
+/** A node's failure timeout: for how long it may send nothing before it is declared dead. */
 export const failureTimeoutOf = (node: Description | undefined): number => node?.timeout_ms ?? FailureTimeout.defaultMs
 
 /**
- * This node's heartbeat. A view that is still being discovered proves nothing, and is left out. `joinerCount` adds a joiner that is not a
- * member yet, so that it knows how many replies to expect.
+ * This node's heartbeat. During discovery the membership list is incomplete, so its size and digest (`view`) are left
+ * out.
+ *
+ * `joinerCount` is 1 in a reply to a joining node that is not a member yet. The size then includes that node, which
+ * uses the size to tell how many replies to expect.
  */
 export const heartbeatOf = ({ discovery, members, own, startedMs }: State, nowMs: number, joinerCount = 0): Here => ({
   type: "here",
@@ -105,13 +127,16 @@ export const heartbeatOf = ({ discovery, members, own, startedMs }: State, nowMs
   ...(discovery === undefined && { view: [Members.viewSize(members) + joinerCount, members.digest] })
 })
 
-/** A heartbeat with a challenge, which its receiver echoes. The nonce is the time, so the response shows its own age. */
+/**
+ * A heartbeat with a challenge (`ask`), which the receiver must echo. The challenge is the present time, so the echo
+ * shows how old the response is.
+ */
 export const challengeOf = (state: State, nowMs: number): Here => ({
   ...heartbeatOf(state, nowMs),
   ask: Math.floor(nowMs)
 })
 
-/** Has a heartbeat sent to all soon. Requests that come close together share one. */
+/** Schedules a heartbeat to all nodes. Calls that come close together share one heartbeat. */
 export const broadcastHeartbeat = (state: State, nowMs: number): State => ({
   ...state,
   broadcastDueMs: Math.max(nowMs, state.broadcastMs + broadcastSpacingMs)

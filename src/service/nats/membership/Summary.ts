@@ -1,5 +1,5 @@
 /**
- * What the parts of a node are told about its peers: the share of a `Link` that follows from the membership.
+ * What a node's components are told about its peers: the fields of a `Link` that are derived from the membership.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -18,10 +18,10 @@ export interface Summary extends Required<
   readonly nodes: ReadonlyArray<NodeId>
 }
 
-/** Sums up a membership. */
+/** Derives the summary from the state of the membership protocol. */
 export const summarize = (state: State, nowMs: number): Summary => {
   const { discovery, epoch, lost, members, own, sources } = state
-  // A silent peer is no source of anything, whatever it said last.
+  // An unresponsive peer does not count as ready, whatever its last heartbeat said.
   const peers = Members.peers(members).map(
     ([name, peer]) =>
       [name, members.silent.includes(name) ? { ...peer, current: false, isSilent: true } : peer] as const
