@@ -17,10 +17,10 @@ const states: Record<string, ReadonlyArray<Availability.Facts>> = {
     factsOf(unready, { graceSinceMs: 0, isInitialSyncDone })
   ),
   "is in its initial sync": factsOf(unready, { isInitialSyncDone: false }),
-  "has caught up": factsOf([Readiness.current]),
-  "has caught up, but no peer confirms that": factsOf([Readiness.isolated, Readiness.unverified]),
-  "is behind or full, and none does better": factsOf(behind, { hasBetterPeer: false }),
-  "is behind or full, and another does better": factsOf(behind, { hasBetterPeer: true }),
+  "is up to date": factsOf([Readiness.current]),
+  "has caught up, but no peer has confirmed its data lately": factsOf([Readiness.isolated, Readiness.unverified]),
+  "is behind or at its memory limit, without a better peer": factsOf(behind, { hasBetterPeer: false }),
+  "is behind or at its memory limit, with a better peer": factsOf(behind, { hasBetterPeer: true }),
   "has no connection to NATS": factsOf([Readiness.disconnected]),
   "is shutting down": factsOf([Readiness.shuttingDown])
 }
@@ -33,7 +33,7 @@ const cellsOf = ({ graceSinceMs, isInitialSyncDone, isReadable, readiness }: Ava
       ]
     : ["wait", "wait"]),
   ...[isReadable, Readiness.isReady(readiness)].map((passes) => (passes ? "200" : "503")),
-  Readiness.isCurrent(readiness) ? "yes" : "no"
+  String(Readiness.isCurrent(readiness))
 ]
 
 it("the manual's table of states says what a node decides", () => {
