@@ -58,3 +58,23 @@ it.each([true, false])("a node (synced: %s) waits for long replays, also for one
     assert.deepInclude(member.summary, { isDiscovered: false, awaited: [name] })
   }
 })
+
+it.each([
+  { disk: "with", goodbye: withDisk, sources: new Set(["a"]), departedSources: [] },
+  { disk: "without", goodbye: withoutDisk, sources: new Set<string>(), departedSources: ["a"] }
+])("a joiner remembers a node that leaves $disk a disk while the joiner replays its journal", (row) => {
+  // Until its replay has ended, a node does not know whether its initial sync is done.
+  const member = new ScriptedMember("e")
+  member.receive("a", row.goodbye)
+  member.state = Membership.describe(member.state, { initial_sync_done: false }, member.nowMs)
+  assert.deepInclude(member.summary, { sources: row.sources, departedSources: row.departedSources })
+})
+
+it.each([true, false])("a node (synced: %s) waits for a starting node that has not found its data yet", (isSynced) => {
+  const member = joiner(isSynced)
+  for (let second = 0; second < 20; second++) {
+    member.receive("a", { type: "starting", process: "first", has_data: false })
+    member.wait(1000)
+  }
+  assert.deepInclude(member.summary, { isDiscovered: false, awaited: ["a"] })
+})
