@@ -11,12 +11,15 @@ import { boundedScope } from "../BoundedScope.ts"
 import { ListenError } from "../ListenError.ts"
 import { limits } from "./Limits.ts"
 import * as Pipelining from "./Pipelining.ts"
+import * as ResetLog from "./ResetLog.ts"
 import type { Failure, Headers } from "./Responses.ts"
+import * as Stalls from "./Stalls.ts"
 
 /** A request and its response. */
 export interface Exchange {
   readonly incoming: IncomingMessage
   readonly outgoing: ServerResponse
+  readonly client: Stalls.Client
   /** Whether its connection came beyond the limit. */
   readonly isSurplus: boolean
   /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
@@ -61,7 +64,22 @@ const responseTo = (app: App, { code = "", message }: NodeJS.ErrnoException): st
   return [`HTTP/1.1 ${failure.status} ${STATUS_CODES[failure.status]}`, ...lines, "", body].join("\r\n")
 }
 
-interface Connection {
+/** A URL may have 16 KiB, which is too much for a line of the log. */
+const maxLoggedUrlLength = 200
+
+const describeClient = (
+  { remoteAddress = "?", remotePort = 0 }: Socket,
+  request: IncomingMessage | undefined
+): string => {
+  const address = `${remoteAddress.includes(":") ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`
+  if (request === undefined) return address
+  const { method, url = "" } = request
+  return `${address} (${method} ${url.slice(0, maxLoggedUrlLength)}${url.length > maxLoggedUrlLength ? "…" : ""})`
+}
+
+interface Connection extends Stalls.Client {
+  /** Call it every {@link Stalls.tickMs}. */
+  readonly checkStall: () => void
   readonly onRequest: (incoming: IncomingMessage, outgoing: ServerResponse) => void
   readonly onError: (error: Error) => void
   readonly endStreams: () => void
@@ -69,7 +87,7 @@ interface Connection {
 
 type Fork = (effect: Effect.Effect<void>) => Fiber.Fiber<void>
 
-const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork): Connection => {
+const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork, log: ResetLog.Log): Connection => {
   const ending = Deferred.makeUnsafe<void>()
   const endStreams = () => void Deferred.doneUnsafe(ending, Effect.void)
   const openStreams = new Set<ServerResponse>()
@@ -80,6 +98,17 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
   let hasFailed = false
   /** The responses to the last two requests. Only the last request can be incomplete. */
   let [previous, last]: ReadonlyArray<ServerResponse | undefined> = []
+
+  const { stalledMs, tick } = Stalls.makeTimer(socket)
+  const reset = (reason: ResetLog.Reason): void => {
+    if (socket.destroyed) return
+    const [sending = last] = openStreams
+    log(describeClient(socket, sending?.req), reason)
+    // Unlike a close, a reset frees the kernel's buffers too. Node cannot reset a socket that is shutting down.
+    if (socket.writableEnded) socket.destroy()
+    else socket.resetAndDestroy()
+  }
+  const client: Stalls.Client = { stalledMs, reset }
 
   const start = (handle: Effect.Effect<void>): void => {
     const fiber = fork(handle)
@@ -102,11 +131,16 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
   socket.once("close", () => fibers.forEach((fiber) => fiber.interruptUnsafe()))
 
   return {
+    ...client,
     endStreams,
+    checkStall: () => {
+      tick()
+      if (stalledMs() >= limits.sendTimeoutMs) reset("stalled")
+    },
     onRequest: (incoming, outgoing) => {
       ;[previous, last] = [last, outgoing]
       pipeline.onRequest(incoming)
-      start(app.handle({ incoming, outgoing, isSurplus, ending, openStreams, startNext }))
+      start(app.handle({ incoming, outgoing, client, isSurplus, ending, openStreams, startNext }))
     },
     onError: (error) => {
       if (hasFailed) return
@@ -135,6 +169,7 @@ export const listen = Effect.fnUntraced(function* (
   const requests = yield* boundedScope("100 millis")
   const run = Effect.runForkWith(yield* Effect.context<never>())
   const fork: Fork = (effect) => Fiber.runIn(run(effect), requests)
+  const log = yield* ResetLog.make(name)
 
   const server = createServer({
     requestTimeout: limits.requestTimeoutMs,
@@ -149,19 +184,33 @@ export const listen = Effect.fnUntraced(function* (
   Object.assign(server, { httpAllowHalfOpen: true })
 
   const connections = new Map<Duplex, Connection>()
-  const surplus = new Set<Duplex>()
-  const forget = (socket: Duplex): void => {
-    connections.delete(socket)
-    surplus.delete(socket)
+  const [admitted, surplus] = [new Set<Connection>(), new Set<Connection>()]
+  /** Frees the place at once, though the socket reports its close later. */
+  const evict = (connection: Connection | undefined, reason: ResetLog.Reason): void => {
+    if (connection === undefined) return
+    connection.reset(reason)
+    forget(connection)
+  }
+  const forget = (connection: Connection): void => {
+    admitted.delete(connection)
+    surplus.delete(connection)
   }
   server.on("connection", (socket) => {
-    const isSurplus = connections.size - surplus.size >= limits.connections
-    connections.set(socket, makeConnection(socket, isSurplus, app, fork))
-    socket.once("close", () => forget(socket))
-    if (isSurplus) surplus.add(socket)
+    if (admitted.size >= limits.connections) evict(Stalls.findDisplaceable(admitted), "displaced")
+    const isSurplus = admitted.size >= limits.connections
+    const connection = makeConnection(socket, isSurplus, app, fork, log)
+    connections.set(socket, connection)
+    socket.once("close", () => {
+      connections.delete(socket)
+      forget(connection)
+    })
+    if (isSurplus) surplus.add(connection)
+    else admitted.add(connection)
     const [oldest] = surplus
-    if (oldest !== undefined && surplus.size > spareConnections) forget(oldest.destroy())
+    if (surplus.size > spareConnections) evict(oldest, "surplus")
   })
+  const checkStalls = Effect.sync(() => connections.forEach(({ checkStall }) => checkStall()))
+  yield* Effect.forkScoped(Effect.forever(Effect.delay(checkStalls, Stalls.tickMs)))
   server.on("clientError", (error, socket) => connections.get(socket)?.onError(error))
   for (const event of ["request", "checkContinue", "checkExpectation"]) {
     server.on(event, (incoming: IncomingMessage, outgoing: ServerResponse) =>
@@ -176,6 +225,15 @@ export const listen = Effect.fnUntraced(function* (
       "5 millis"
     )
   )
+  const closeRest = Effect.suspend(() => {
+    const count = [...connections.keys()].filter(({ destroyed }) => !destroyed).length
+    server.closeAllConnections()
+    return count === 0
+      ? Effect.void
+      : Effect.logInfo(
+          `the ${name} port has closed ${count} unfinished connection${count === 1 ? "" : "s"}: the node is shutting down`
+        )
+  })
   const close = Effect.callback<void>((resume) => {
     for (const { endStreams } of connections.values()) endStreams()
     server.close(() => resume(Effect.void))
@@ -183,7 +241,7 @@ export const listen = Effect.fnUntraced(function* (
     Effect.raceFirst(closeIdle),
     Effect.interruptible,
     Effect.timeoutOption(shutdownTimeout),
-    Effect.andThen(Effect.sync(() => server.closeAllConnections()))
+    Effect.andThen(closeRest)
   )
 
   yield* Effect.acquireRelease(

@@ -7,6 +7,7 @@ import type * as Scope from "effect/Scope"
 import type * as Stream from "effect/Stream"
 import { Unavailable } from "./Problems.ts"
 import { contentTypes, type Response } from "./Responses.ts"
+import { type Client, findDisplaceable } from "./Stalls.ts"
 import type { Text } from "./Texts.ts"
 
 /** An event in parts, given those of its data. JSON has no line breaks, so the data is one line. */
@@ -35,13 +36,29 @@ export const retryLater = ({ content }: Response): Response => ({
   content: { type: contentTypes.events, body: `: ${typeof content?.body === "string" ? content.body : ""}\n\n` }
 })
 
-/** Makes an effect that takes one of `limit` slots until its scope closes, and fails at once if none is free. */
-export const makeSlots = (limit: number, what: string): Effect.Effect<void, Unavailable, Scope.Scope> => {
-  let taken = 0
-  const take = Effect.suspend(() => {
-    if (taken === limit) return Effect.fail(new Unavailable({ detail: `this node has ${limit} ${what}, its limit` }))
-    taken++
-    return Effect.void
-  })
-  return Effect.acquireRelease(take, () => Effect.sync(() => taken--))
+/** Takes a slot for a stream until the scope closes. It never waits. */
+export type TakeSlot = (client: Client) => Effect.Effect<void, Unavailable, Scope.Scope>
+
+/** Makes `limit` slots. If none is free, a new stream displaces a stalled one, or else is refused. */
+export const makeSlots = (limit: number, what: string): TakeSlot => {
+  const holders = new Set<Client>()
+  const take = (client: Client): Effect.Effect<Client, Unavailable> => {
+    if (holders.size === limit) {
+      const stalled = findDisplaceable(holders)
+      if (stalled === undefined) {
+        return Effect.fail(new Unavailable({ detail: `this node has ${limit} ${what}, its limit` }))
+      }
+      stalled.reset("displaced")
+      holders.delete(stalled)
+    }
+    // A copy, because one connection can pipeline several streams, and each of them counts.
+    const holder = { ...client }
+    holders.add(holder)
+    return Effect.succeed(holder)
+  }
+  return (client) =>
+    Effect.acquireRelease(
+      Effect.suspend(() => take(client)),
+      (holder) => Effect.sync(() => holders.delete(holder))
+    )
 }

@@ -22,7 +22,13 @@ export const limits = {
   requestTimeoutMs: 30_000,
   /** Above the 90 s for which Go's client reuses a connection. If the server closed it first, a request could be lost in the race. */
   idleTimeoutMs: 120_000,
-  /** A client that reads nothing of a response for one to two of these intervals is disconnected. */
-  sendTimeoutMs: 15_000,
+  /**
+   * A connection is reset when the kernel has accepted none of its unsent bytes for this long. Linux accepts more only
+   * after a third of the send buffer has drained, which is 1.4 MB of the default 4 MiB. The client's kernel frees its
+   * receive window in steps too, and that can double the amount. At 10 kB a second, 2.8 MB take 280 s.
+   */
+  sendTimeoutMs: 300_000,
+  /** At the limit of connections or streams, a new client displaces one that has been stalled for this long. */
+  displaceAfterMs: 15_000,
   keepAliveIntervalMs: 10_000
 } as const

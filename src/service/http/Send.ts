@@ -35,12 +35,6 @@ const hasUnreadBody = ({ complete, headers }: IncomingMessage): boolean =>
 const canSkipBody = ({ headers }: IncomingMessage): boolean =>
   headers.expect === undefined && Number(headers["content-length"]) <= 64 * 1024
 
-/** The timeout also fires while the node has nothing to send, so only unsent bytes count. A reset frees the kernel's buffers too. */
-const resetIfStalled = (outgoing: ServerResponse): void =>
-  void outgoing.setTimeout(limits.sendTimeoutMs, () => {
-    if (outgoing.socket !== null && outgoing.socket.writableLength > 0) outgoing.socket.resetAndDestroy()
-  })
-
 /** After so many pieces, other connections and the node get their turn. */
 const piecesPerTurn = 8
 
@@ -55,11 +49,11 @@ const writeParts = Effect.fnUntraced(function* (outgoing: ServerResponse, parts:
   }
 })
 
-const writeText = ({ incoming, outgoing }: Exchange, { parts, pin }: Text, track: Track): Effect.Effect<void> =>
+const writeText = ({ client, outgoing }: Exchange, { parts, pin }: Text, track: Track): Effect.Effect<void> =>
   pin === undefined
     ? writeParts(outgoing, parts())
     : Effect.acquireUseRelease(
-        Effect.sync(() => track({ ...pin, disconnect: () => incoming.socket.resetAndDestroy() })),
+        Effect.sync(() => track({ ...pin, disconnect: () => client.reset("behind") })),
         () => writeParts(outgoing, parts()),
         Effect.sync
       )
@@ -107,11 +101,9 @@ export const send = (exchange: Exchange, response: Response, isCurrent: boolean,
   const startNext = headers["connection"] === "close" ? constVoid : exchange.startNext
   if (typeof body === "string" && !isUnread) {
     outgoing.end(body)
-    if (outgoing.writableLength > 0) resetIfStalled(outgoing)
     startNext()
     return Effect.void
   }
-  resetIfStalled(outgoing)
   if (typeof body !== "string" && !("bytes" in body)) {
     openStreams.add(outgoing)
     startNext()

@@ -48,7 +48,7 @@ it.live("all watchers and many readers get a large value, however late they read
 it.live("watchers that stall at different times do not each keep an old map, and one that reads stays", () =>
   live(
     Effect.gen(function* () {
-      const { port, put, watch } = yield* smallNode
+      const { kill, log, port, put, watch } = yield* smallNode
       const { next } = yield* watch("last")
       yield* next
       for (let round = 0; round < 12; round++) {
@@ -57,6 +57,8 @@ it.live("watchers that stall at different times do not each keep an old map, and
       }
       yield* put("last", "1")
       assert.include(yield* next, { key: "last" })
+      yield* kill
+      assert.match(yield* log, /level=WARN.*reset.*GET \/v1\/watch.*--max-memory-mb/)
     })
   )
 )

@@ -188,7 +188,7 @@ describe.concurrent("event streams", () => {
         yield* Effect.replicateEffect(put("large", `"${"x".repeat(999_000)}"`), 12)
         yield* signal("SIGTERM")
         // Sooner than any timeout of those clients.
-        assert.strictEqual(yield* Effect.timeout(exitCode, limits.sendTimeoutMs - 1000), 130)
+        assert.strictEqual(yield* Effect.timeout(exitCode, limits.displaceAfterMs - 1000), 130)
         // The node may still tell its watchers that it is no longer current.
         for (const { rest } of streams) assert.isEmpty((yield* rest).filter(({ current }) => current !== false))
         assert.notMatch(yield* log, /level=(WARN|ERROR|FATAL)/)

@@ -157,16 +157,16 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       return json({ removed: yield* Problems.mapRefusal(removal) })
     }),
 
-    watch: ({ query: { prefix = "" } }) => {
+    watch: ({ exchange, query: { prefix = "" } }) => {
       const advances = Stream.unwrap(Effect.as(gate.awaitReadable, reader.follow(prefix)))
       return Effect.as(
-        takeWatcherSlot,
+        takeWatcherSlot(exchange.client),
         EventStreams.respond(Stream.map(advances, (advance) => eventsOf(advance, prefix)))
       )
     },
 
     announce: Effect.fnUntraced(function* ({ exchange, params: { key } }) {
-      yield* takeAnnouncementSlot
+      yield* takeAnnouncementSlot(exchange.client)
       const lost = yield* Deferred.make<void>()
       const onLost = () => void Deferred.doneUnsafe(lost, Effect.void)
       const version = yield* withValue(exchange, mapLimits.announcedBytes, (value) =>
