@@ -43,20 +43,28 @@ export type { Announcement, NodeMap, PutOptions, SharedMap } from "./service/pro
  */
 export interface Gossip {
   /**
-   * Adds a value, which must be JSON at run time whatever its static type. Resolves when this node has the value,
-   * durably if it has a journal. The other nodes get it eventually.
+   * Adds a value to the set. The value must be JSON at run time, whatever its static type. Resolves when this node has
+   * stored the value (on disk, if it has a journal). The other nodes get the value eventually.
    */
   readonly add: (value: Value | object) => Promise<void>
-  /** Copies of all values that this node knows, oldest first. */
+  /** Resolves to copies of all values in the set, in the order in which this node learned them. */
   readonly known: () => Promise<ReadonlyArray<Value>>
-  /** Copies of all values that this node knows, then each new one, each once. It ends when the node leaves, and throws if the node has failed. */
+  /**
+   * Yields copies of all values in the set, and then each new value as it arrives. No value is yielded twice. The
+   * iteration ends when the node leaves the cluster, and throws if the node has failed.
+   */
   readonly learned: () => AsyncIterable<Value>
   /**
-   * Shuts down gracefully: hands undelivered values to a peer, and leaves the cluster. Rejects if no peer could be
-   * reached, unless the values are in this node's journal, or it was connected and alone.
+   * Shuts down gracefully: hands the writes that no other node has yet to a peer, and leaves the cluster.
+   *
+   * Rejects if no peer could take these writes, because they may then be lost. It does not reject if the node has a
+   * journal, or if the node was connected and was the only member of its cluster.
    */
   readonly close: () => Promise<void>
-  /** Resolves when the node has left. Rejects if it has failed: its disk is full, or another node has its name. */
+  /**
+   * Resolves when the node has left the cluster. Rejects if the node has failed, for example because its disk is full
+   * or another node has the same name.
+   */
   readonly closed: () => Promise<void>
 }
 
@@ -67,15 +75,21 @@ export interface Gossip {
  * @since 0.3.0
  */
 export interface Member extends Gossip {
-  /** The cluster's keys. */
+  /** The replicated map of keys and values. */
   readonly map: SharedMap.SharedMap
-  /** Whether this node knows a value that is equal to this one as JSON. */
+  /** Whether this node's set has a value that is equal to `value` as JSON. */
   readonly has: (value: Value | object) => Promise<boolean>
   /** The members of the cluster as this node sees them, itself included. */
   readonly members: () => Promise<ReadonlyArray<string>>
-  /** Whether the node is connected and current, how many of its values may not have reached another node, and more. */
+  /**
+   * Reports whether the node is connected and up to date (`current`), how many of its writes may not have reached
+   * another node, and more.
+   */
   readonly status: () => Promise<GossipNode.Status>
-  /** Resolves as soon as the node is connected and has caught up. One that has lost all its peers is ready, though not current. */
+  /**
+   * Resolves as soon as the node is connected to NATS and has caught up with its cluster. It also resolves if the node
+   * has lost contact with all its peers, although `status` then reports `current: false`.
+   */
   readonly ready: () => Promise<void>
 }
 
@@ -89,12 +103,15 @@ const isValue = Schema.is(Value)
 /** Standard output belongs to the application. */
 const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
 
-/** Catching up counts as stalled after this long without a new value. */
+/** Catching up counts as stalled after this long without a pull response from a peer. */
 const stallTimeoutMs = 30_000
-/** A node with a journal that has had no connection for this long starts without one. */
+/** If a node with a journal has had no connection to NATS for this long, `join` stops waiting for one. */
 const offlineTimeoutMs = 300
 
-/** Waits until the node has caught up, and returns its services. One with a journal may start without that. */
+/**
+ * Waits until the node has caught up, and returns its services. If catching up is stuck, a node with a journal starts
+ * anyway, and a node without a journal fails.
+ */
 const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
   const found = yield* Startup.awaitCaughtUpOrStuck({
     "catching-up": stallTimeoutMs,
@@ -111,9 +128,15 @@ const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
 /**
  * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed, unless the node is `standalone`.
  *
- * It resolves when this node has caught up with its cluster, or has good reason to believe that it is the first. With `data` it also resolves
- * if NATS is down: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, if catching up makes no progress
- * for 30 seconds, or if this node has no room for the cluster's data.
+ * Resolves when this node has caught up, which means that it has copied the data of its peers, or has concluded that it
+ * is the first node of the cluster. A node cannot catch up in these cases:
+ *
+ * - No NATS server answers.
+ * - The cluster's data does not fit within `maxMemoryMb`.
+ * - The copying makes no progress for 30 seconds.
+ *
+ * Without the option `data`, `join` then rejects. With `data`, it logs a warning and resolves. `status` then says why
+ * the node is not up to date, and `ready` waits until the node has caught up.
  *
  * ```ts
  * const gossip = await join({ servers: "nats://m1", cluster: "shop", data: "/var/lib/shop" })

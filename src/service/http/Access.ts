@@ -1,8 +1,8 @@
 /**
  * Access control. Allowed are programs on this machine, or those with the token, but never a web page.
  *
- * A browser sends a page's requests to loopback too. No response has a CORS header, but that alone would not stop a form from writing, or a page
- * from reading whose own name resolves to 127.0.0.1 (DNS rebinding).
+ * A browser sends a page's requests to loopback too. No response has a CORS header, but that alone would not stop a
+ * form from writing, or a page from reading whose own name resolves to 127.0.0.1 (DNS rebinding).
  */
 import { createHash, timingSafeEqual } from "node:crypto"
 import type { IncomingHttpHeaders as Headers, IncomingMessage } from "node:http"
@@ -18,7 +18,10 @@ loopbackAddresses.addSubnet("127.0.0.0", 8)
 export const isLoopback = (host: string): boolean =>
   /^(?:localhost|127(?:\.\d{1,3}){3})$/i.test(host) || (isIPv6(host) && loopbackAddresses.check(host, "ipv6"))
 
-/** `none` is the address bar. This server has no pages, so `same-origin` comes only through a proxy that somebody has set up for theirs. */
+/**
+ * `none` is the address bar. This server has no pages, so `same-origin` comes only through a proxy that somebody has
+ * set up for theirs.
+ */
 const allowedSites = new Set<unknown>([undefined, "none", "same-origin"])
 
 const checkBrowser = (headers: Headers): Forbidden | undefined =>
@@ -26,7 +29,10 @@ const checkBrowser = (headers: Headers): Forbidden | undefined =>
     ? undefined
     : new Forbidden({ detail: "web pages may not use this node: the request has Origin or Sec-Fetch-Site" })
 
-/** Any port will do, because a tunnel or a container may forward another one. A browser always names a host; a health check may not. */
+/**
+ * Any port will do, because a tunnel or a container may forward another one. A browser always names a host; a health
+ * check may not.
+ */
 const checkHost = (host: string): Forbidden | undefined =>
   host === "" || isLoopback(host.replace(/^\[|\]?(?::\d*)?$/g, ""))
     ? undefined

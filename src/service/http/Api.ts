@@ -1,6 +1,6 @@
 /**
- * The HTTP API of a node: its endpoints, with their parameters, bodies and statuses. Requests are decoded by it, and the OpenAPI document is
- * generated from it.
+ * The HTTP API of a node: its endpoints, with their parameters, bodies and statuses. Requests are decoded by it, and
+ * the OpenAPI document is generated from it.
  */
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"

@@ -1,5 +1,6 @@
 /**
- * The body of a request as a value. It is JSON whatever its Content-Type says, because curl and urllib call it a form unless told otherwise.
+ * The body of a request as a value. It is JSON whatever its Content-Type says, because curl and urllib call it a form
+ * unless told otherwise.
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
@@ -16,7 +17,10 @@ import * as Uploads from "./Uploads.ts"
 const expectationOf = ({ headers, httpVersion }: IncomingMessage): string | undefined =>
   httpVersion === "1.0" ? undefined : headers.expect?.toLowerCase()
 
-/** The registered content codings, and other compressions in use. Anything else, such as `UTF-8`, is a mistake that changes no byte. */
+/**
+ * The registered content codings, and other compressions in use. Anything else, such as `UTF-8`, is a mistake that
+ * changes no byte.
+ */
 const compression = /\b(?:aes128gcm|br|bzip2|compress|dc[bz]|deflate|exi|gzip|lz4|lzma|snappy|xz|zlib|zstd)\b/i
 
 /** Refuses a request whose headers say that its body is not simply the whole value. */
@@ -52,7 +56,9 @@ const parse = (bytes: Uint8Array): Result.Result<Value, string> =>
 
 const [comma, openBracket, openBrace] = [0x2c, 0x5b, 0x7b]
 
-/** About the heap that a body takes until it is written: a few copies of its text, and of each array, object and member. */
+/**
+ * About the heap that a body takes until it is written: a few copies of its text, and of each array, object and member.
+ */
 const heapBytesOf = (bytes: Uint8Array): number => {
   let members = 0
   for (let index = 0; index < bytes.length; index++) {
@@ -62,14 +68,20 @@ const heapBytesOf = (bytes: Uint8Array): number => {
   return 4 * bytes.length + 64 * members
 }
 
-/** Hands `write` the body of a request, as a value that nodes can carry unaltered. A body over the limit is refused without waiting for its end. */
+/**
+ * Hands `write` the body of a request, as a value that nodes can carry unaltered. A body over the limit is refused
+ * without waiting for its end.
+ */
 export type WithValue = <A, E, R>(
   exchange: Exchange,
   maxBytes: number,
   write: (value: Value) => Effect.Effect<A, E, R>
 ) => Effect.Effect<A, BadRequest | E | TooLarge | Unavailable, R>
 
-/** Makes the function that reads bodies, for the requests of one server. A body is parsed only when there is room for it. */
+/**
+ * Makes the function that reads bodies, for the requests of one server. A body is parsed only when there is room for
+ * it.
+ */
 export const make = (): WithValue => {
   const receive = Uploads.make()
   const whenRoom = FifoSemaphore.make(limits.parsedBytes).run

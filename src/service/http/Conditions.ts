@@ -1,6 +1,6 @@
 /**
- * Conditional requests (RFC 9110, section 13). The ETag of a key is its version. Nothing has a date of modification, so conditions on one
- * are ignored, and so is `Range`.
+ * Conditional requests (RFC 9110, section 13). The ETag of a key is its version. Nothing has a date of modification, so
+ * conditions on one are ignored, and so is `Range`.
  */
 import type { IncomingHttpHeaders } from "node:http"
 import { BadRequest, PreconditionFailed } from "./Problems.ts"
@@ -12,7 +12,9 @@ export const etagOf = (version: string): string => `"${version}"`
 /** The version in an ETag. Any other text stays as it is. */
 export const versionOf = (etag: string): string => etag.replace(/^(?:W\/)?"(.*)"$/, "$1")
 
-/** Whether a condition names an ETag. A weak tag counts only in a weak comparison, and a version may lack its quotes. */
+/**
+ * Whether a condition names an ETag. A weak tag counts only in a weak comparison, and a version may lack its quotes.
+ */
 const names = (condition: string, etag: string | undefined, comparison: "strong" | "weak"): boolean =>
   condition === "*" ||
   (condition.match(/(?:"[^"]*"|[^\s,])+/g) ?? []).some(

@@ -24,9 +24,15 @@ export interface Exchange {
   readonly isSurplus: boolean
   /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
   readonly ending: Deferred.Deferred<void>
-  /** The responses of its connection that are event streams, and have not ended. No later response leaves before they do. */
+  /**
+   * The responses of its connection that are event streams, and have not ended. No later response leaves before they
+   * do.
+   */
   readonly openStreams: Set<ServerResponse>
-  /** Lets the next request of the connection begin. Call it once this one has taken effect and its response is written, unless the connection is to close. */
+  /**
+   * Lets the next request of the connection begin. Call it once this one has taken effect and its response is written,
+   * unless the connection is to close.
+   */
   readonly startNext: () => void
 }
 
@@ -38,10 +44,16 @@ export interface App {
   readonly refuse: (failure: Failure) => { readonly headers: Headers; readonly body: string }
 }
 
-/** Beyond the limit, this many connections are kept open, to get an error or to probe liveness. A further one displaces the oldest. */
+/**
+ * Beyond the limit, this many connections are kept open, to get an error or to probe liveness. A further one displaces
+ * the oldest.
+ */
 const spareConnections = 64
 
-/** No response gets past an event stream. This many may queue behind one, so that an announcement after them still begins. */
+/**
+ * No response gets past an event stream. This many may queue behind one, so that an announcement after them still
+ * begins.
+ */
 const maxBehindStream = 4
 
 /** How long responses may take to leave when the server shuts down. */

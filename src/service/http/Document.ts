@@ -15,7 +15,10 @@ const headersOf = (status: string) => ({
   ...(status === "503" ? { "retry-after": header("In seconds", "integer") } : {})
 })
 
-/** `HttpApi` describes a parameter or a header as the text that it is on the wire. A generated client needs the type behind that. */
+/**
+ * `HttpApi` describes a parameter or a header as the text that it is on the wire. A generated client needs the type
+ * behind that.
+ */
 const withContentType = <A extends { readonly schema?: object }>(field: A): A => {
   const { contentSchema, ...schema }: { readonly contentSchema?: object } = field.schema ?? {}
   return contentSchema === undefined ? field : { ...field, schema: { ...schema, ...contentSchema } }

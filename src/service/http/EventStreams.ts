@@ -29,7 +29,10 @@ export const respond = (batches: Stream.Stream<Text>): Response => ({
 export const isFromEventSource = ({ headers }: IncomingMessage): boolean =>
   /text\/event-stream/i.test(headers.accept ?? "")
 
-/** An `EventSource` gives up for good on any status but 200, but reconnects when a stream ends. So it gets a refusal as a comment. */
+/**
+ * An `EventSource` gives up for good on any status but 200, but reconnects when a stream ends. So it gets a refusal as
+ * a comment.
+ */
 export const retryLater = ({ content }: Response): Response => ({
   status: 200,
   headers: {},

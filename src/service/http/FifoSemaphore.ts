@@ -1,11 +1,15 @@
 /**
- * A weighted semaphore that serves in the order of arrival. At Effect's, a large waiter may wait for ever behind small ones.
+ * A weighted semaphore that serves in the order of arrival. At Effect's, a large waiter may wait for ever behind small
+ * ones.
  */
 import * as Effect from "effect/Effect"
 
 /** A semaphore. */
 export interface FifoSemaphore {
-  /** Runs an effect once its weight fits beside those that are running. One that is heavier than the whole capacity runs alone. */
+  /**
+   * Runs an effect once its weight fits beside those that are running. One that is heavier than the whole capacity runs
+   * alone.
+   */
   readonly run: <A, E, R>(weight: number, effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
   readonly hasWaiters: () => boolean
 }

@@ -4,11 +4,17 @@
 
 /** Sizes, counts and timeouts. */
 export const limits = {
-  /** No message carries more by default. The node refuses a value that comes too close. A page has no more either, so that it can be posted. */
+  /**
+   * The default size limit of a NATS message. The node refuses a value that comes too close to it. A page of results
+   * has the same limit, so that a client can post it back.
+   */
   bodyBytes: 1024 * 1024,
   /** A body of up to this size never waits for others. */
   smallBodyBytes: 16 * 1024,
-  /** Bodies are received freely until they hold this much together. Those that then take turns may reserve as much again. */
+  /**
+   * Bodies are received without waiting until together they hold this much. The uploads that are then queued and
+   * admitted may reserve as much again.
+   */
   uploadBytes: 32 * 1024 * 1024,
   /** The heap of the parsed bodies whose writes are not done. */
   parsedBytes: 16 * 1024 * 1024,
@@ -20,7 +26,10 @@ export const limits = {
   announcements: 256,
   /** A client has this long to send a request. */
   requestTimeoutMs: 30_000,
-  /** Above the 90 s for which Go's client reuses a connection. If the server closed it first, a request could be lost in the race. */
+  /**
+   * Above the 90 s for which Go's client reuses a connection. If the server closed it first, a request could be lost in
+   * the race.
+   */
   idleTimeoutMs: 120_000,
   /**
    * A connection is reset when the kernel has accepted none of its unsent bytes for this long. Linux accepts more only

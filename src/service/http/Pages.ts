@@ -30,7 +30,9 @@ export const first = <A>(all: Stream.Stream<A>, limit: number, print: Print<A>):
     return Effect.map(Stream.runCollect(fitting), (elements) => ({ elements, hasMore }))
   })
 
-/** The parts of a JSON object whose first field is a list, and whose other fields are those of `rest` that are defined. */
+/**
+ * The parts of a JSON object whose first field is a list, and whose other fields are those of `rest` that are defined.
+ */
 export const partsOf = <A>(
   name: string,
   elements: ReadonlyArray<A>,

@@ -1,8 +1,9 @@
 /**
- * Hands Node's parser one request at a time, so that each sees the effects of those before it (RFC 9112, section 9.3.2).
+ * Hands Node's parser one request at a time, so that each sees the effects of those before it (RFC 9112, section
+ * 9.3.2).
  *
- * Left to itself, the parser makes objects for all that one read has brought, which may be two thousand requests, and it drops whatever follows
- * a request with `Upgrade`. Here, what cannot be handled yet stays in the socket as bytes.
+ * Left to itself, the parser makes objects for all that one read has brought, which may be two thousand requests, and
+ * it drops whatever follows a request with `Upgrade`. Here, what cannot be handled yet stays in the socket as bytes.
  */
 import type { IncomingMessage } from "node:http"
 import type { Socket } from "node:net"
@@ -18,7 +19,10 @@ export interface Pipeline {
 
 const lineFeed = 0x0a
 
-/** Takes over the input of a socket that Node's server has just accepted. `later` runs a function after other connections have had their turn. */
+/**
+ * Takes over the input of a socket that Node's server has just accepted. `later` runs a function after other
+ * connections have had their turn.
+ */
 export const make = (socket: Socket, later: (run: () => void) => void): Pipeline => {
   const parsers = socket.listeners("data")
   let request: IncomingMessage | undefined

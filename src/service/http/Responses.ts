@@ -26,7 +26,9 @@ export interface Response<C = Content | undefined> {
 /** A response without a body. */
 export const empty = (status: 204 | 304, headers: Headers = {}): Response => ({ status, headers, content: undefined })
 
-/** Every type names its charset, because some clients, such as Python's requests and PowerShell, would assume Latin-1. */
+/**
+ * Every type names its charset, because some clients, such as Python's requests and PowerShell, would assume Latin-1.
+ */
 export const contentTypes = {
   json: "application/json; charset=utf-8",
   problem: "application/problem+json; charset=utf-8",

@@ -1,8 +1,8 @@
 /**
  * Finds the endpoint that a request names, and decodes its key and its query with that endpoint's schemas.
  *
- * A key is all that follows its resource's path, percent-decoded once. Effect's router would end it at `/` or `;`, and take bad escapes in a
- * query as they are.
+ * A key is all that follows its resource's path, percent-decoded once. Effect's router would end it at `/` or `;`, and
+ * take bad escapes in a query as they are.
  */
 import type * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -19,7 +19,10 @@ import type { Response } from "./Responses.ts"
 
 type Groups = (typeof api)["groups"]
 
-/** A handler gets what its endpoint declares, and may fail only as that declares. Its scope lasts until the response has ended. */
+/**
+ * A handler gets what its endpoint declares, and may fail only as that declares. Its scope lasts until the response has
+ * ended.
+ */
 type HandlerOf<Endpoint> =
   Endpoint extends Readonly<Record<"~Params" | "~Query" | "~Error", { readonly Type: unknown }>>
     ? (request: {

@@ -13,7 +13,10 @@ import type { Response } from "./Responses.ts"
 import type { Track } from "./SlowClients.ts"
 import { piecesOf, type Text } from "./Texts.ts"
 
-/** The headers of a response, with those that all have. Browsers must not keep a response, guess its type, or embed it in a page. */
+/**
+ * The headers of a response, with those that all have. Browsers must not keep a response, guess its type, or embed it
+ * in a page.
+ */
 export const headersOf = ({ content, headers }: Response, isCurrent: boolean): Record<string, string> => {
   const all: Record<string, string> = {
     "cache-control": "no-store",
@@ -83,7 +86,10 @@ const sendStream = (exchange: Exchange, body: Stream.Stream<Text>, track: Track)
 /** How long the rest of a refused body is discarded before its response ends. */
 const lingerTimeout = "2 seconds"
 
-/** A client such as urllib reads the response only after it has sent all, and a close before that would reset the connection. */
+/**
+ * A client such as urllib reads the response only after it has sent all, and a close before that would reset the
+ * connection.
+ */
 const linger = ({ incoming }: Exchange): Effect.Effect<unknown> =>
   Effect.callback<void>((resume) => {
     if (incoming.complete) resume(Effect.void)

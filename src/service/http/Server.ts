@@ -1,8 +1,9 @@
 /**
- * The HTTP server of a node, by which a service in any language uses it as a sidecar. This is the way of every request: it is admitted,
- * routed, handled, counted and answered, all in one fiber.
+ * The HTTP server of a node, by which a service in any language uses it as a sidecar. This is the way of every request:
+ * it is admitted, routed, handled, counted and answered, all in one fiber.
  *
- * The API is declared with `HttpApi`, but served on `node:http` directly. Effect's server would nearly double the processor time of a read.
+ * The API is declared with `HttpApi`, but served on `node:http` directly. Effect's server would nearly double the
+ * processor time of a read.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
@@ -45,7 +46,10 @@ const checkLoad = ({ isSurplus }: Connections.Exchange, route: Router.Route | un
     ? new Unavailable({ detail: `this node has ${limits.connections} connections, its limit` })
     : undefined
 
-/** A write behind an event stream would not be answered for as long as the stream lasts. An announcement needs no answer, because it ends with the connection. */
+/**
+ * A write behind an event stream would not be answered for as long as the stream lasts. An announcement needs no
+ * answer, because it ends with the connection.
+ */
 const checkPipelinedWrite = ({ openStreams }: Connections.Exchange, { name }: Router.Route): BadRequest | undefined =>
   openStreams.size > 0 && name !== "announce"
     ? new BadRequest({ detail: "a write cannot follow an event stream on its connection; nothing was written" })

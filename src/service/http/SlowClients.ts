@@ -1,6 +1,6 @@
 /**
- * Bounds the old values that slow clients keep alive, for all of them together. When these take more than there is room for, the clients that
- * are furthest behind are disconnected.
+ * Bounds the old values that slow clients keep alive, for all of them together. When these take more than there is room
+ * for, the clients that are furthest behind are disconnected.
  */
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
@@ -21,8 +21,8 @@ export interface Waiting extends Pin {
 export type Track = (waiting: Waiting) => () => void
 
 /**
- * The oldest pins, without which the others fit into `roomBytes`. Pins keep no more than their own sizes, and no more than the garbage
- * that was made since the oldest of them.
+ * The oldest pins, without which the others fit into `roomBytes`. Pins keep no more than their own sizes, and no more
+ * than the garbage that was made since the oldest of them.
  */
 export const findExcess = <A extends Pin>(
   pins: Iterable<A>,

@@ -1,6 +1,6 @@
 /**
- * Long bodies. One is printed piece by piece as its client reads it, from the texts that the node has stored. So a response that waits takes
- * one piece of memory, however long it is.
+ * Long bodies. One is printed piece by piece as its client reads it, from the texts that the node has stored. So a
+ * response that waits takes one piece of memory, however long it is.
  */
 import type { Snapshot } from "../map/data/Views.ts"
 
@@ -38,7 +38,9 @@ const pieceLength = 16 * 1024
 /** A piece ends after this many parts, so that a long search for changes can be interrupted. */
 const maxPartsPerPiece = 4096
 
-/** Counts the bytes of a text. A short one becomes a string. `snapshot` is that of the map, if the text is from there. */
+/**
+ * Counts the bytes of a text. A short one becomes a string. `snapshot` is that of the map, if the text is from there.
+ */
 export const measure = (parts: () => Iterable<string>, snapshot?: Snapshot): string | Measured => {
   let [short, bytes] = ["", 0]
   for (const part of parts()) {

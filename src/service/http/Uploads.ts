@@ -1,8 +1,9 @@
 /**
  * Receives the bodies of requests, in a bounded number of bytes.
  *
- * Bodies are read as they come until together they hold the limit. Beyond it, large ones wait in their sockets and take turns. A turn
- * reserves all that its body still lacks, because half-read bodies could otherwise wait for each other for ever.
+ * Bodies are read as they come until together they hold the limit. Beyond it, large ones wait in their sockets and take
+ * turns. A turn reserves all that its body still lacks, because half-read bodies could otherwise wait for each other
+ * for ever.
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
@@ -10,7 +11,10 @@ import * as FifoSemaphore from "./FifoSemaphore.ts"
 import { limits } from "./Limits.ts"
 import { TooLarge, Unavailable } from "./Problems.ts"
 
-/** Receives a body, whose bytes count until `use` is done. If the client leaves before the end, its request is interrupted. */
+/**
+ * Receives a body, whose bytes count until `use` is done. If the client leaves before the end, its request is
+ * interrupted.
+ */
 export type Receive = <A, E, R>(
   incoming: IncomingMessage,
   maxBytes: number,
@@ -25,10 +29,16 @@ const stalled = new Unavailable({
   detail: "body: has stalled while other uploads waited; nothing was written, so send it again"
 })
 
-/** An upload has stalled after a second without a byte. Ticks are counted, so that a pause of this process is not held against the client. */
+/**
+ * An upload has stalled after a second without a byte. Ticks are counted, so that a pause of this process is not held
+ * against the client.
+ */
 const stall = { tickMs: 250, ticks: 4 }
 
-/** Copies a chunk into a buffer, which grows by doubling. A list of chunks would take hundreds of bytes for each, however short. */
+/**
+ * Copies a chunk into a buffer, which grows by doubling. A list of chunks would take hundreds of bytes for each,
+ * however short.
+ */
 const append = (buffer: Uint8Array, used: number, chunk: Uint8Array, maxBytes: number): Uint8Array => {
   if (used === 0) return chunk
   const needed = used + chunk.length

@@ -1,8 +1,8 @@
 /**
- * A write-ahead log in a file: whatever a node has acknowledged or sent survives a crash of its process.
+ * The journal, a write-ahead log in a file: whatever a node has acknowledged or sent survives a crash of its process.
  *
- * Records are written by group commit: one write and one fsync for all pending records. So the busier a node is, the less each value costs.
- * docs/JOURNAL.md describes the file.
+ * Records are written by group commit: one write and one fsync for all pending records. So the busier a node is, the
+ * less each value costs. docs/JOURNAL.md describes the file.
  *
  * @module
  * @since 0.2.0
@@ -21,7 +21,11 @@ export { writeTime } from "./Writer.ts"
 export { compactions } from "./compaction/Compactor.ts"
 
 /**
- * The durability levels. An acknowledged value survives a power cut with `disk` (fsync), and a killed process with `process`.
+ * The durability levels:
+ *
+ * - `disk`: the node acknowledges a write after its fsync, so the write survives a power cut.
+ * - `process`: the node acknowledges a write once the operating system has it. The write survives a killed process, but
+ *   a power cut can lose the last seconds.
  *
  * @category constants
  * @since 0.2.0
@@ -43,20 +47,21 @@ export type Durability = (typeof durabilities)[number]
  * @since 0.2.0
  */
 export interface Options {
-  /** The parent folder. Each node has a subfolder with its name. */
+  /** The parent folder. Each node keeps its journal in a subfolder that is named after the node. */
   readonly folder: string
-  /** Default: `disk`. */
+  /** What an acknowledged write survives; see {@link durabilities}. Default: `disk`. */
   readonly durability?: Durability
   /**
-   * The name of the node's cluster. A folder belongs to the first cluster that opens it, and is refused to every other. Default: none,
-   * and any folder is opened.
+   * The name of the node's cluster. A node's folder belongs to the first cluster that opens it, and a node of another
+   * cluster refuses to start with that folder. Default: none; the node then opens the folder of any cluster.
    *
    * @since 0.3.0
    */
   readonly cluster?: string | undefined
   /**
-   * Whether nobody chose the node's name, so that it may differ from the last start's. Creating a journal beside another one then logs a
-   * warning. Default: false.
+   * Set this if the node's name is a default, such as the host name, which may change between starts. Under a new name,
+   * the node would start with an empty journal. So it logs a warning when it creates a journal and `folder` already has
+   * the journal of another name. Default: false.
    *
    * @since 0.3.0
    */
@@ -66,8 +71,8 @@ export interface Options {
 const platform: Writer.Platform = { lock: Lock.hold, bootId, userId, fastPath, freeBytes, tickMs: 1000 }
 
 /**
- * Gives a node a journal in this folder. If that cannot be written, the node stops with a {@link JournalError}, because
- * it cannot roll back its state.
+ * Gives a node a journal in `folder`. If the journal cannot be written, the node stops with a {@link JournalError},
+ * because it has already changed its state in memory and cannot undo that.
  *
  * @example
  * ```ts

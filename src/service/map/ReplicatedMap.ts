@@ -1,6 +1,7 @@
 /**
- * A replicated map: keys that change, are removed and expire. Any node takes writes at any time, without a quorum, and all show the same once
- * they reach each other. docs/MAP.md has the promises and what they cost.
+ * A replicated map, whose keys can be overwritten, be removed and expire. Any node accepts writes at any time, without
+ * a quorum. All nodes converge to the same keys and values once they can reach each other. docs/MAP.md describes the
+ * guarantees and their costs.
  *
  * @module
  * @since 0.3.0
@@ -40,7 +41,8 @@ import * as Reader from "./Reader.ts"
 import * as Watchers from "./Watchers.ts"
 
 /**
- * What a key, a value, a time to live and a page may have at most.
+ * The limits of the map, such as the size of a key, the nesting depth of a value, the longest time to live, and the
+ * number of entries in a page of results.
  *
  * @category constants
  * @since 0.3.0
@@ -56,16 +58,17 @@ export const limits = Messages.limits
 export interface Entry<A = Value> {
   readonly key: string
   readonly value: A
-  /** Identifies the write, the same at every node. */
+  /** Identifies the write. It is the same at every node. */
   readonly version: string
-  /** What is left of its time to live, if it has one. */
+  /** The remaining time to live in ms, if the key expires. */
   readonly ttlMs?: number
-  /** The node that has announced it, if it is announced. */
+  /** The name of the node that has announced the key, if the key was set by `announce`. */
   readonly node?: string
 }
 
 /**
- * A change of what a key shows. An announced key is removed when its process goes.
+ * A change of a key: it has a new value, was removed, or has expired. An announced key gets a `remove` when its
+ * announcement ends, for example because its process has stopped.
  *
  * @category models
  * @since 0.3.0
@@ -75,7 +78,8 @@ export type Change<A = Value> =
   | { readonly type: "remove" | "expire"; readonly key: string }
 
 /**
- * Marks the end of the keys that were there when a stream began. It comes again whenever `current` changes.
+ * An event of `mirror`. The first `synced` follows the puts of the keys that existed when the stream began. Another
+ * `synced` comes whenever `current` changes.
  *
  * @category models
  * @since 0.3.0
@@ -83,7 +87,8 @@ export type Change<A = Value> =
 export interface Synced {
   readonly type: "synced"
   /**
-   * Whether the node is current. While it is not, keys may be stale, and announced ones may be missing.
+   * Whether the node is up to date: at most 10 s behind the peers from which it receives messages. While this is false,
+   * values may be stale, and announced keys may be missing.
    *
    * @since 0.4.0
    */
@@ -97,7 +102,10 @@ export interface Synced {
  * @since 0.3.0
  */
 export interface RemoveOptions {
-  /** Versions that the caller has seen, perhaps at other nodes. They go too, even if this node has not heard of them yet. */
+  /**
+   * Versions of the key that the caller has seen, perhaps at other nodes. The write replaces these versions too, even
+   * if they have not reached this node yet. Default: none; the write replaces only the versions that this node holds.
+   */
   readonly replaces?: ReadonlyArray<string> | undefined
 }
 
@@ -119,7 +127,9 @@ export interface RemovePrefixOptions {
  * @since 0.3.0
  */
 export interface PutOptions extends RemoveOptions {
-  /** After how long the key expires: never earlier, but perhaps later. A number is in ms. Default: never. */
+  /**
+   * The time to live. A number is in ms. The key may expire late, but never early. Default: the key does not expire.
+   */
   readonly ttl?: Duration.Input | undefined
 }
 
@@ -131,24 +141,36 @@ export interface PutOptions extends RemoveOptions {
  */
 export interface AnnounceOptions {
   /**
-   * Called if the announcement ends early: its key was withdrawn, or a later announcement of it has ended and the node refuses to announce
-   * this value again. It must not block. Default: that is logged.
+   * Called if the announcement ends before its scope closes. That happens in two cases:
+   *
+   * - Somebody has called `withdraw` for the key.
+   * - A later announcement of the same key has ended, and the node refuses to restore the value of this announcement,
+   *   for example because the announcements of the node would exceed their size limit.
+   *
+   * The function must not block. Default: the node logs a warning.
    */
   readonly onLost?: ((error: MapError) => void) | undefined
 }
 
 /**
- * A write was refused, and has changed nothing; or a value does not fit its schema.
+ * A write was refused, and has changed nothing. With {@link schema}, this is also the error of a read that finds a
+ * value that does not match the schema.
  *
  * @category errors
  * @since 0.3.0
  */
 export class MapError extends Data.TaggedError("MapError")<{
-  /** 12: the key, the value or an option is invalid or too large. 14: there is no room for it. 11: the node is shutting down. */
+  /**
+   * The error code:
+   *
+   * - 11: the node is shutting down.
+   * - 12: the key, the value or an option is invalid or too large.
+   * - 14: the write would exceed the node's memory limit, or its limit for announcements.
+   */
   readonly code: number
   readonly message: string
   /**
-   * The same by name, which also tells a value that is too large from an invalid one.
+   * The reason as a name. Unlike `code`, it distinguishes a value that is too large from an invalid value.
    *
    * @since 0.4.0
    */
@@ -156,39 +178,57 @@ export class MapError extends Data.TaggedError("MapError")<{
 }> {}
 
 /**
- * A map with values of the type `A`. Reads fail with `E`. Every value that a reader gets is a copy.
+ * A map with values of the type `A`. `E` is the error type of its reads. Every value that a reader gets is a copy.
  *
  * @category models
  * @since 0.3.0
  */
 export interface Api<A, E = never> {
-  /** Sets a key, and returns the new version. It is done when this node has the write, on disk if it has one. */
+  /**
+   * Sets a key, and returns the new version. It completes when this node has stored the write (on disk, if the node has
+   * a journal).
+   */
   readonly put: (key: string, value: A, options?: PutOptions) => Effect.Effect<string, MapError>
   /** Removes the versions of a key that this node holds. A concurrent put at another node survives. */
   readonly remove: (key: string, options?: RemoveOptions) => Effect.Effect<void, MapError>
   /**
-   * Sets a key until the scope closes or the process ends, and returns its version. It is not stored. Of several announcements of a key at
-   * this node the latest shows; when that ends, the one before shows again, with a new version.
+   * Sets a key until the scope closes or the process ends, and returns the key's version. The announcement is not
+   * written to the journal.
+   *
+   * If a key is announced several times at this node, it has the value of the latest announcement. When that
+   * announcement ends, the key returns to the value of the previous announcement, with a new version.
    */
   readonly announce: (key: string, value: A, options?: AnnounceOptions) => Effect.Effect<string, MapError, Scope.Scope>
   /**
-   * Ends every announcement of a key at this node, whoever holds it. The map of a node has this method; one of {@link schema} does not.
+   * Ends every announcement of a key at this node, whichever caller made it. The service {@link ReplicatedMap} has this
+   * method, but a map that {@link schema} returns does not.
    *
    * @since 0.5.0
    */
   readonly withdraw?: (key: string) => Effect.Effect<void, MapError>
-  /** The value that a key shows. */
+  /** Returns the value of a key, or `None` if this node has no such key. */
   readonly get: (key: string) => Effect.Effect<Option.Option<A>, E>
-  /** The entry that a key shows, and then those of concurrent writes: its conflicts. Empty if it shows nothing. */
+  /**
+   * Returns all entries of a key: first the entry whose value `get` returns, then its conflicts, which are the entries
+   * that were written concurrently. The array is empty if this node has no such key.
+   */
   readonly entries: (key: string) => Effect.Effect<ReadonlyArray<Entry<A>>, E>
-  /** The keys with a prefix as they are when the stream begins, in the order of their UTF-16 code units; with `after`, those after that key. */
+  /**
+   * Streams the entries of the keys with a prefix, from a snapshot that is taken when the stream begins. Keys are
+   * sorted by their UTF-16 code units. With `after`, the stream has only the keys that sort after that key.
+   */
   readonly list: (prefix?: string, options?: { readonly after?: string | undefined }) => Stream.Stream<Entry<A>, E>
   /**
-   * A put for each key with a prefix, and then every change of these keys. It never ends. A reader that falls thousands of changes behind gets
-   * the net change of each key instead, so nothing is buffered for it.
+   * Streams a `put` for each existing key with a prefix, and then every change of such a key. The stream never ends.
+   *
+   * The node does not buffer changes for a slow reader. A reader that falls thousands of changes behind misses the
+   * intermediate values, and gets one net change for each key instead.
    */
   readonly watch: (prefix?: string) => Stream.Stream<Change<A>, E>
-  /** As `watch`, with a `synced` after the first puts and whenever the node ceases or begins to be current. */
+  /**
+   * Like `watch`, but also emits a {@link Synced} event after the puts of the existing keys, and another whenever the
+   * node stops or starts being up to date.
+   */
   readonly mirror: (prefix?: string) => Stream.Stream<Change<A> | Synced, E>
 }
 
@@ -271,7 +311,10 @@ const make = Effect.gen(function* () {
     write({ type: "map_withdraw", key, ...(version !== undefined && { version }) })
   )
 
-  /** A value that a later announcement covers counts towards no limit, so it is held as text, which may take a twentieth. */
+  /**
+   * While a later announcement of the key hides this value, the value counts towards no limit. So it is kept as text,
+   * which can take a twentieth of the memory of the parsed value.
+   */
   const holdPacked = (key: string, packed: Packed.Packed, onLost: AnnounceOptions["onLost"]) =>
     hold(key, {
       announce: Effect.suspend(() => submit({ type: "map_announce", key, value: Packed.unpack(packed) })),
@@ -344,7 +387,7 @@ const make = Effect.gen(function* () {
  * @since 0.3.0
  */
 export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()("maelstrom-gossip/map/ReplicatedMap") {
-  /** Adds the map to a node, with the settings and the peers of these services. */
+  /** Adds the map to a node. You provide the services `Settings` and `Peers`. */
   static readonly layerNoDeps: Layer.Layer<
     ReplicatedMap,
     never,
@@ -354,15 +397,18 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
     Effect.suspend(() => make)
   )
 
-  /** Adds the map to a node, with everybody as peers and the default settings. Where the transport can reach all nodes with one message, it publishes. */
+  /**
+   * Adds the map to a node, with the default settings and with all other nodes as its peers. If the transport can reach
+   * all nodes with one message, as NATS can, the node publishes each write that way.
+   */
   static readonly layer = this.layerNoDeps.pipe(
     Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
   )
 }
 
 /**
- * Removes the keys with a prefix that this node shows, and returns how many there were. Each is a write of its own, so a key that is put
- * meanwhile may stay. Announced keys stay, and are not counted.
+ * Removes the keys with a prefix that this node has, and returns how many it removed. Each removal is a separate write,
+ * so a key that is put in the meantime may stay. Announced keys stay, and are not counted.
  *
  * @category combinators
  * @since 0.4.0
@@ -387,7 +433,8 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
 })
 
 /**
- * The same map, with values of a schema. They are stored in its JSON form. Reading one that does not fit fails, and names its key.
+ * Returns a typed view of a map. The view encodes and decodes values with a schema, and stores them in the schema's
+ * JSON form. Reading a value that does not match the schema fails with a {@link MapError} whose message has the key.
  *
  * @category constructors
  * @since 0.3.0

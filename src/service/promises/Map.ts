@@ -28,19 +28,25 @@ import { areValues, type Value } from "../../node/protocol/Value.ts"
  * @since 0.3.0
  */
 export interface PutOptions extends RemoveOptions {
-  /** The time to live; the key never expires earlier. It is a number of ms, or a text such as `"30s"` or `"1 hour"`. Default: never. */
+  /**
+   * The time to live: a number of ms, or a text such as `"30s"` or `"1 hour"`. The key may expire late, but never
+   * early. Default: the key does not expire.
+   */
   readonly ttl?: number | string | undefined
 }
 
 /**
- * A key that this process announces.
+ * An announcement: a key that exists until it is withdrawn, or until this process leaves the cluster.
  *
  * @category models
  * @since 0.3.0
  */
 export interface Announcement {
   readonly version: string
-  /** Ends this announcement. The key stays while this node holds another one of it, and shows the latest of those. */
+  /**
+   * Ends this announcement. If this node has other announcements of the same key, the key stays, and takes the value of
+   * the latest of them.
+   */
   readonly withdraw: () => Promise<void>
 }
 
@@ -53,39 +59,54 @@ export interface Announcement {
  */
 export interface SharedMap {
   /**
-   * Sets a key, and resolves to the new version when this node has it, durably if it has a journal. The other nodes get
-   * it eventually.
+   * Sets a key. Resolves to the new version when this node has stored the write (on disk, if it has a journal). The
+   * other nodes get the write eventually.
    */
   readonly put: (key: string, value: Value | object, options?: PutOptions) => Promise<string>
-  /** The value that a key shows; undefined if there is none. */
+  /** Resolves to the value of a key, or to undefined if this node has no such key. */
   readonly get: (key: string) => Promise<Value | undefined>
-  /** The entry that a key shows, and then those of concurrent writes: its conflicts. */
+  /**
+   * Resolves to all entries of a key: first the entry whose value `get` returns, then its conflicts, which are the
+   * entries that were written concurrently.
+   */
   readonly entries: (key: string) => Promise<ReadonlyArray<Entry>>
-  /** Removes the versions of a key that this node holds. A concurrent put survives, and so does an announcement. */
+  /**
+   * Removes the versions of a key that this node holds. It removes neither a concurrent put at another node nor an
+   * announcement of the key.
+   */
   readonly remove: (key: string, options?: RemoveOptions) => Promise<void>
-  /** The keys with a prefix, in order. */
+  /** Resolves to the entries of all keys with a prefix, sorted by key. */
   readonly list: (prefix?: string) => Promise<ReadonlyArray<Entry>>
-  /** A put for each key with a prefix, and then their puts, removals and expiries. It ends when the node leaves. */
+  /**
+   * Yields a `put` for each existing key with a prefix, and then a `put`, `remove` or `expire` for each change of such
+   * a key. The iteration ends when the node leaves the cluster.
+   */
   readonly watch: (prefix?: string) => AsyncIterable<Change>
-  /** Sets a key for as long as this process is in the cluster. To change its value, announce the new one, and then withdraw the old one. */
+  /**
+   * Sets a key for as long as this process is in the cluster. To change the value, announce the key again with the new
+   * value, and then withdraw the old announcement.
+   */
   readonly announce: (key: string, value: Value | object) => Promise<Announcement>
 }
 
 /**
- * The map of a node that `join` has started. {@link SharedMap} stays as it is, so that programs may implement it.
+ * The map of a node that `join` has started. It has all methods of {@link SharedMap}, and a few more. New methods are
+ * added only here, so that your own implementations of {@link SharedMap} keep compiling.
  *
  * @category models
  * @since 0.4.0
  */
 export interface NodeMap extends SharedMap {
   /**
-   * Removes the keys with a prefix that this node holds, and resolves to their number. The empty prefix needs `all: true`.
+   * Removes the keys with a prefix that this node holds, and resolves to their number. Announced keys stay. The empty
+   * prefix matches every key, and so needs the option `all: true`.
    *
    * @since 0.4.0
    */
   readonly removePrefix: (prefix: string, options?: RemovePrefixOptions) => Promise<number>
   /**
-   * As `watch`, with a `synced` after the first puts and whenever the node ceases or begins to be current.
+   * Like `watch`, but also yields a `synced` event after the puts of the existing keys. It yields another `synced`
+   * whenever the node stops or starts being up to date, which the field `current` of the event reports.
    *
    * @since 0.4.0
    */
@@ -112,7 +133,7 @@ const isValue = (value: unknown): value is Value => areValues([value])
 const checkValue = (value: unknown): Effect.Effect<Value, MapError> =>
   isValue(value) ? Effect.succeed(value) : invalid("value: must be JSON, with finite numbers and nothing undefined")
 
-/** A misspelt option must not be ignored: its key would never expire. */
+/** A misspelt option must not be ignored: with a misspelt `ttl`, the key would never expire. */
 const checkOptions = <A extends object>(
   options: A,
   names: ReadonlyArray<keyof A & string>

@@ -23,17 +23,24 @@ import type * as Service from "../Service.ts"
  */
 export interface Options extends NatsTransport.Options {
   /**
-   * The folder of the node's journal. With one, the node can start while NATS is down. Default: none; its state is only
-   * in memory.
+   * The folder in which the node keeps its journal on disk. With a journal, the node can start while NATS is down.
+   * Default: none; the node keeps its data only in memory.
    */
   readonly data?: string | undefined
-  /** What an acknowledged value survives; see `journal/FileJournal`. */
+  /**
+   * What an acknowledged write survives if the node has `data`: a power cut with `disk`, or only a killed process with
+   * `process`. See `journal/FileJournal`. Default: `disk`.
+   */
   readonly durability?: FileJournal.Durability | undefined
-  /** Spreads values as this profile does under Maelstrom. Default: each is published once to all, unless `settings` has a `fanout`. */
+  /**
+   * Makes the node spread writes by gossip, with the settings of this profile, as it does under Maelstrom. Default:
+   * none. The node then publishes each write to all nodes in one message, unless `settings` has a `fanout`.
+   */
   readonly profile?: Settings.Profile | undefined
   readonly settings?: Settings.Changes | undefined
   /**
-   * The heap limit of the set and of the map, each, in MB. Beyond that, `add` and `put` reject. Default: a quarter of the heap.
+   * The memory limit in MB. It applies to the set and to the map separately. `add` and `put` reject a write that would
+   * exceed it. Default: about a quarter of the heap.
    *
    * @since 0.3.0
    */
@@ -47,8 +54,8 @@ export interface Options extends NatsTransport.Options {
 }
 
 /**
- * The options of `join`. Those of the connection that are not given come from the variables `NATS_URL`, `NATS_USER`, `NATS_PASSWORD`,
- * `NATS_CREDS`, `NATS_CA`, `NATS_CERT`, `NATS_KEY` and `NATS_TLSFIRST`.
+ * The options of `join`. Connection options that you leave out are read from the environment variables `NATS_URL`,
+ * `NATS_USER`, `NATS_PASSWORD`, `NATS_CREDS`, `NATS_CA`, `NATS_CERT`, `NATS_KEY` and `NATS_TLSFIRST`.
  *
  * @category models
  * @since 0.3.0
@@ -59,7 +66,7 @@ export interface JoinOptions extends Omit<Options, "servers"> {
 }
 
 /**
- * The options of `join` for a cluster of one, which needs no NATS.
+ * The options of `join` for a cluster of one node, which needs no NATS.
  *
  * @category models
  * @since 0.3.0
@@ -68,7 +75,10 @@ export interface StandaloneOptions extends Pick<Options, "data" | "durability" |
   readonly standalone: true
   /** The name of this node, and of its subfolder of `data`. Default: `standalone`. */
   readonly node?: string | undefined
-  /** The cluster that the folder in `data` belongs to. Default: the first that it joins later. */
+  /**
+   * The name of the cluster that the folder in `data` belongs to. Nodes of other clusters refuse to open the folder.
+   * Default: none. A new folder then belongs to the first cluster with which it is opened later.
+   */
   readonly cluster?: string | undefined
 }
 

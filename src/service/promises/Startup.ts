@@ -12,16 +12,19 @@ import { type Availability, hasCaughtUp } from "../../node/runtime/step/Availabi
 import { availability, NodeState, type State } from "../../node/runtime/step/State.ts"
 import type { Readiness } from "../../node/runtime/transport/Readiness.ts"
 
-/** After how many ms of running time in a state, without a page from a peer, a node counts as stuck. Default: never. */
+/**
+ * For each state of readiness: after how many ms of running time in that state, without a pull response from a peer, a
+ * node counts as stuck. Default: never.
+ */
 export type Timeouts = Partial<Readonly<Record<Readiness["state"], number>>>
 
-/** Only pages count: the replica also changes by expiry, and by what peers publish. */
+/** Only pull responses count as progress. The replica also changes when keys expire or peers publish writes. */
 const progressOf = (node: State): string => {
   const pages = [setIn(node), mapIn(node)].map((state) => state?.pulls.active?.transfer.pages ?? 0)
   return [availability(node).assessed.state, ...pages].join()
 }
 
-/** Waits, and returns the node's availability then. */
+/** Waits until the node has caught up or is stuck, and returns the node's availability at that moment. */
 export const awaitCaughtUpOrStuck = Effect.fnUntraced(function* (
   timeouts: Timeouts
 ): Effect.fn.Return<Availability, never, NodeState | Self> {

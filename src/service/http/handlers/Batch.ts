@@ -50,7 +50,10 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
 export const make = (map: Api<Value>) => {
   const batches = Semaphore.makeUnsafe(maxBatches)
 
-  /** Returns the refusal of an entry, if any. A node that shuts down takes no further entry either, so that ends the request. */
+  /**
+   * Returns the refusal of an entry, if any. A node that shuts down takes no further entry either, so that ends the
+   * request.
+   */
   const put = ({
     key,
     node,

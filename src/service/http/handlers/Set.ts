@@ -20,7 +20,9 @@ import { empty, printed } from "../Responses.ts"
 import type { Handlers } from "../Router.ts"
 import * as Texts from "../Texts.ts"
 
-/** A cursor is an index and the id of the process, because another process may have learned the values in another order. */
+/**
+ * A cursor is an index and the id of the process, because another process may have learned the values in another order.
+ */
 const parseCursor = (cursor: string, processId: string): Effect.Effect<number, Problems.BadRequest | Problems.Gone> => {
   const [, id, index] = /^([0-9a-z]+)-(\d{1,15})$/.exec(cursor) ?? []
   if (id === processId) return Effect.succeed(Number(index))
