@@ -27,7 +27,7 @@ export interface Timer {
 }
 
 /** Makes a timer. Node's own socket timeout would not do: it cannot be read, and any byte from the client renews it. */
-export const makeTimer = (socket: Socket): Timer => {
+export const makeTimer = (socket: Pick<Socket, "bytesWritten" | "writableLength">): Timer => {
   let stalledMs = 0
   /** How much the kernel had accepted at the last tick; undefined if there was nothing more to send. */
   let acceptedBytes: number | undefined

@@ -12,7 +12,7 @@ import * as EventStreams from "../../../src/service/http/EventStreams.ts"
 import { limits } from "../../../src/service/http/Limits.ts"
 import { empty, printed, problem } from "../../../src/service/http/Responses.ts"
 import { send } from "../../../src/service/http/Send.ts"
-import { findDisplaceable } from "../../../src/service/http/Stalls.ts"
+import { findDisplaceable, makeTimer, tickMs } from "../../../src/service/http/Stalls.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { freePort } from "../../nats/Servers.ts"
 import { bare, head } from "./Sidecar.ts"
@@ -145,4 +145,16 @@ it.effect("at the limit of connections, a new one displaces a stalled one, and a
 it("of several stalled clients, the one that has been stalled longest is displaced", () => {
   const clients = [1, 3, 2].map((times) => ({ stalledMs: () => times * limits.displaceAfterMs, reset: constVoid }))
   assert.strictEqual(findDisplaceable(clients), clients[1])
+})
+
+it("a stall ends when the kernel accepts bytes, even if more are waiting, but not when more are queued", () => {
+  const socket = { bytesWritten: 100, writableLength: 10 }
+  const { stalledMs, tick } = makeTimer(socket)
+  const stalledMsAfter = (change: Partial<typeof socket>): number => {
+    Object.assign(socket, change)
+    tick()
+    return stalledMs()
+  }
+  const changes = [{}, {}, { bytesWritten: 105, writableLength: 15 }, { bytesWritten: 200 }, {}, { writableLength: 0 }]
+  assert.deepStrictEqual(changes.map(stalledMsAfter), [0, tickMs, 2 * tickMs, 0, tickMs, 0])
 })
