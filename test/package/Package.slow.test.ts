@@ -327,7 +327,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         const { folder } = yield* Project
         const own = `${folder}/node_modules/maelstrom-gossip/dist`
         const texts = yield* fs.readFileString(`${own}/LICENSES.txt`)
-        for (const name of ["effect", "@effect/platform-node", "@effect/platform-node-shared", "uplot"]) {
+        for (const name of ["effect", "@effect/platform-node", "@effect/platform-node-shared", "csv-parse", "uplot"]) {
           assert.match(texts, new RegExp(`^${name} \\d+\\.\\d+\\.\\d+\n\n.*?\n\nPermission is hereby granted`, "ms"))
         }
         assert.include(texts, "Yves-Marie K. Rinquin")

@@ -14,11 +14,12 @@ import type { Client } from "../../service/client/Client.ts"
 import { Fingerprints } from "../../service/client/Fingerprints.ts"
 import { limits } from "../../service/http/Limits.ts"
 import * as Cluster from "../client/Cluster.ts"
-import { check, type Rules } from "../client/import/Check.ts"
+import { check, refuseCompressed, type Rules } from "../client/import/Check.ts"
 import * as Entries from "../client/import/Entries.ts"
-import * as Layout from "../client/import/Layout.ts"
 import { Notes } from "../client/import/Notes.ts"
 import * as Source from "../client/import/Source.ts"
+import type * as Table from "../client/import/table/Table.ts"
+import * as Where from "../client/import/table/Where.ts"
 import * as Input from "../client/Input.ts"
 import * as Output from "../client/Output.ts"
 import * as Flags from "../flags/Flags.ts"
@@ -28,6 +29,8 @@ import * as Process from "../Process.ts"
 interface Options extends Rules {
   readonly ttlMs: number | undefined
   readonly keepsExisting: boolean
+  /** Undefined unless the input is to be read as a table. */
+  readonly query: Table.Query | undefined
 }
 
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
@@ -98,12 +101,18 @@ class Selection {
   }
 }
 
+const openInput = Effect.fnUntraced(function* (options: Options, limit: Client["limit"]) {
+  const source = yield* Source.open(options.file)
+  yield* refuseCompressed(source, options)
+  return yield* Entries.recognise(source, limit, options.template, options.query)
+})
+
 /** Checks an input as an import does, and prints each of its keys once. */
 const dryRun = Effect.fnUntraced(function* (options: Options) {
   const limit = { bytes: limits.bodyBytes, source: "the usual limit, since --dry-run asks no node" }
-  const input = yield* Entries.recognise(yield* Source.open(options.file), limit, options.template)
+  const input = yield* openInput(options, limit)
   yield* check(input, options)
-  yield* Output.note(`format: ${input.layout === undefined ? "entries as JSON" : Layout.describe(input.layout)}`)
+  yield* Output.note(`format: ${input.list?.description ?? "entries as JSON"}`)
   if (options.keepsExisting) yield* Output.note("warning: --dry-run asks no node, so it also prints keys that exist")
   const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
   const takeNewKeys = (batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<string> => {
@@ -119,8 +128,8 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
 })
 
 const importFile = Effect.fnUntraced(function* (client: Client, options: Options) {
-  const { file, keepsExisting, template, ttlMs } = options
-  const input = yield* Entries.recognise(yield* Source.open(file), client.limit, template)
+  const { keepsExisting, template, ttlMs } = options
+  const input = yield* openInput(options, client.limit)
   let unsent = yield* check(input, options)
   // These grow with the keys of the cluster, not with the input.
   const salt = String(yield* Random.next)
@@ -174,6 +183,18 @@ export const importKeys = Command.make(
       Flags.optionalText("prefix", "text"),
       "With --value, goes before each address to make its key"
     ),
+    column: Flag.withDescription(
+      Flags.optionalText("column", "name"),
+      "With --value, reads FILE as a table, and takes the addresses from this column: a heading, or a number from 1"
+    ),
+    where: Flag.String("where").pipe(
+      Flag.withMetavar("name=a,b"),
+      Flag.atLeast(0),
+      Flag.withDescription(
+        "With --value, reads FILE as a table, and imports only the rows that have one of these values in this column, " +
+          "even if they say allow. If it is repeated, all conditions must hold"
+      )
+    ),
     ttlMs: TtlFlag.make("The time to live of the keys that have none of their own"),
     keepsExisting: Cluster.toggle("keep-existing", "Sets only the keys that are not there when the import begins"),
     skipsInvalid: Cluster.toggle(
@@ -195,18 +216,26 @@ export const importKeys = Command.make(
     )
   },
   Effect.fnUntraced(function* (flags) {
-    const { failsIfEmpty, file, isDryRun, keepsExisting, prefix, skipsInvalid, ttlMs, value, ...cluster } = flags
-    if (value === undefined && (prefix !== undefined || skipsInvalid)) {
-      const flag = prefix === undefined ? "--skip-invalid" : "--prefix"
+    const { column, failsIfEmpty, file, isDryRun, keepsExisting, prefix, skipsInvalid, ttlMs, value, where } = flags
+    const isGiven = {
+      "--prefix": prefix !== undefined,
+      "--skip-invalid": skipsInvalid,
+      "--column": column !== undefined,
+      "--where": where.length > 0
+    }
+    const [flag] = Object.entries(isGiven).find(([, is]) => is) ?? []
+    if (value === undefined && flag !== undefined) {
       return yield* Process.usage(`${flag}: is for a list of addresses, which needs a value too, such as --value true`)
     }
     const template =
       value === undefined
         ? undefined
         : { prefix: prefix ?? "", value: yield* Input.parseArgument(value, "", "--value") }
-    const options = { failsIfEmpty, file, keepsExisting, skipsInvalid, template, ttlMs }
+    const conditions = yield* Effect.forEach(where, Where.parse)
+    const query = column === undefined && conditions.length === 0 ? undefined : { column, conditions }
+    const options = { failsIfEmpty, file, keepsExisting, query, skipsInvalid, template, ttlMs }
     if (isDryRun) yield* Cluster.runCommand(dryRun(options))
-    else yield* Cluster.withClient(cluster, (client) => importFile(client, options))
+    else yield* Cluster.withClient(flags, (client) => importFile(client, options))
   })
 ).pipe(
   Command.withDescription(
@@ -217,6 +246,10 @@ export const importKeys = Command.make(
     {
       command: `${Process.executablePath()} import --dry-run --value true hosts.txt`,
       description: "shows what a list would block"
+    },
+    {
+      command: `${Process.executablePath()} import --dry-run --value true --column IP --where Blocked=yes review.csv`,
+      description: "shows the addresses in some rows of a table"
     },
     {
       command: `${Process.executablePath()} import --nats nats://m1 --cluster shop --prefix block/list/ --value true --ttl 49h --skip-invalid --fail-if-empty drop.json`,

@@ -142,11 +142,7 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
     { "192.0.2.0/28": true }
   ],
   ["dnsmasq", "# c\naddress=/a.example/#\nserver=/b.example/a.example/\n", domains],
-  ["CSV", '# a, b\n"first_seen","domain"\n"2026-01-01 10:00","a.example"\n"2026-01-02 10:00","b.example"\n', domains],
-  ["column 3", "64496 | Example, Inc | a.example\n64497 | Other | b.example\n", domains],
-  ["column 2", "2026-01-01 10:00\ta.example\n2026-01-01 11:00\tb.example\n", domains],
   ["column 2", "ALL: a.example\nALL: b.example\n", domains],
-  ["column 2", '"Example, Inc","a.example"\n"Other","b.example"\n', domains],
   ["nginx", "allow c.example;\ndeny a.example; # why\ndeny b.example;\ndeny all;\n", domains],
   [
     "Adblock",

@@ -122,6 +122,9 @@ export const kindOf = (text: string): Kind | undefined => {
 /** Whether a text is an address of any kind. */
 export const isAddress = (text: string): boolean => kindOf(text) !== undefined
 
+/** Whether the first word of a text is an address. */
+export const beginsWithAddress = (text: string): boolean => isAddress(/^'?([^\s,;|']*)/.exec(text)?.[1] ?? "")
+
 /** What an address is stored as: a range as its networks, and any other as it is written. */
 export const expand = (address: string): ReadonlyArray<string> => {
   const networks = networksIn(address)

@@ -10,6 +10,7 @@ import * as Output from "../Output.ts"
 import * as Advice from "./advice/Advice.ts"
 import type { Finding, Recognised, Template } from "./Entries.ts"
 import { Notes } from "./Notes.ts"
+import type { Source } from "./Source.ts"
 import { Suspects } from "./Suspects.ts"
 
 /** What the user has asked for. */
@@ -21,25 +22,34 @@ export interface Rules {
   readonly failsIfEmpty: boolean
 }
 
+const refuse = (file: string, reason: string): Process.UsageError =>
+  Process.usage(`${Input.nameOf(file)}: nothing was imported, because ${reason}`)
+
+/** Refuses a compressed input, before its bytes are taken for lines or cells. */
+export const refuseCompressed = (source: Source, { file }: Rules): Effect.Effect<void, Process.UsageError> =>
+  Effect.flatMap(Advice.forCompressed(source), (advice) =>
+    advice === undefined ? Effect.void : Effect.fail(refuse(file, Advice.describe(advice)))
+  )
+
 /** Returns how many valid entries there are, if they may be written. */
 export const check = Effect.fnUntraced(function* (
-  { layout, pass, source }: Recognised,
+  { list, source, summarisingPass }: Recognised,
   { failsIfEmpty, file, skipsInvalid, template }: Rules
 ): Effect.fn.Return<number, Process.UsageError> {
-  const [name, isList, compressed] = [Input.nameOf(file), template !== undefined, yield* Advice.forCompressed(source)]
-  const refusal = `${name}: nothing was imported, because`
-  if (compressed !== undefined) return yield* Process.usage(`${refusal} ${Advice.describe(compressed)}`)
+  const [name, isList] = [Input.nameOf(file), template !== undefined]
   const [invalid, warnings, suspects] = [new Notes(), new Notes(), new Suspects()]
+  const summaries: Array<string> = []
   let entryCount = 0
   const count = (finding: Finding): void => {
     if (finding._tag === "Invalid") invalid.add(finding.message)
     else if (finding._tag === "Warning") warnings.add(finding.message)
+    else if (finding._tag === "Summary") summaries.push(finding.message)
     else {
       entryCount++
       if (template) suspects.add(finding.entry.key.slice(template.prefix.length), finding.entry.place)
     }
   }
-  yield* Stream.runForEach(pass, (findings) => Effect.sync(() => findings.forEach(count)))
+  yield* Stream.runForEach(summarisingPass, (findings) => Effect.sync(() => findings.forEach(count)))
 
   // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not
   // succeed with those.
@@ -47,7 +57,7 @@ export const check = Effect.fnUntraced(function* (
   const advise = Effect.gen(function* () {
     // The values of a listing may look like a dump, so a format is named for JSON only if no entry is valid.
     if (!isList && entryCount > 0) return ""
-    const advice = yield* Advice.find(source, layout)
+    const advice = yield* Advice.find(source, list)
     const skipping = isSkippable ? "; --skip-invalid imports the good lines and reports the others" : ""
     if (advice !== undefined) return `${skipping}; ${Advice.describe(advice)}`
     if (isSkippable) return skipping
@@ -55,13 +65,12 @@ export const check = Effect.fnUntraced(function* (
   })
   if (invalid.count > 0 && !(skipsInvalid && isSkippable)) {
     yield* invalid.print()
-    return yield* Process.usage(
-      `${refusal} of ${Words.plural(invalid.count, "bad entry", "bad entries")}${yield* advise}`
-    )
+    return yield* refuse(file, `of ${Words.plural(invalid.count, "bad entry", "bad entries")}${yield* advise}`)
   }
   yield* warnings.print()
-  if (layout?.isAllowlist) yield* Output.note(`warning: ${name}: it allows its addresses, so it is no blocklist`)
+  if (list?.layout.isAllowlist) yield* Output.note(`warning: ${name}: it allows its addresses, so it is no blocklist`)
   yield* suspects.print()
+  for (const summary of summaries) yield* Output.note(`warning: ${summary}`)
   if (entryCount > 0) return entryCount
   const empty = `${name}: has no entries, so no key is set or renewed`
   if (failsIfEmpty) return yield* Process.usage(`${empty}; check where it came from`)

@@ -13,10 +13,10 @@ import type * as Process from "../../Process.ts"
 import * as ValueLines from "../ValueLines.ts"
 import { expand } from "./Addresses.ts"
 import { begins, JsonArray, type Parsed } from "./JsonArray.ts"
-import * as Layout from "./Layout.ts"
-import * as Lines from "./Lines.ts"
-import * as ListLines from "./ListLines.ts"
+import * as LineList from "./LineList.ts"
+import type { List, Numbered } from "./List.ts"
 import type { Source } from "./Source.ts"
+import * as Table from "./table/Table.ts"
 
 const Entry = Schema.Struct({
   key: Put.fields.key,
@@ -32,11 +32,12 @@ export type Placed = typeof Entry.Type & { readonly place: string }
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
 const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error" })
 
-/** What a pass finds in its input. A message begins with its place. */
+/** What a pass finds in its input. A message begins with its place, but a `Summary` is about all lines. */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }
   | { readonly _tag: "Invalid"; readonly message: string }
   | { readonly _tag: "Warning"; readonly message: string }
+  | { readonly _tag: "Summary"; readonly message: string }
 
 /** The findings of each chunk. It reads the input anew each time that it is run. */
 export type Pass = Stream.Stream<ReadonlyArray<Finding>, Process.UsageError>
@@ -74,34 +75,53 @@ export interface Template {
   readonly value: Value
 }
 
-const findingsOf = (place: string, row: ListLines.Row, { prefix, value }: Template): ReadonlyArray<Finding> => {
-  if (Result.isFailure(row)) return [{ _tag: "Invalid", message: `${place}: ${row.failure}` }]
-  const { addresses, warning } = row.success
+const findingsOf = ({ lineNumber, outcome }: Numbered, { prefix, value }: Template): ReadonlyArray<Finding> => {
+  const place = `line ${lineNumber}`
+  if (Result.isFailure(outcome)) return [{ _tag: "Invalid", message: `${place}: ${outcome.failure}` }]
+  const { addresses, warning } = outcome.success
   const keys = addresses.flatMap(expand).map((address) => prefix + address)
   const entries = keys.map((key) => toFinding({ place, value: Result.succeed({ key, value }) }))
   return warning === undefined ? entries : [...entries, { _tag: "Warning", message: `${place}: ${warning}` }]
 }
 
+const readList = (list: List, template: Template, options: { readonly summarises: boolean }): Pass =>
+  Stream.suspend(() => {
+    const { outcomes, summarise } = list.begin(options)
+    return Stream.concat(
+      Stream.map(outcomes, (chunk) => chunk.flatMap((one) => findingsOf(one, template))),
+      Stream.sync(() => summarise().map((message): Finding => ({ _tag: "Summary", message })))
+    )
+  })
+
 /** An input whose format is decided. */
 export interface Recognised {
   readonly source: Source
   /** Undefined unless it is a list of addresses. */
-  readonly layout: Layout.Layout | undefined
+  readonly list: List | undefined
   readonly pass: Pass
+  /** Like `pass`, but it also finds the summaries, which takes longer. */
+  readonly summarisingPass: Pass
 }
 
-/** With a template, the input is a list of addresses, and is read ahead to find its layout. */
+/**
+ * With a template, the input is a list of addresses, and is read ahead to find its layout. With a query too, it is read
+ * as a table.
+ */
 export const recognise = Effect.fnUntraced(function* (
   source: Source,
   limit: Client["limit"],
-  template: Template | undefined
+  template: Template | undefined,
+  query?: Table.Query
 ): Effect.fn.Return<Recognised, Process.UsageError> {
-  if (template === undefined) return { source, layout: undefined, pass: readJson(source, limit) }
-  const lines = Lines.read(source)
-  const layout = yield* Layout.detect(lines)
-  const pass = Stream.suspend(() => {
-    const read = ListLines.makeReader(layout)
-    return Stream.map(lines, (chunk) => chunk.flatMap((one) => findingsOf(`line ${one.number}`, read(one), template)))
-  })
-  return { source, layout, pass }
+  if (template === undefined) {
+    const pass = readJson(source, limit)
+    return { source, list: undefined, pass, summarisingPass: pass }
+  }
+  const list = yield* query === undefined ? LineList.open(source) : Table.open(source, query)
+  return {
+    source,
+    list,
+    pass: readList(list, template, { summarises: false }),
+    summarisingPass: readList(list, template, { summarises: true })
+  }
 })

@@ -24,6 +24,15 @@ export interface Layout {
   readonly excluded: ReadonlyArray<Actions.Action>
 }
 
+/** The layout of a list of addresses without a header, in which no word allows or denies. */
+export const plain: Layout = {
+  format: "plain",
+  header: undefined,
+  actionColumn: undefined,
+  isAllowlist: false,
+  excluded: []
+}
+
 /** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
 type Shape = "line" | "bare" | "heading" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
 type Trait = Shape | Hosts.Role | Actions.Action
@@ -70,10 +79,13 @@ const areStrays = (count: Count, first: Line | undefined): boolean => {
   return count("remark") >= hostsLines || count("mapping") - machines > maxMappings
 }
 
+/** Whether the first line of an input begins a page of HTML. */
+export const beginsHtml = (text: string): boolean => /^<[!?a-z]/i.test(text)
+
 const formatOf = (count: Count, first: Line | undefined): Format => {
   const [blocks, own] = [count("block"), count("own")]
   const isUsual = (lines: number): boolean => lines > 0 && 2 * lines >= count("line") - count("idleSink")
-  if (/^<[!?a-z]/i.test(first?.text ?? "")) return "html"
+  if (beginsHtml(first?.text ?? "")) return "html"
   if (count("csvBlock") > 1 && isUsual(count("csvBlock"))) return "hosts"
   if (blocks > 0 && !areStrays(count, first) && (blocks + own > 1 || isUsual(blocks + count("machine")))) return "hosts"
   if (isUsual(own) && (own === count("line") || count("preamble") > 0)) return "hosts"

@@ -29,12 +29,17 @@ export const fieldsOf = (text: string): ReadonlyArray<string> =>
     .map((field) => field.replaceAll(/^["']|["']$/g, ""))
     .filter((field, index) => index === 0 || field !== "")
 
-const maxLineLength = 1024 * 1024
+/** The longest line, or row of a table, that is read whole. */
+export const maxLineLength = 1024 * 1024
 
-const parse = (whole: string, number: number): Line | undefined => {
+/** Cuts the comment off a text, and trims it. */
+export const withoutComment = (text: string): string => text.trim().replace(comment, "").trimEnd()
+
+/** Returns undefined for a blank line or a comment. */
+export const parse = (whole: string, number: number): Line | undefined => {
   // The rest of a longer line becomes a field that is no address, so that it is never taken for a complete list.
   const raw = whole.length > maxLineLength ? `${whole.slice(0, maxLineLength)} …` : whole
-  const text = raw.trim().replace(comment, "").trimEnd()
+  const text = withoutComment(raw)
   const fields = fieldsOf(text)
   return fields[0] === "" && fields.every((field) => /^-?$/.test(field)) ? undefined : { number, raw, text, fields }
 }
@@ -45,23 +50,36 @@ export const encodingOf = ([first, second]: Uint8Array): "utf-8" | "utf-16le" | 
   return first === 0xfe || first === 0 ? "utf-16be" : "utf-8"
 }
 
-/** The lines that each chunk completes. A comment may be in any encoding, so bad bytes are replaced. */
-export const read = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<ReadonlyArray<Line>, E> =>
+/** The text of each chunk, with line feeds as line ends. A comment may be in any encoding, so bad bytes are replaced. */
+export const decode = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<string, E> =>
   Stream.suspend(() => {
     let decoder: InstanceType<typeof TextDecoder> | undefined
-    let [unfinished, isAfterCarriageReturn, lineCount] = ["", false, 0]
-    const split = (chunk: Uint8Array): ReadonlyArray<string> => {
+    let isAfterCarriageReturn = false
+    const decodeChunk = (chunk: Uint8Array): string => {
       decoder ??= new TextDecoder(encodingOf(chunk))
       const decoded = decoder.decode(chunk, { stream: true })
       const text = isAfterCarriageReturn ? decoded.replace(/^\n/, "") : decoded
       if (decoded !== "") isAfterCarriageReturn = decoded.endsWith("\r")
-      const [first = "", ...others] = text.split(/\r\n?|\n/)
+      return text.replaceAll(/\r\n?/g, "\n")
+    }
+    return Stream.concat(
+      Stream.map(source, decodeChunk),
+      Stream.sync(() => decoder?.decode() ?? "")
+    )
+  })
+
+/** The lines that each chunk completes. */
+export const read = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<ReadonlyArray<Line>, E> =>
+  Stream.suspend(() => {
+    let [unfinished, lineCount] = ["", 0]
+    const split = (text: string): ReadonlyArray<string> => {
+      const [first = "", ...others] = text.split("\n")
       const lines = [unfinished.length > maxLineLength ? unfinished : unfinished + first, ...others]
       unfinished = lines.pop() ?? ""
       return lines
     }
-    return Stream.map(source, split).pipe(
-      Stream.concat(Stream.sync(() => [unfinished + (decoder?.decode() ?? "")])),
+    return Stream.map(decode(source), split).pipe(
+      Stream.concat(Stream.sync(() => [unfinished])),
       Stream.map((lines) => lines.flatMap((line) => parse(line, ++lineCount) ?? []))
     )
   })

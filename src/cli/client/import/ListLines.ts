@@ -1,6 +1,6 @@
 /**
  * What a line of a list means. It is its first address and a remark, unless it has one of a few forms, which
- * docs/COMMANDS.md lists. An address in a remark is named in a warning.
+ * docs/internals/IMPORT.md lists. An address in a remark is named in a warning.
  */
 import { isIP } from "node:net"
 import * as Arr from "effect/Array"
@@ -17,33 +17,41 @@ import { columnSeparator, fieldsOf, type Line } from "./Lines.ts"
 
 type Fields = ReadonlyArray<string>
 
+/** What is imported from a valid line. */
+export interface Accepted {
+  readonly addresses: Fields
+  readonly warning: string | undefined
+  /** Whether the addresses of the line are left out because the list allows them. */
+  readonly isAllowRule?: boolean
+}
+
 /** The addresses of a line, or why it is invalid. */
-export type Row = Result.Result<{ readonly addresses: Fields; readonly warning: string | undefined }, string>
+export type Outcome = Result.Result<Accepted, string>
 
 /** Returns undefined if the line does not have this form. */
-type Form = (line: Line, layout: Layout) => Row | undefined
+type Form = (line: Line, layout: Layout) => Outcome | undefined
 
 const quote = (text: string): string => Output.json(text.slice(0, 60))
 
-const accept = (addresses: Fields, warning?: string): Row => Result.succeed({ addresses, warning })
+const accept = (addresses: Fields, warning?: string): Outcome => Result.succeed({ addresses, warning })
 
-const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Row =>
+const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Outcome =>
   Result.fail(`${quote(text)} is ${what}`)
 
 /** Takes some addresses, and names the fields that are left out, if there are any. */
-const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Row =>
+export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Outcome =>
   accept(addresses, fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`)
 
 const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike.test(field)
 
 /** An e-mail address beside an entry of another kind is a contact, and needs no warning. */
-const withRemark = (address: string, remark: Fields): Row => {
+const withRemark = (address: string, remark: Fields): Outcome => {
   const mayBeEntry = (field: string): boolean =>
     mayBeAddress(field) && (kindOf(field) !== "e-mail" || kindOf(address) === "e-mail")
   return leaveOut([address], remark.filter(mayBeEntry))
 }
 
-const acceptColumns = (addresses: Fields): Row =>
+const acceptColumns = (addresses: Fields): Outcome =>
   accept(addresses, `${quote(addresses.slice(1).join(" "))} is imported too, though it may be a column of remarks`)
 
 const decodeDrop = Schema.decodeUnknownOption(
@@ -137,15 +145,16 @@ export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 /** After an IP address: what may complete a range or a network, as `- 20` and `/24` do. */
 const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
 
-const read = (line: Line, layout: Layout): Row => {
+/** Reads the addresses of a line, whether the line allows or denies them. */
+export const read = (line: Line, layout: Layout): Outcome => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
   // A page may well have lines with nothing but an address, so none of it counts.
   if (layout.format === "html") return refuse(text, "HTML")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
   if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
   for (const form of forms) {
-    const row = form(line, layout)
-    if (row !== undefined) return row
+    const outcome = form(line, layout)
+    if (outcome !== undefined) return outcome
   }
   if (!isAddress(first)) {
     const isOwnName = Hosts.ownName.test(first) && remark.every((field) => field === "-")
@@ -154,18 +163,20 @@ const read = (line: Line, layout: Layout): Row => {
   return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
 }
 
-/** Makes a function that reads all lines in their order. What a list allows is left out, whatever its line's form. */
-export const makeReader = (layout: Layout): ((line: Line) => Row) => {
+/** Makes a function that leaves out what a list allows. It is given all lines in their order, and what was read. */
+export const makeAllowFilter = (layout: Layout): ((line: Line, outcome: Outcome) => Outcome) => {
   const actionOf = Actions.makeReader()
-  return (line) => {
-    const [row, action] = [read(line, layout), actionOf(line, ActionColumn.select(layout.actionColumn, line))]
-    if (Result.isFailure(row)) return row
-    const { addresses, warning } = row.success
-    if (action && layout.excluded.includes(action))
-      return leaveOut([], addresses, "is allowed by the list, not blocked")
+  return (line, outcome) => {
+    const action = actionOf(line, ActionColumn.select(layout.actionColumn, line))
+    if (Result.isFailure(outcome)) return outcome
+    const { addresses, warning } = outcome.success
+    if (action && layout.excluded.includes(action)) {
+      const allowed = leaveOut([], addresses, "is allowed by the list, not blocked")
+      return Result.map(allowed, (accepted) => ({ ...accepted, isAllowRule: true }))
+    }
     // The action column is a guess, so `allow` in another one is not passed over in silence.
     const isInDoubt = action === "vagueAllow" || (layout.actionColumn && Actions.ofText(line.text) === "allow")
     const doubt = `is imported, though its remark may mean that it is allowed${warning ? `; ${warning}` : ""}`
-    return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, doubt) : row
+    return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, doubt) : outcome
   }
 }

@@ -6,8 +6,8 @@ import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../../Process.ts"
-import type { Layout } from "../Layout.ts"
 import * as Lines from "../Lines.ts"
+import type { List } from "../List.ts"
 import type { Source } from "../Source.ts"
 import type { Advice, Awk } from "./Adviser.ts"
 import * as Json from "./Json.ts"
@@ -40,24 +40,37 @@ const awkFor =
 export const forCompressed = (source: Source): Found =>
   Effect.map(headOf(source), (head) => (head.toString("hex", 0, 2) === "1f8b" ? gzip : undefined))
 
-/** The advice for an input. It has a layout if it was read as a list of addresses. */
-export const find: (source: Source, layout: Layout | undefined) => Found = Effect.fnUntraced(
-  function* (source, layout) {
-    if (layout?.format === "html") return html
-    const bytes = yield* headOf(source)
-    const head = bytes.toString()
-    if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) return Json.forDump(head) ?? (yield* Json.forNetworks(source))
-    if (layout === undefined) return undefined
-    const advisers = [...Rules.makeAdvisers(), ...Tables.makeAdvisers()]
-    yield* Stream.runForEach(Lines.read(source), (lines) =>
-      Effect.sync(() => advisers.forEach(({ add }) => lines.forEach(add)))
-    )
-    const [advice] = advisers.flatMap(({ advise }) => advise(awkFor(head)) ?? [])
-    const isReadableByAwk = Lines.encodingOf(bytes) === "utf-8" && !/\r[^\n]/.test(head)
-    if (advice?.command === undefined || isReadableByAwk) return advice
-    return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
-  }
-)
+/** Two columns of addresses may be the ends of ranges, or the user may want just one of the columns. */
+const either = (table: Advice | undefined, ranges: Advice | undefined): Advice | undefined => {
+  if (table === undefined || ranges === undefined) return table ?? ranges
+  const remedy =
+    ranges.command === undefined
+      ? `if they are the ends of ranges, ${ranges.remedy}; otherwise, ${table.remedy}`
+      : `${table.remedy}; or, ${ranges.remedy}`
+  return { ...ranges, remedy }
+}
+
+/** The advice for an input. There is a list if the input was read as a list of addresses. */
+export const find: (source: Source, list: List | undefined) => Found = Effect.fnUntraced(function* (source, list) {
+  if (list?.layout.format === "html") return html
+  const bytes = yield* headOf(source)
+  const head = bytes.toString()
+  if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) return Json.forDump(head) ?? (yield* Json.forNetworks(source))
+  if (list === undefined) return undefined
+  const table = yield* Tables.adviseColumn(list.table)
+  // The user has said that it is a table, so other formats are out of the question.
+  if (list.table.column !== undefined && list.table.shape.width > 1) return table
+  const [rules, ranges, words] = [Rules.makeAdvisers(), Rules.makeRangeAdviser(), Tables.makeWordAdviser()]
+  yield* Stream.runForEach(Lines.read(source), (lines) =>
+    Effect.sync(() => [...rules, ranges, words].forEach(({ add }) => lines.forEach(add)))
+  )
+  const awk = awkFor(head)
+  const advice =
+    rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? either(table, ranges.advise(awk)) ?? words.advise(awk)
+  const isReadableByAwk = Lines.encodingOf(bytes) === "utf-8" && !/\r[^\n]/.test(head)
+  if (advice?.command === undefined || isReadableByAwk) return advice
+  return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
+})
 
 /** A command comes last, so that it can be copied. */
 export const describe = ({ command, format, remedy }: Advice): string =>

@@ -155,4 +155,7 @@ const makeAdviser = (converter: Converter): Adviser => {
 
 /** An adviser for each format. */
 export const makeAdvisers = (): ReadonlyArray<Adviser> =>
-  [adblock, dnsmasq, unbound, webServer, zeroPadded, twoAddresses].map(makeAdviser)
+  [adblock, dnsmasq, unbound, webServer, zeroPadded].map(makeAdviser)
+
+/** The adviser for lines that begin with two addresses, which may also be two columns of a table. */
+export const makeRangeAdviser = (): Adviser => makeAdviser(twoAddresses)

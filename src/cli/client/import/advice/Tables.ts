@@ -1,13 +1,22 @@
 /**
- * Advice for a table whose addresses are not in its first column. It splits lines as awk will, which knows no quotes.
+ * Advice for a table whose addresses are not at the beginning of its lines. `--column` reads a table with separators.
+ * If only spaces separate the columns, the advice is a command of awk.
  */
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
+import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Actions from "../Actions.ts"
-import { isAddress, kindOf } from "../Addresses.ts"
+import { beginsWithAddress, isAddress, kindOf } from "../Addresses.ts"
 import type { Line } from "../Lines.ts"
-import type { Advice, Adviser, Awk } from "./Adviser.ts"
+import type { TableView } from "../List.ts"
+import * as Columns from "../table/Columns.ts"
+import type { Cells, Row } from "../table/Csv.ts"
+import { readCell } from "../table/Table.ts"
+import type { Advice, Adviser } from "./Adviser.ts"
 
-/** A column that has had an address in every row so far. */
+/** A column that has had an address in every row with addresses so far. */
 interface Column {
   readonly index: number
   readonly first: string
@@ -21,84 +30,159 @@ const sampleSize = 100
 
 const format = "CSV or another table"
 
-const cellsOf = (raw: string, separator: string): ReadonlyArray<string> =>
-  (separator === " " ? raw.trim().split(/[ \t]+/) : raw.split(separator)).map((cell) =>
-    cell.trim().replaceAll(/^["']|["']?;?$/g, "")
-  )
-
 /** What follows a URL is about that URL: its reporter, or a host of which only one file is listed. */
-const candidatesOf = (cells: ReadonlyArray<string>): ReadonlyArray<Column> => {
+const candidatesOf = (cells: Cells, indices: ReadonlyArray<number>): ReadonlyArray<Column> => {
   const url = cells.findIndex((cell) => cell.includes("://"))
-  return cells.flatMap((first, index) =>
-    isAddress(first) && (url === -1 || index < url)
-      ? [{ index, first, distinct: new Set([first]), repeatsKind: false }]
-      : []
-  )
+  return indices
+    .filter((index) => url === -1 || index < url)
+    .map((index) => ({ index, first: cells[index] ?? "", distinct: new Set([cells[index] ?? ""]), repeatsKind: false }))
 }
 
-const makeAdviser = (separator: string): Adviser => {
-  const actionOf = Actions.makeReader()
-  /** By column: a line without an address, of which the command would print something all the same. */
-  const badLines = new Map<number, number>()
-  const addressCounts = new Set<number>()
-  let columns: ReadonlyArray<Column> | undefined
-  let [rowCount, denyCount, otherCount, leftmostIndex] = [0, 0, 0, Infinity]
-  let allowingLine: number | undefined
-  let undeniedLine: number | undefined
+/** Finds the columns that have the addresses of a list. Mutable. */
+class AddressColumns {
+  #columns: ReadonlyArray<Column> | undefined
+  #leftmostIndex = Infinity
+  #rowCount = 0
 
-  const add = (line: Line): void => {
-    if (columns?.length === 0 || leftmostIndex === 0) return
-    const [cells, action] = [cellsOf(line.raw, separator), actionOf(line)]
-    const indices = new Set(cells.flatMap((cell, index) => (isAddress(cell) ? index : [])))
-    if (indices.size === 0 && !line.fields.some(isAddress)) {
-      otherCount++
-      for (const [index, cell] of cells.entries()) if (/[.:]/.test(cell)) badLines.set(index, line.number)
-      return
-    }
-    rowCount++
-    addressCounts.add(indices.size)
-    leftmostIndex = Math.min(leftmostIndex, [...indices][0] ?? 0)
-    if (action === "allow" || action === "exception" || cellsOf(line.text, separator).some(Actions.mayAllow)) {
-      allowingLine ??= line.number
-    }
-    if (action === "deny") denyCount++
-    else undeniedLine ??= line.number
-    for (const column of columns ?? []) {
+  /** Adds a row with addresses. `indices` are the cells that are addresses. */
+  add(cells: Cells, indices: ReadonlyArray<number>): void {
+    this.#rowCount++
+    this.#leftmostIndex = Math.min(this.#leftmostIndex, indices[0] ?? 0)
+    for (const column of this.#columns ?? []) {
       const cell = cells[column.index] ?? ""
       if (column.distinct.size < sampleSize) column.distinct.add(cell)
       column.repeatsKind ||= kindOf(cell) === kindOf(column.first)
     }
-    columns = columns?.filter(({ index }) => indices.has(index)) ?? candidatesOf(cells)
+    const isKept = new Set(indices)
+    this.#columns = this.#columns?.filter(({ index }) => isKept.has(index)) ?? candidatesOf(cells, indices)
   }
 
-  const advise = (awk: Awk): Advice | undefined => {
+  /** Their indices. There are none if most rows have no address, as `otherCount` rows have. */
+  find(otherCount: number): ReadonlyArray<number> {
+    const rowCount = this.#rowCount
     const fits = ({ distinct, first, repeatsKind }: Column): boolean =>
       2 * distinct.size > Math.min(rowCount, sampleSize) && (rowCount === 1 || repeatsKind || kindOf(first) === "ip")
-    const numbers = (columns ?? []).filter(fits).map(({ index }) => `${index + 1}`)
-    const [number, badLine] = [`${leftmostIndex + 1}`, badLines.get(leftmostIndex)]
+    const indices = (this.#columns ?? []).filter(fits).map(({ index }) => index)
     // If the first column with addresses does not fit, a later one is no substitute.
-    if (numbers[0] !== number || leftmostIndex === 0 || rowCount < otherCount) return undefined
+    return indices[0] === this.#leftmostIndex && rowCount >= otherCount ? indices : []
+  }
+}
+
+/** Finds a row that may allow its address. Mutable. */
+class AllowSuspicion {
+  #rowCount = 0
+  #denyCount = 0
+  #allowingLine: number | undefined
+  #undeniedLine: number | undefined
+
+  add(lineNumber: number, cells: Cells, action: Actions.Action | undefined): void {
+    this.#rowCount++
+    if (action === "allow" || action === "exception" || cells.some(Actions.mayAllow)) this.#allowingLine ??= lineNumber
+    if (action === "deny") this.#denyCount++
+    else this.#undeniedLine ??= lineNumber
+  }
+
+  /** Where most rows say that they block, one that does not may allow, by whatever word. */
+  findLine(): number | undefined {
+    return this.#allowingLine ?? (2 * this.#denyCount >= this.#rowCount ? this.#undeniedLine : undefined)
+  }
+}
+
+const isValidCell = (cell: string): boolean => {
+  const outcome = beginsWithAddress(cell) ? readCell(cell) : undefined
+  return outcome !== undefined && Result.isSuccess(outcome)
+}
+
+/** Advises `--column`. The flag ends the advice, so that it can be copied. */
+export const adviseColumn = Effect.fnUntraced(function* ({
+  column,
+  rows,
+  shape
+}: TableView): Effect.fn.Return<Advice | undefined> {
+  const [columns, suspicion] = [new AddressColumns(), new AllowSuspicion()]
+  let [rowCount, otherCount, laterCount] = [0, 0, 0]
+  let badLine: number | undefined
+  const add = ({ cells, firstLine }: Row): void => {
+    const indices = cells.flatMap((cell, index) => (isValidCell(cell) ? index : []))
+    rowCount++
+    if ((indices[0] ?? 0) > 0) laterCount++
+    if (indices.length === 0) {
+      otherCount++
+      badLine ??= firstLine
+      return
+    }
+    columns.add(cells, indices)
+    suspicion.add(firstLine, cells, Actions.ofText(cells.join()))
+  }
+  if (shape.width === 1) return undefined
+  const read = yield* Effect.result(Stream.runForEach(rows, (chunk) => Effect.sync(() => chunk.forEach(add))))
+  const indices = Result.isSuccess(read) ? columns.find(otherCount) : []
+  const [index, ...others] = indices
+  if (index === undefined) {
+    const mayHelp = column === undefined && 2 * laterCount > rowCount
+    return mayHelp ? { format, remedy: "if one column has the addresses, name it with --column" } : undefined
+  }
+  // The lines of the first column were read already, so a bad one among them is the reason for the refusal.
+  if (indices.includes(column ?? -1) || (index === 0 && badLine !== undefined)) return undefined
+  const [flag, allowingLine] = [`--column ${Shell.quote(Columns.nameOf(shape, index))}`, suspicion.findLine()]
+  const labels = Columns.listLabels(shape, indices)
+  const remedies = [
+    badLine !== undefined && `line ${badLine} has no address, so mend it`,
+    allowingLine !== undefined &&
+      `line ${allowingLine} may allow its address, so you may need --where to choose the rows`,
+    others.length > 0
+      ? `columns ${labels} have addresses, so name the one that you mean, as with ${flag}`
+      : `to import its column ${labels}, add ${flag}`
+  ]
+  return { format, remedy: remedies.filter(Boolean).join("; ") }
+})
+
+const wordsOf = (text: string): Cells =>
+  text
+    .trim()
+    .split(/[ \t]+/)
+    .map((word) => word.replaceAll(/^["']|["']?;?$/g, ""))
+
+/** The adviser for columns between spaces. It splits lines as awk will, which knows no quotes and no allow rules. */
+export const makeWordAdviser = (): Adviser => {
+  const [actionOf, columns, suspicion] = [Actions.makeReader(), new AddressColumns(), new AllowSuspicion()]
+  /** By column: a line without an address, of which the command would print something all the same. */
+  const badLines = new Map<number, number>()
+  const addressCounts = new Set<number>()
+  let otherCount = 0
+
+  const add = (line: Line): void => {
     // Without real columns, a further address may be a further entry.
-    if (separator === " " && addressCounts.size > 1) return undefined
+    if (addressCounts.size > 1) return
+    const [cells, action] = [wordsOf(line.raw), actionOf(line)]
+    const indices = cells.flatMap((cell, index) => (isAddress(cell) ? index : []))
+    if (indices.length === 0 && !line.fields.some(isAddress)) {
+      otherCount++
+      for (const [index, cell] of cells.entries()) if (/[.:]/.test(cell)) badLines.set(index, line.number)
+      return
+    }
+    addressCounts.add(indices.length)
+    columns.add(cells, indices)
+    suspicion.add(line.number, wordsOf(line.text), action)
+  }
+
+  const advise: Adviser["advise"] = (awk) => {
+    const indices = columns.find(otherCount)
+    const [index = 0] = indices
+    if (index === 0 || addressCounts.size > 1) return undefined
+    const [number, badLine] = [index + 1, badLines.get(index)]
     if (badLine !== undefined)
       return { format, remedy: `its column ${number} has addresses, but not on line ${badLine}` }
-    // Where rows say that they block, one that does not may allow, by whatever word.
-    if (2 * denyCount >= rowCount) allowingLine ??= undeniedLine
+    const allowingLine = suspicion.findLine()
     if (allowingLine !== undefined) {
       return { format, remedy: `line ${allowingLine} may allow its address, so first remove such lines` }
     }
-    if (numbers.length > 1) {
-      return { format, remedy: `columns ${Words.shortList(numbers)} have addresses, so cut out the one that you mean` }
+    if (indices.length > 1) {
+      const numbers = Words.shortList(indices.map((one) => `${one + 1}`))
+      return { format, remedy: `columns ${numbers} have addresses, so cut out the one that you mean` }
     }
     const program = String.raw`!/^[ \t"\047]*([#;!]|\/\/)/ && $${number} ~ /[.:]/ { print $${number} }`
-    return {
-      format,
-      remedy: `import its column ${number}`,
-      command: awk(program, separator === " " ? undefined : separator.replace("\t", String.raw`\t`))
-    }
+    return { format, remedy: `import its column ${number}`, command: awk(program) }
   }
   return { add, advise }
 }
-
-/** An adviser for each separator. */
-export const makeAdvisers = (): ReadonlyArray<Adviser> => [",", '","', "\t", ";", "|", " "].map(makeAdviser)

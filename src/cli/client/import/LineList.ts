@@ -1,0 +1,51 @@
+/**
+ * Reads a list line by line, as `import` does without `--column` and `--where`.
+ */
+import * as Effect from "effect/Effect"
+import * as Stream from "effect/Stream"
+import type * as Process from "../../Process.ts"
+import * as Hosts from "./Hosts.ts"
+import * as Layout from "./Layout.ts"
+import * as Lines from "./Lines.ts"
+import type { List, Numbered } from "./List.ts"
+import * as ListLines from "./ListLines.ts"
+import type { Source } from "./Source.ts"
+import * as Csv from "./table/Csv.ts"
+import { Differences } from "./table/Differences.ts"
+import * as Shape from "./table/Shape.ts"
+
+/** The commas of JSON and of the names in P2P separate no columns, and neither do the tabs of a hosts file. */
+const mayHaveColumns = ({ format }: Layout.Layout, { separator }: Shape.Shape): boolean =>
+  format === "plain" || (format === "hosts" && separator !== "\t")
+
+/** A line begins with its address, perhaps after an indent, or after the sink of a hosts file. */
+const addressIndexOf = (cells: Csv.Cells, { format }: Layout.Layout): number =>
+  format === "hosts" && Hosts.sink.test(cells[0] ?? "") ? 1 : cells.findIndex((cell) => cell !== "")
+
+/** Reads ahead to find the layout. */
+export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Return<List, Process.UsageError> {
+  const lines = Lines.read(source)
+  const [layout, shape] = [yield* Layout.detect(lines), yield* Shape.detect(source, [])]
+  const { separator } = shape
+  const begin: List["begin"] = ({ summarises }) => {
+    const leaveOutAllowed = ListLines.makeAllowFilter(layout)
+    const differences = summarises && mayHaveColumns(layout, shape) ? new Differences(shape) : undefined
+    // Without a header, a separator that occurs only in comments makes no columns.
+    let hasColumns = layout.header?.raw.includes(separator) ?? false
+    const read = (line: Lines.Line): Numbered => {
+      const outcome = leaveOutAllowed(line, ListLines.read(line, layout))
+      if (differences !== undefined) {
+        hasColumns ||= line.text.includes(separator)
+        const cells = line.raw.includes(separator) ? Csv.splitLine(line.raw, separator) : []
+        differences.add(outcome, cells, addressIndexOf(cells, layout))
+      }
+      return { lineNumber: line.number, outcome }
+    }
+    return {
+      outcomes: Stream.map(lines, (chunk) => chunk.map(read)),
+      summarise: () => (hasColumns ? (differences?.describe() ?? []) : [])
+    }
+  }
+  const rows = Stream.map(Shape.readRows(source, shape), (chunk) => chunk.filter((row) => Shape.isData(shape, row)))
+  return { layout, description: Layout.describe(layout), table: { shape, column: undefined, rows }, begin }
+})

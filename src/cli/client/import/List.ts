@@ -1,0 +1,41 @@
+/**
+ * What the two ways to read a list of addresses have in common: line by line, and as a table.
+ */
+import type * as Stream from "effect/Stream"
+import type * as Process from "../../Process.ts"
+import type { Layout } from "./Layout.ts"
+import type { Outcome } from "./ListLines.ts"
+import type { Row } from "./table/Csv.ts"
+import type { Shape } from "./table/Shape.ts"
+
+/** What was read from a line, or from the row that begins on it. */
+export interface Numbered {
+  readonly lineNumber: number
+  readonly outcome: Outcome
+}
+
+/** One pass over a list. */
+export interface Reading {
+  readonly outcomes: Stream.Stream<ReadonlyArray<Numbered>, Process.UsageError>
+  /** The warnings about the list as a whole. Call it after `outcomes` has ended. */
+  readonly summarise: () => ReadonlyArray<string>
+}
+
+/** A list seen as a table. */
+export interface TableView {
+  readonly shape: Shape
+  /** The index of the column that `--column` names. */
+  readonly column: number | undefined
+  /** The rows with data that meet the conditions of `--where`. */
+  readonly rows: Stream.Stream<ReadonlyArray<Row>, Process.UsageError>
+}
+
+/** A list whose layout is decided. */
+export interface List {
+  readonly layout: Layout
+  /** Names the format for the user. */
+  readonly description: string
+  /** If the list is refused, this shows whether `--column` would help. */
+  readonly table: TableView
+  readonly begin: (options: { readonly summarises: boolean }) => Reading
+}

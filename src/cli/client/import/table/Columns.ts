@@ -1,0 +1,74 @@
+/**
+ * The names of columns: from what the user types to an index, and back. A name is a heading, or a number from 1.
+ */
+import * as Result from "effect/Result"
+import { printable, shorten } from "../../../../harness/report/PlainText.ts"
+import * as Words from "../../../../node/text/Words.ts"
+import * as Output from "../../Output.ts"
+import { cleanHeading, isSameHeading, type Shape } from "./Shape.ts"
+
+/** The longest heading or value that a message shows in full. */
+export const maxShownLength = 60
+
+/** Shows a heading or a value in quotes, shortened and with its control characters escaped. */
+export const show = (text: string): string => Output.json(shorten(text, maxShownLength))
+
+/** Whether a text can be part of a flag that a message advises: it is short, and printing it does not change it. */
+export const isPasteable = (text: string): boolean =>
+  text.length <= maxShownLength && printable(text) === text && !/[\t\n\uFFFD]/.test(text)
+
+const maxListedColumns = 100
+
+const listColumns = (cells: ReadonlyArray<string>): string => {
+  const listed = cells.slice(0, maxListedColumns).map((cell, index) => `${index + 1} ${show(cell)}`)
+  const more = cells.length - listed.length
+  return listed.join(", ") + (more > 0 ? ` and ${Words.number(more)} more` : "")
+}
+
+/** Says that a table has no such column, and which columns it has. */
+export const describeUnknown = ({ firstRow, header }: Shape, name: string): string => {
+  const unknown = `the table has no column ${show(name)}`
+  if (header !== undefined) {
+    return `${unknown}; the headings on line ${header.firstLine} are ${listColumns(header.cells.map(cleanHeading))}`
+  }
+  if (firstRow === undefined) return `${unknown}, because it is empty`
+  const example = `line ${firstRow.firstLine} has ${listColumns(firstRow.cells)}`
+  return `${unknown}, and no header, so give the number of a column; ${example}`
+}
+
+/**
+ * The index of a column, or why the name means none. Digits are a number, unless they are a heading and too high for a
+ * number, as `2026` is. A number may be beyond `shape.width`, since later rows may be wider.
+ */
+export const find = (shape: Shape, name: string): Result.Result<number, string> => {
+  const number = /^\s*\d+\s*$/.test(name) ? Number(name) : 0
+  const indices = shape.header?.cells.flatMap((cell, index) => (isSameHeading(name, cell) ? index : [])) ?? []
+  if (number > 0 && (number <= shape.width || indices.length === 0)) return Result.succeed(number - 1)
+  if (indices[0] === undefined) return Result.fail(describeUnknown(shape, name))
+  if (indices.length === 1) return Result.succeed(indices[0])
+  const numbers = Words.shortList(indices.map((index) => `${index + 1}`))
+  return Result.fail(`columns ${numbers} have the heading ${show(name)}; give the number of the one that you mean`)
+}
+
+/** The heading of a column, unless it is empty or would mean another column. */
+const uniqueHeadingOf = (shape: Shape, index: number): string | undefined => {
+  const heading = cleanHeading(shape.header?.cells[index] ?? "")
+  return heading !== "" && Result.getOrUndefined(find(shape, heading)) === index ? heading : undefined
+}
+
+/** What a sentence calls a column: `"Blocked"`, or `2`. */
+export const labelOf = (shape: Shape, index: number): string => {
+  const heading = uniqueHeadingOf(shape, index)
+  return heading === undefined ? `${index + 1}` : show(heading)
+}
+
+/** Lists the first few of these columns, and counts the rest. */
+export const listLabels = (shape: Shape, indices: ReadonlyArray<number>): string =>
+  // A label takes a search of the header, so those that are not shown get none.
+  Words.shortList(indices.map((index, at) => (at < Words.maxListed ? labelOf(shape, index) : "")))
+
+/** What a flag calls a column: its heading if a command line can carry that, and otherwise its number. */
+export const nameOf = (shape: Shape, index: number): string => {
+  const heading = uniqueHeadingOf(shape, index)
+  return heading !== undefined && isPasteable(heading) && !/^-|=/.test(heading) ? heading : `${index + 1}`
+}

@@ -1,0 +1,111 @@
+/**
+ * The note on columns that differ. A column with only a few different values may say which rows are meant, in words
+ * that `import` does not know. The note shows such columns to the user, and needs no vocabulary.
+ */
+import { createHash } from "node:crypto"
+import * as Result from "effect/Result"
+import * as Words from "../../../../node/text/Words.ts"
+import type { Outcome } from "../ListLines.ts"
+import * as Columns from "./Columns.ts"
+import type { Cells } from "./Csv.ts"
+import type { Shape } from "./Shape.ts"
+import * as Where from "./Where.ts"
+
+/** A column with more different values has remarks or data, and no choice among a few. */
+const maxValues = 5
+
+/** The most columns that a spreadsheet has. Further cells are ignored, so that memory is bounded. */
+const maxColumns = 16_384
+
+/** The columns whose values are printed. The others are only named. */
+const maxDescribedColumns = 5
+
+/** A value in its first spelling, and how many rows have it. Mutable. */
+interface Counted {
+  readonly text: string
+  count: number
+}
+
+interface Differing {
+  readonly index: number
+  /** The most frequent first. */
+  readonly values: ReadonlyArray<Counted>
+}
+
+/** A long value is kept as a hash and its beginning. */
+const maxKeptLength = 2 * Columns.maxShownLength
+
+const keyOf = (cell: string): string =>
+  cell.length > maxKeptLength ? createHash("sha256").update(cell.toLowerCase()).digest("base64") : cell.toLowerCase()
+
+/** A V8 substring keeps its parent string alive, which here is a whole chunk of the input. */
+const copy = (text: string): string => Buffer.from(text).toString()
+
+const showValue = ({ count, text }: Counted): string => {
+  const isPlain = Columns.isPasteable(text) && /^[^",()]+$/.test(text)
+  return `${isPlain ? text : Columns.show(text)} (${Words.number(count)})`
+}
+
+/** Counts the values in each column of the imported rows. Mutable. */
+export class Differences {
+  readonly #shape: Shape
+  /** By column, the values that are not empty. It stops counting a column that has more than `maxValues`. */
+  readonly #columns: Array<Map<string, Counted>> = []
+  #rowCount = 0
+  #hasAllowRules = false
+
+  constructor(shape: Shape) {
+    this.#shape = shape
+  }
+
+  /** Counts the cells of a row, except the one with its address, if the row is imported. */
+  add(outcome: Outcome, cells: Cells, addressIndex: number): void {
+    if (Result.isFailure(outcome)) return
+    this.#hasAllowRules ||= outcome.success.isAllowRule === true
+    if (outcome.success.addresses.length === 0) return
+    this.#rowCount++
+    for (let index = 0; index < Math.min(cells.length, maxColumns); index++) {
+      const [values, cell = ""] = [(this.#columns[index] ??= new Map<string, Counted>()), cells[index]]
+      if (values.size > maxValues || cell === "" || index === addressIndex) continue
+      const key = keyOf(cell)
+      const counted = values.get(key)
+      if (counted === undefined) values.set(copy(key), { text: copy(cell.slice(0, maxKeptLength)), count: 1 })
+      else counted.count++
+    }
+  }
+
+  /** The lines of the note. There are none if no column differs. */
+  describe(): ReadonlyArray<string> {
+    // A choice between two values is the most likely to be one between blocking and allowing.
+    const differing = this.#findDiffering().toSorted((a, b) => a.values.length - b.values.length)
+    const lines = differing.slice(0, maxDescribedColumns).map((column) => this.#describeColumn(column))
+    const others = differing.slice(maxDescribedColumns).map(({ index }) => index)
+    if (others.length > 0) {
+      const labels = Columns.listLabels(this.#shape, others)
+      lines.push(`they also differ in ${others.length === 1 ? "column" : "columns"} ${labels}`)
+    }
+    if (lines.length > 0 && this.#hasAllowRules) {
+      lines.push("with --where, the rows that the list allows are imported too, unless a condition leaves them out")
+    }
+    return lines
+  }
+
+  #findDiffering(): ReadonlyArray<Differing> {
+    return this.#columns.flatMap((counts, index) => {
+      const filled = [...counts.values()]
+      const empty = { text: "", count: filled.reduce((rest, { count }) => rest - count, this.#rowCount) }
+      const values = (empty.count > 0 ? [...filled, empty] : filled).toSorted((a, b) => b.count - a.count)
+      return values.length > 1 && values.length <= maxValues && values.length < this.#rowCount ? { index, values } : []
+    })
+  }
+
+  #describeColumn({ index, values }: Differing): string {
+    const example = values.find(({ text }) => Columns.isPasteable(text))
+    const advice =
+      example === undefined ? "use --where" : `add ${Where.format(Columns.nameOf(this.#shape, index), example.text)}`
+    return (
+      `the imported rows differ in column ${Columns.labelOf(this.#shape, index)}: ` +
+      `${values.map(showValue).join(", ")}. To choose among them, ${advice}`
+    )
+  }
+}

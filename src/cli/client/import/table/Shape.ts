@@ -1,0 +1,157 @@
+/**
+ * Finds the separator and the header of a table from its first lines. The note on columns that differ, the advice and
+ * the flags all rely on this, so a column that one of them names is the column that the others mean.
+ */
+import * as Arr from "effect/Array"
+import * as Effect from "effect/Effect"
+import * as Order from "effect/Order"
+import * as Stream from "effect/Stream"
+import type * as Process from "../../../Process.ts"
+import { addressLike, beginsWithAddress, kindOf } from "../Addresses.ts"
+import * as Lines from "../Lines.ts"
+import type { Source } from "../Source.ts"
+import * as Csv from "./Csv.ts"
+
+/** How a table is laid out. */
+export interface Shape {
+  readonly separator: string
+  readonly header: Csv.Row | undefined
+  /** The first row that is neither empty nor a comment. It may be a title or the header. */
+  readonly firstRow: Csv.Row | undefined
+  /** The number of cells in the first row with an address, or else in the header. */
+  readonly width: number
+}
+
+/** A heading without the `#` before it, and on one line. A `#` alone is a heading. */
+export const cleanHeading = (cell: string): string =>
+  cell
+    .trim()
+    .replace(/^#+\s*(?=[^#])/, "")
+    .replace(/^"(.*)"$/s, "$1")
+    .replaceAll(/\s+/g, " ")
+
+/** Whether a name that the user has typed means this heading. */
+export const isSameHeading = (name: string, cell: string): boolean =>
+  cleanHeading(name).toLowerCase() === cleanHeading(cell).toLowerCase()
+
+/** A line of dashes, as below the header of a table in Markdown, counts as empty. */
+const isEmpty = ({ cells }: Csv.Row): boolean => cells.every((cell) => /^(?::?-+:?)?$/.test(cell))
+
+const hasAddress = ({ cells }: Csv.Row): boolean => cells.some(beginsWithAddress)
+
+const commentStart = /^[\s"']*(?:[#;!]|\/\/|sep=)/
+
+/** If `;` is the separator, a row that begins with it may just have an empty first cell. */
+const isComment = (row: Csv.Row): boolean => commentStart.test(row.raw) && (row.cells[0] !== "" || !hasAddress(row))
+
+/** Whether a row is below the header, and is neither empty nor a comment. */
+export const isData = ({ header }: Shape, row: Csv.Row): boolean =>
+  row.firstLine > (header?.firstLine ?? 0) && !isEmpty(row) && !isComment(row)
+
+/** The item with the highest rank. Later numbers of a rank break ties, and then the first item wins. */
+const bestOf = <A>(items: ReadonlyArray<A>, rankOf: (item: A) => ReadonlyArray<number | boolean>): A | undefined =>
+  Arr.sortWith(items, (item) => rankOf(item).map((part) => -Number(part)), Arr.makeOrder(Order.Number))[0]
+
+const countNames = (row: Csv.Row | undefined, names: ReadonlyArray<string>): number =>
+  names.filter((name) => row?.cells.some((cell) => isSameHeading(name, cell))).length
+
+/** A heading has a letter before any digit, unlike a date or a count. */
+const countHeadings = ({ cells }: Csv.Row): number =>
+  cells.filter((cell) => /^\P{N}*\p{L}/u.test(cell) && !addressLike.test(cell)).length
+
+const hasIp = (row: Csv.Row | undefined): boolean => row?.cells.some((cell) => kindOf(cell) === "ip") ?? false
+
+/**
+ * The header is the row with the most of the user's names. Failing that, it is the row above the first address that has
+ * the most words as cells, since a title has few. It may be a comment, as `#domain,#severity` is.
+ */
+const findHeader = (rows: ReadonlyArray<Csv.Row>, names: ReadonlyArray<string>): Csv.Row | undefined => {
+  const [first, second] = rows.filter((row) => !isComment(row) && hasAddress(row))
+  const isAbove = (row: Csv.Row): boolean => row.firstLine < (first?.firstLine ?? 0)
+  // A heading such as `source.ip` looks like a domain, so only the user can tell that its row is the header.
+  const mayBeNamed = (row: Csv.Row): boolean =>
+    isAbove(row) ||
+    !hasAddress(row) ||
+    (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress)))
+  const looksLikeHeader = (row: Csv.Row): boolean => {
+    if (first === undefined) return !isComment(row) && countHeadings(row) > 1
+    const hasMistypedAddress = first.cells.some(
+      (cell, index) => beginsWithAddress(cell) && addressLike.test(row.cells[index] ?? "")
+    )
+    const hasFittingWidth = !isComment(row) || (row.cells.length > 1 && row.cells.length === first.cells.length)
+    return isAbove(row) && countHeadings(row) > 0 && hasFittingWidth && !hasMistypedAddress
+  }
+  return bestOf(
+    rows.filter((row) => looksLikeHeader(row) || (countNames(row, names) > 0 && mayBeNamed(row))),
+    (row) => [
+      countNames(row, names),
+      isAbove(row),
+      Math.min(countHeadings(row), first?.cells.length ?? Infinity),
+      !isComment(row),
+      isAbove(row) ? row.firstLine : 0
+    ]
+  )
+}
+
+/** The size of the sample. Comments and blank lines are no content, because a list may begin with a licence. */
+const maxSample = { contentLines: 200, lines: 2000, chars: 2 * Lines.maxLineLength }
+
+const readSample = (source: Source): Effect.Effect<ReadonlyArray<string>, Process.UsageError> =>
+  Effect.suspend(() => {
+    let [lineCount, charCount] = [0, 0]
+    return Lines.decode(source).pipe(
+      Stream.takeUntil(({ length }) => (charCount += length) > maxSample.chars),
+      Stream.splitLines,
+      Stream.takeUntil((line) => /^\s*[^\s#!/]/.test(line) && ++lineCount === maxSample.contentLines),
+      Stream.take(maxSample.lines),
+      Stream.runCollect
+    )
+  })
+
+/** From an unclosed quote on, each line is a row, so that the right separator does not lose because of the quote. */
+const splitSample = Effect.fnUntraced(function* (lines: ReadonlyArray<string>, separator: string) {
+  const rows = yield* Csv.read(Stream.make(lines.join("\n")), separator).pipe(
+    Stream.ignore,
+    Stream.flattenIterable,
+    Stream.runCollect
+  )
+  const lastLine = rows.at(-1)?.lastLine ?? 0
+  const rest = lines.slice(lastLine).map((raw, index): Csv.Row => {
+    const number = lastLine + index + 1
+    return { firstLine: number, lastLine: number, raw, cells: Csv.splitLine(raw, separator) }
+  })
+  return [...rows, ...rest].filter((row) => !isEmpty(row))
+})
+
+const isAddressCell = (cell: string): boolean => beginsWithAddress(cell) && !Lines.columnSeparator.test(cell)
+
+/** Reads the first lines of a table. `names` are the columns that the user has named. */
+export const detect = Effect.fnUntraced(function* (
+  source: Source,
+  names: ReadonlyArray<string>
+): Effect.fn.Return<Shape, Process.UsageError> {
+  const lines = yield* readSample(source)
+  const headings = names.filter((name) => !/^\s*\d+\s*$/.test(name))
+  const tryOut = (separator: string) =>
+    Effect.map(splitSample(lines, separator), (rows) => {
+      const [header, content] = [findHeader(rows, headings), rows.filter((row) => !isComment(row))]
+      const width = (content.find(hasAddress) ?? header ?? content[0])?.cells.length ?? 1
+      const split = content.filter(({ cells }) => cells.length > 1)
+      const rank = [
+        countNames(header, headings),
+        split.filter(({ cells }) => cells.some(isAddressCell)).length,
+        split.filter(({ cells }) => cells.length === width).length,
+        width
+      ]
+      return { shape: { separator, header, firstRow: content[0], width }, rank }
+    })
+  const others = Lines.separators.filter((sep) => sep !== "," && lines.some((line) => line.includes(sep)))
+  const comma = yield* tryOut(",")
+  return (bestOf([comma, ...(yield* Effect.forEach(others, tryOut))], ({ rank }) => rank) ?? comma).shape
+})
+
+/** All rows of a table, also those that are no data. */
+export const readRows = (
+  source: Source,
+  { separator, width }: Shape
+): Stream.Stream<ReadonlyArray<Csv.Row>, Process.UsageError> => Csv.read(Lines.decode(source), separator, width)

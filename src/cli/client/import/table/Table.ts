@@ -1,0 +1,165 @@
+/**
+ * Reads a list as a table, as `import` does with `--column` or `--where`.
+ */
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
+import * as Process from "../../../Process.ts"
+import { beginsWithAddress } from "../Addresses.ts"
+import * as Layout from "../Layout.ts"
+import * as LineList from "../LineList.ts"
+import * as Lines from "../Lines.ts"
+import type { List, Numbered, Reading, TableView } from "../List.ts"
+import * as ListLines from "../ListLines.ts"
+import type { Source } from "../Source.ts"
+import * as Columns from "./Columns.ts"
+import type { Row } from "./Csv.ts"
+import { Differences } from "./Differences.ts"
+import * as Shape from "./Shape.ts"
+import * as Where from "./Where.ts"
+
+/** What the user says about a table. */
+export interface Query {
+  /** The name of the column with the addresses. Without it, a row is read like a line of a list. */
+  readonly column: string | undefined
+  readonly conditions: ReadonlyArray<Where.Condition>
+}
+
+type Rows = TableView["rows"]
+
+/** A table in which the user's columns were found. */
+interface Table {
+  readonly shape: Shape.Shape
+  readonly column: number | undefined
+  readonly conditions: ReadonlyArray<Where.Located>
+  readonly allRows: Rows
+}
+
+const filter = (rows: Rows, predicate: (row: Row) => boolean): Rows =>
+  Stream.map(rows, (chunk) => chunk.filter(predicate))
+
+/** Finds the index of a column. A number is known once the header or a row is wide enough for it. */
+const locate = Effect.fnUntraced(function* (shape: Shape.Shape, allRows: Rows, flag: string, name: string) {
+  const found = Columns.find(shape, name)
+  if (Result.isSuccess(found) && found.success < shape.width) return found.success
+  // This reads on even if the name is unknown, since an unclosed quote in the header would be the real mistake.
+  const isDecisive = (row: Row): boolean =>
+    Result.isFailure(found)
+      ? row.firstLine >= (shape.header?.firstLine ?? 0)
+      : row.cells.length > found.success && (row.firstLine === shape.header?.firstLine || Shape.isData(shape, row))
+  const decisive = yield* allRows.pipe(Stream.flattenIterable, Stream.filter(isDecisive), Stream.runHead)
+  if (Result.isSuccess(found) && decisive._tag === "Some") return found.success
+  return yield* Process.usage(
+    `${flag}: ${Result.isFailure(found) ? found.failure : Columns.describeUnknown(shape, name)}`
+  )
+})
+
+/** A whole row as one line of a list. */
+const asLine = ({ firstLine, raw }: Row): Lines.Line | undefined => Lines.parse(raw.replaceAll("\n", " "), firstLine)
+
+/** A row as a line that begins with its address, which is where the rules for allow and deny expect it. */
+const withAddressFirst = ({ cells, firstLine }: Row, column: number, separator: string): Lines.Line => {
+  const text = [cells[column] ?? "", ...cells.toSpliced(column, 1)]
+    .map((cell) => Lines.withoutComment(cell.replaceAll("\n", " ")).replaceAll('"', ""))
+    .map((cell) => (cell.includes(separator) ? `"${cell}"` : cell))
+    .join(separator)
+  return { number: firstLine, raw: text, text: text.trimEnd(), fields: Lines.fieldsOf(text) }
+}
+
+/** Reads each line of a cell like a line of a list. Returns undefined if the cell is empty. */
+export const readCell = (cell: string): ListLines.Outcome | undefined => {
+  const lines = cell.split("\n").flatMap((text) => Lines.parse(text, 0) ?? [])
+  const outcomes = lines.map((line) => ListLines.read(line, Layout.plain))
+  if (outcomes.length < 2) return outcomes[0]
+  return Result.map(Result.all(outcomes), (all) => ({
+    addresses: all.flatMap(({ addresses }) => addresses),
+    warning: all.find(({ warning }) => warning !== undefined)?.warning
+  }))
+}
+
+const readAddresses = ({ column, shape }: Table, layout: Layout.Layout, row: Row): ListLines.Outcome => {
+  const line = column === undefined ? asLine(row) : undefined
+  const outcome = line === undefined ? readCell(row.cells[column ?? 0] ?? "") : ListLines.read(line, layout)
+  return outcome ?? Result.fail(`has no address in column ${Columns.labelOf(shape, column ?? 0)}`)
+}
+
+/** With `--column`, only the words that allow and deny are left to detect. With `--where`, only the format is. */
+const detectLayout = Effect.fnUntraced(function* ({ allRows, column, conditions, shape }: Table) {
+  if (column !== undefined && conditions.length > 0) return Layout.plain
+  const toLine = (row: Row) => (column === undefined ? asLine(row) : withAddressFirst(row, column, shape.separator))
+  const rows = filter(allRows, (row) => Shape.isData(shape, row))
+  const detected = yield* Layout.detect(Stream.map(rows, (chunk) => chunk.flatMap((row) => toLine(row) ?? [])))
+  const layout: Layout.Layout =
+    column === undefined
+      ? { ...Layout.plain, format: detected.format, header: shape.header && asLine(shape.header) }
+      : { ...detected, format: "plain", header: undefined }
+  return layout
+})
+
+/** The warning for a row that is left out although the user may expect it to be imported. */
+const warnOfSkipped = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+  const { cells, firstLine } = row
+  if (Shape.isData(shape, row)) {
+    const warning = "is left out by --where, but has more cells than the header, so a separator may have shifted them"
+    return Where.matchesIfShifted(conditions, cells, shape) ? Result.succeed({ addresses: [], warning }) : undefined
+  }
+  const [cell = "", headerLine = 0] = [cells[column], shape.header?.firstLine]
+  if (firstLine === headerLine || !beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
+  return ListLines.leaveOut([], [cell], firstLine < headerLine ? "is above the header" : "is in a comment")
+}
+
+const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Reading => {
+  const { allRows, column = 0, conditions, shape } = table
+  const hasConditions = conditions.length > 0
+  const misses = summarises && hasConditions ? new Where.Misses(shape, conditions) : undefined
+  const differences = summarises && !hasConditions ? new Differences(shape) : undefined
+  const leaveOutAllowed = ListLines.makeAllowFilter(layout)
+  const read = (row: Row): ListLines.Outcome | undefined => {
+    if (!Shape.isData(shape, row)) return warnOfSkipped(table, row)
+    if (hasConditions) {
+      const isMatch = Where.matches(conditions, row.cells)
+      misses?.add(row.cells, isMatch)
+      return isMatch ? readAddresses(table, layout, row) : warnOfSkipped(table, row)
+    }
+    const outcome = leaveOutAllowed(withAddressFirst(row, column, shape.separator), readAddresses(table, layout, row))
+    differences?.add(outcome, row.cells, column)
+    return outcome
+  }
+  const readNumbered = (row: Row): ReadonlyArray<Numbered> => {
+    const outcome = read(row)
+    return outcome === undefined ? [] : [{ lineNumber: row.firstLine, outcome }]
+  }
+  return {
+    outcomes: Stream.map(allRows, (chunk) => chunk.flatMap(readNumbered)),
+    summarise: () => (misses ?? differences)?.describe() ?? []
+  }
+}
+
+const describe = ({ header, separator }: Shape.Shape): string =>
+  `a table, separated by ${separator === "\t" ? "tabs" : `"${separator}"`}, ` +
+  (header === undefined ? "without a header" : `with a header on line ${header.firstLine}`)
+
+/** Finds the columns that the user has named, and reads ahead to find the layout. */
+export const open = Effect.fnUntraced(function* (
+  source: Source,
+  query: Query
+): Effect.fn.Return<List, Process.UsageError> {
+  const names = [query.column ?? [], query.conditions.map(({ name }) => name)].flat()
+  const shape = yield* Shape.detect(source, names)
+  // An error page is refused as such, whatever columns it lacks.
+  if (Layout.beginsHtml(shape.firstRow?.raw.trim() ?? "")) return yield* LineList.open(source)
+  const allRows = Shape.readRows(source, shape)
+  const column = query.column === undefined ? undefined : yield* locate(shape, allRows, "--column", query.column)
+  const conditions = yield* Effect.forEach(query.conditions, (condition) =>
+    Effect.map(locate(shape, allRows, "--where", condition.name), (index) => ({ ...condition, index }))
+  )
+  const table: Table = { shape, column, conditions, allRows }
+  const layout = yield* detectLayout(table)
+  const rows = filter(allRows, (row) => Shape.isData(shape, row) && Where.matches(conditions, row.cells))
+  return {
+    layout,
+    description: describe(shape),
+    table: { shape, column, rows },
+    begin: ({ summarises }) => begin(table, layout, summarises)
+  }
+})

@@ -1,0 +1,293 @@
+/**
+ * Tables in `import`: the note on columns that differ, `--column`, `--where`, and the advice to use them.
+ */
+import { execFileSync } from "node:child_process"
+import { gzipSync } from "node:zlib"
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Stream from "effect/Stream"
+import * as Lines from "../../../src/cli/client/import/Lines.ts"
+import * as Csv from "../../../src/cli/client/import/table/Csv.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { emptyFolder, live } from "../../process/Executable.ts"
+import { standalone } from "../../service/http/Sidecar.ts"
+import { ask, outputOf } from "./Ask.ts"
+
+type Flags = ReadonlyArray<string>
+
+/** In a text, `@7` stands for the address 192.0.2.7. */
+const expand = (text: string): string => text.replaceAll(/@(?=\d)/g, "192.0.2.")
+
+/** Returns the keys in the short form of `expand`, and the lines of the note. */
+const dryRun = (input: Buffer | string, ...flags: Flags) =>
+  live(
+    Effect.gen(function* () {
+      const file = `${yield* emptyFolder}/table`
+      yield* (yield* FileSystem.FileSystem).writeFile(file, Buffer.isBuffer(input) ? input : Buffer.from(expand(input)))
+      const { exitCode, stderr, stdout } = yield* ask("no://node", ["import", "--dry-run", "--value=1", ...flags, file])
+      const keys = stdout.replaceAll("192.0.2.", "@").trim().replaceAll("\n", " ")
+      return { exitCode, keys, stderr, note: stderr.split("\n").filter((line) => line.includes("differ")) }
+    })
+  )
+
+/** The arguments that a shell makes of the flag at the end of a message. */
+const paste = (message = ""): Flags => {
+  const [, advice] = /add (--(?:where|column) .*)$/.exec(message.trimEnd()) ?? assert.fail(message)
+  return String(execFileSync("sh", ["-c", `printf '%s\\n' ${advice}`]))
+    .split("\n")
+    .slice(0, -1)
+}
+
+const rows = (count: number, row: (index: number) => string): string =>
+  Array.from({ length: count }, (_, index) => `${row(index)}\n`).join("")
+
+describe("the note on columns that differ", () => {
+  it.live("the note counts the values of a column in any letter case, and changes neither keys nor exit code", () =>
+    Effect.map(dryRun("IP,Blocked,Why\n@1,yes,a\n@2,no,b\n@3, YES ,c\n@4,,d\n@5,yes,e\n@6,no,f\n"), (result) => {
+      assert.deepStrictEqual([result.exitCode, result.keys, result.note.length], [0, "@1 @2 @3 @4 @5 @6", 1])
+      assertMentions(result.note[0], "Blocked", "yes (3)", "no (2)", '"" (1)', "--where Blocked=yes")
+    })
+  )
+
+  it.live.each<readonly [string, string, number]>([
+    ["five values", rows(12, (at) => `@${at},v${at % 5}`), 1],
+    ["four values and a missing cell", `${rows(12, (at) => `@${at},v${at % 4}`)}@99`, 1],
+    ["a value that first occurs in a late row", `${rows(250, (at) => `@${at},yes`)}@251,no`, 1],
+    ["two long values that differ at their ends", rows(4, (at) => `@${at},${"x".repeat(500)}${at % 2}`), 1],
+    ["six values", rows(12, (at) => `@${at},v${at % 6}`), 0],
+    ["five values and an empty cell", `${rows(12, (at) => `@${at},v${at % 5}`)}@99,`, 0],
+    ["one value", "@1,yes\n@2,Yes\n@3,YES", 0],
+    ["as many values as rows", "@1,a\n@2,b\n@3,c", 0],
+    ["a second value only in a row that is left out", "@1,block\n@2,block\n@3,block\n@4,allow", 0],
+    ["repeated addresses", "@1,x\n@1,x\n@2,x", 0],
+    ["remarks after spaces", "@1 spam\n@2 spam\n@3 scan", 0],
+    ["separators only in comments", "@1 ; a, b\n@2 ; a, b\n@3 # a, c", 0],
+    ["the tabs of a hosts file", "0.0.0.0\ta.example\n0.0.0.0 b.example\n127.0.0.1 c.example", 0],
+    ["the commas of JSON", rows(4, (at) => `{"cidr":"@${at}/32","rir":"r${at % 2}"}`), 0],
+    ["the commas of names in P2P", "A, Inc:@1-@1\nB:@2-@2\nC:@3-@3", 0]
+  ])("the number of notes on a list with %s", ([, input, count]) =>
+    Effect.map(dryRun(input), ({ exitCode, note }) => assert.deepStrictEqual([exitCode, note.length], [0, count]))
+  )
+
+  it.live("many warnings on single lines do not hide the note", () =>
+    Effect.map(dryRun(rows(30, (at) => `@${at},h${at}.example,${at === 29 ? "no" : "yes"}`)), ({ stderr }) =>
+      assertMentions(stderr, "20 more", "column 3", "no (1)")
+    )
+  )
+
+  it.live("the note on a wide table is short, and begins with the column that has the fewest values", () =>
+    Effect.map(dryRun(rows(9, (at) => `@${at}${`,${"v".repeat(200)}${at % 3}`.repeat(300)},${at > 0}`)), ({ note }) => {
+      assertMentions(note[0], "column 302", "false (1)")
+      assert.isBelow(note.join().length, 2000)
+    })
+  )
+
+  it.live("the note escapes control characters, and advises a value without any", () =>
+    Effect.map(dryRun("IP,A\u009b\n@1,\u001b[2J\u202e\n@2,\u001b[2J\u202e\n@3,x"), ({ note, stderr }) => {
+      assertMentions(note[0], "\\u009b", "\\u001b", "\\u202e", "--where 2=x")
+      for (const control of ["\u001b", "\u009b", "\u202e"]) assert.notInclude(stderr, control)
+    })
+  )
+
+  it.live("the note warns that --where would import the allow rules that are now left out", () =>
+    Effect.map(dryRun("@1,a,block\n@2,a,block\n@3,b,block\n@4,a,allow"), ({ stderr }) =>
+      assertMentions(stderr, "--where 2=a", "with --where", "allows")
+    )
+  )
+
+  it.live.each<readonly [string, string, string, Flags?]>([
+    ["a header that is a comment", "#domain,#severity\na.example,x\nb.example,y\nc.example,x", "a.example c.example"],
+    ["no header", "@1;x\n@2;y\n@3;x", "@1 @3"],
+    ["spaces and the shell's characters", "IP|Is it\n@1|it's $HOME `a`\n@2|y\n@3|it's $HOME `a`", "@1 @3"],
+    ["commas, quotes and = in a value", 'IP,Why\n@1,"a=""b"", c"\n@2,a\n@3,"a=""b"", c"', "@1 @3"],
+    ["mostly empty cells", "IP\tExempt\n@1\t\n@2\tx\n@3", "@1 @3"],
+    ["a heading twice", "IP,A,a\n@1,z,x\n@2,z,y\n@3,z,x", "@1 @3"],
+    ["= in a heading", "IP,a=b\n@1,x\n@2,y\n@3,x", "@1 @3"],
+    ["a dash before a heading", "IP,-b\n@1,x\n@2,y\n@3,x", "@1 @3"],
+    ["a number as a heading", "IP,3,c\n@1,x,z\n@2,y,z\n@3,x,z", "@1 @3"],
+    ["DShield's three columns", "@0\t@3\t30\tx\n@4\t@7\t30\ty\n@8\t@11\t30\tx", "@0/30 @8/30"],
+    ["the sinks of a hosts file", "0.0.0.0,a.example,x\n::,b.example,y\n0.0.0.0,c.example,x", "a.example c.example"],
+    ["--column", "Do,IP\nx,@1\ny,@2\nx,@3", "@1 @3", ["--column", "ip"]]
+  ])("the note's flag, pasted into a shell, selects the rows of a table with %s", ([, input, keys, flags = []]) =>
+    Effect.gen(function* () {
+      const chosen = yield* dryRun(input, ...flags, ...paste((yield* dryRun(input, ...flags)).note[0]))
+      assert.deepStrictEqual([chosen.exitCode, chosen.keys, chosen.note], [0, keys, []])
+    })
+  )
+})
+
+describe("--column and --where", () => {
+  const table = 'Owner,IP,Blocked,Why\nops,@1,Yes,"a,\n""b"""\nops,@2,no,office\nweb,@3,yes,\n'
+  const withTop = (top: string): string => top + table
+  const utf16 = Buffer.from(`\uFEFF${expand(table).replaceAll(",", "\t").replaceAll("\n", "\r\n")}`, "utf16le")
+
+  it.live.each<readonly [string, Buffer | string]>([
+    ["commas", table],
+    ["semicolons, and Excel's first line", `sep=;\n${table.replaceAll(",", ";")}`],
+    ["bars with spaces around them", table.replaceAll(",", " | ")],
+    ["tabs, in UTF-16", utf16],
+    ["big-endian UTF-16", Buffer.from(utf16).swap16()],
+    ["a byte order mark and CR alone", `\uFEFF${table.replaceAll("\n", "\r")}`],
+    ["a title and empty rows", `${withTop("Review; March | 2026,,,\n,,,\n\n")}\n,,,\n`],
+    ["a title of several cells", withTop("Review, by Ann, final, for ops, signed\nDate,2026-03-01\n")],
+    ["comments with quotes", `${withTop('# Terms: free, "as is" only\n'.repeat(210))}# end, really\n`],
+    ["a header that is a comment", table.replace("Owner,IP", '# "Owner",#IP')],
+    ["quotes and # within cells", table.replace("office", '5" disk').replace("web", '"Big" web #2')]
+  ])("a table with %s is read by headings and by numbers", ([, input]) =>
+    Effect.gen(function* () {
+      for (const flags of [
+        ["--column", " #ip ", "--where", "BLOCKED = yes"],
+        ["--column", "2", "--where", "3=YES"]
+      ]) {
+        const { exitCode, keys, stderr } = yield* dryRun(input, ...flags)
+        assert.deepStrictEqual([exitCode, keys], [0, "@1 @3"], stderr)
+      }
+    })
+  )
+
+  const actions = "Who,IP,Action\na,@1,block\nb,@2,allow\na,@3,log\n"
+
+  it.live.each<readonly [string, string, string, string]>([
+    ["--column alone skips a row that allows", actions, "--column IP", "@1 @3"],
+    ["it does so before the address, and after a #", "x #1,deny,@1\nx #2,allow,@2\ny,deny,@3", "--column 3", "@1 @3"],
+    ["--where interprets no words", actions, "--column IP --where Who=a,b", "@1 @2 @3"],
+    ["all conditions must hold", actions, "--column IP --where Who=a --where Action=allow,log", "@3"],
+    ["a row that is not chosen may be invalid", "IP,Do\nn/a,no\n@1,yes", "--where Do=yes", "@1"],
+    ["a cell may have a range, or lines", 'a,@0 - @3\nb,"@8\n@9"', "--column 2", "@0/30 @8 @9"],
+    ["other columns of addresses are ignored", "From,To\n@1,@2\n@3,@4", "--column To", "@2 @4"],
+    ["a heading may look like a domain", "id,source.ip\n1,@1\n2,@2", "--column source.ip", "@1 @2"],
+    ["a heading may be a high number", "IP,2026\n@1,x\n@2,y", "--where 2026=x", "@1"],
+    ["# makes a low number a heading", "IP,3,2\n@1,x,y\n@2,y,x", "--where #2=x", "@2"],
+    ["a number reaches a cell that few rows have", "@1\n@2,x", "--where 2=x", "@2"]
+  ])("%s", ([, input, flags, expected]) =>
+    Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) =>
+      assert.deepStrictEqual([exitCode, keys], [0, expected], stderr)
+    )
+  )
+
+  it.live.each<readonly [string, string, string, Flags]>([
+    ["a value that no row has", table, "--column IP --where Blocked=yes,nein", ["nein", "Blocked", "2 keys"]],
+    ["no match", table, "--column IP --where Blocked=ja", ["ja", "Blocked", "yes", "no", "0 keys"]],
+    ["conditions that exclude each other", table, "--column 2 --where 1=web --where 3=no", ["no row", "0 keys"]],
+    ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
+    ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]],
+    ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header", "1 key"]]
+  ])("the user is warned of %s", ([, input, flags, mentions]) =>
+    Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 0)
+      assertMentions(stderr, ...mentions)
+    })
+  )
+
+  it.live.each<readonly [string, Buffer | string, string, Flags]>([
+    ["an unknown heading", withTop("Review\n"), "--where Bloked=yes", ["Bloked", "Owner", "IP", "Blocked", "Why"]],
+    ["too high a number", table, "--column 5", ["--column", "5", "Owner", "Why"]],
+    ["the number 0", table, "--column 0", ["Owner"]],
+    ["a heading, if there is no header", "a.example,spam\nb.example,x", "--where spam=x", ["no header", "number"]],
+    ["a heading that occurs twice", "IP,ip\n@1,@2", "--column IP", ["1 and 2"]],
+    ["a condition without =", table, "--where Blocked", ["--where", "Blocked"]],
+    ["a condition with an open quote", table, '--where Why="a', ["--where"]],
+    ["a quote that is never closed", `${table}web,@4,"yes\n`, "--column IP", ["line 6", "quote"]],
+    ["a quote that only a later cell closes", 'IP,A\r\n@1,"x\r\n@2,y\r\n@3,"z"', "--column IP", ["line 2", "quote"]],
+    ["an open quote in the header", 'IP,"A\n@1,x', "--where A=x", ["line 1", "quote"]],
+    ["a mistyped address in the first row", "a,@999\nb,@1", "--column 2", ["line 1", "192.0.2.999"]],
+    ["an empty cell", `${table}web,,yes`, "--column IP", ["line 6", "IP"]],
+    ["the wrong column", table, "--column Owner", ["ops", "--column IP"]],
+    ["no match, with --fail-if-empty", table, "--column IP --where 3=ja --fail-if-empty", ["ja"]],
+    ["HTML", "<html>\n@1\n@2\n@3", "--column 1 --skip-invalid", ["HTML"]],
+    ["gzip", gzipSync(table), "--column IP", ["gzip -dc"]]
+  ])("a refusal has exit code 2 and says why: %s", ([, input, flags, mentions]) =>
+    Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) => {
+      assert.deepStrictEqual([exitCode, keys], [2, ""])
+      assertMentions(stderr, ...mentions)
+    })
+  )
+
+  it.live.each(["--column=1", "--where=1=a"])("%s needs --value", (flag) =>
+    Effect.map(live(ask("no://node", ["import", "--dry-run", flag, "-"])), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr, "--value")
+    })
+  )
+
+  it.live("a table on standard input reaches a node, and nothing of it does if it is refused at its end", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const args = ["import", "--value", "1", "--column", "IP", "--where", "Blocked=yes", "--skip-invalid", "-"]
+        assert.strictEqual((yield* ask(url, args, { input: expand(`${table}web,@4,"yes`) })).exitCode, 2)
+        assert.strictEqual(yield* outputOf(url, ["list", "--keys"]), "")
+        yield* outputOf(url, args, { input: expand(table) })
+        assert.strictEqual(yield* outputOf(url, ["list", "--keys"]), expand("@1\n@3\n"))
+      })
+    )
+  )
+
+  it.effect("rows and their lines are the same wherever the chunks end", () =>
+    Effect.gen(function* () {
+      const bytes = Buffer.from('ä,"b\r\n""c"""\r\n\r\n"d" ,e')
+      for (const size of [2, 3, 100]) {
+        const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+          bytes.subarray(at * size, (at + 1) * size)
+        )
+        const read = yield* Stream.runCollect(Csv.read(Lines.decode(Stream.fromIterable(chunks)), ","))
+        assert.deepStrictEqual(
+          read.flat().map(({ cells, firstLine }) => [firstLine, ...cells]),
+          [
+            [1, "ä", 'b\n"c"'],
+            [3, ""],
+            [4, "d", "e"]
+          ]
+        )
+      }
+    })
+  )
+
+  it.effect("an open quote is refused without reading to the end of the input", () =>
+    Effect.gen(function* () {
+      const endless = Stream.concat(Stream.make('a,b\nc,"d\n'), Stream.forever(Stream.make("e,f\n".repeat(10_000))))
+      const { message } = yield* Effect.flip(Stream.runDrain(Csv.read(endless, ",")))
+      assertMentions(message, "line 2", "quote")
+    })
+  )
+})
+
+describe("the advice for a table that is refused", () => {
+  it.live.each<readonly [string, Buffer | string]>([
+    ["comments and quotes", '# a, b\n"first seen","the host"\n"2026-01-01","a.example"\n"2026-01-02","b.example"\n'],
+    ["bars", "64496 | Example, Inc | a.example\n64497 | Other | b.example\n"],
+    ["tabs, in UTF-16", Buffer.from("\uFEFF2026-01-01 10:00\ta.example\n2026-01-01 11:00\tb.example\n", "utf16le")],
+    ["a quoted comma in some rows", '1,x,a.example\n2,"y, z",b.example\n'],
+    ["a title", "Our list\n\nHost;Why\na.example;x\nb.example;y"],
+    ["a line break in a cell", 'Host,Why\na.example,"seen\ntwice"\nb.example,y']
+  ])("for a table with %s, it is a flag that imports the addresses", ([, input]) =>
+    Effect.gen(function* () {
+      const { exitCode, stderr } = yield* dryRun(input)
+      assert.strictEqual(exitCode, 2)
+      assert.notInclude(stderr, "awk")
+      assert.strictEqual((yield* dryRun(input, ...paste(stderr))).keys, "a.example b.example")
+    })
+  )
+
+  it.live.each<readonly [string, string, Flags]>([
+    ["two columns of addresses", "Id,From,To\n1,@1,@8\n2,@2,@9", ["From", "To", "--column"]],
+    ["what may be ranges", "@1,@8\n@2,@9", ["--column", "range", "awk"]],
+    ["a row that may allow", "DOMAIN,a.example,REJECT\nDOMAIN,b.example,PROXY", ["line 2", "--where", "--column 2"]],
+    ["a row without an address", "1,@1\n2,@2\n3,@999", ["line 3", "--column 2"]]
+  ])("for a table with %s, it says what is in doubt", ([, input, mentions]) =>
+    Effect.map(dryRun(input), ({ stderr }) => assertMentions(stderr.trimEnd().split("\n").at(-1), ...mentions))
+  )
+
+  it.live.each([
+    "1,http://a.example/x,c.example\n2,http://b.example/x,d.example",
+    "1,source.example\n2,source.example",
+    "1,a.example,c.example\n2,b..example,d.example",
+    "@1,x\n@2,y\n@999,z"
+  ])("it names no column that may not be the list's: %j", (input) =>
+    Effect.map(dryRun(input), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
+      assert.notMatch(stderr, /--column \d/)
+    })
+  )
+})
