@@ -54,9 +54,7 @@ export const broadcast = Command.make(
     ...Cluster.flags,
     // 0.4.0 needed it to restore large floats.
     floats: Flag.withHidden(Cluster.toggle("floats", "Has no effect")),
-    text: Argument.String("VALUE").pipe(
-      Argument.withDescription("Any JSON, or - for the values on standard input: one per line, or indented")
-    )
+    text: Argument.String("VALUE").pipe(Argument.withDescription("Any JSON, or - to read values from standard input"))
   },
   Effect.fnUntraced(function* ({ text, ...options }) {
     if (text === "-") return yield* Cluster.withClient(options, addInput)
@@ -65,8 +63,9 @@ export const broadcast = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Adds a value to the set of a cluster. It exits once a node has acknowledged the value, which then spreads to all. " +
-      "A value on standard input that is invalid or refused is reported with its line, the others are added, and the exit code is 1."
+    "Adds a value to the set of a cluster. It exits once one node has acknowledged the value, which then spreads to all nodes. " +
+      "On standard input, give one value per line; a value may also be pretty-printed over several lines. " +
+      "If such a value is invalid or refused, the command reports its line number, adds the other values, and exits with code 1."
   ),
   Command.withExamples([
     {

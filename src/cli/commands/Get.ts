@@ -18,7 +18,7 @@ export const get = Command.make(
     isRaw: Cluster.toggle("raw", "Prints a string without quotes and escapes"),
     withConflicts: Cluster.toggle(
       "conflicts",
-      "Prints the value with its version, and then those of concurrent writes, one JSON object per line"
+      "Prints the value with its version, and then the values and versions of concurrent writes, one JSON object per line"
     ),
     key: Input.keyArgument
   },
@@ -50,6 +50,6 @@ export const get = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Prints the value of a key of the map, as JSON. The exit code is 1 if there is no such key, and 3 if no node could tell."
+    "Prints the value of a key of the map, as JSON. The exit code is 1 if there is no such key, and 3 if no node could say whether the key exists."
   )
 )

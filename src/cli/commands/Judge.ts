@@ -43,19 +43,24 @@ const flags = {
   workload: Flags.last(Flag.Literals("workload", Workloads.names)).pipe(
     Flag.withAlias("w"),
     Flag.optional,
-    Flag.withDescription("The workload whose checker to run (that of the run, or the one that the operations fit)")
+    Flag.withDescription(
+      "The workload whose checker to run (by default the saved run's workload, or the workload that fits the operations)"
+    )
   ),
   consistencyModels: ScenarioFlags.consistencyModels.pipe(
     Flag.optional,
     Flag.withDescription(
-      `The models that transactions must satisfy, separated by commas (those of the run, or ${defaultModel})`
+      `The consistency models that transactions must satisfy, separated by commas (by default the saved run's models, or ${defaultModel})`
     )
   ),
   json: Flags.last(Flag.Boolean("json")).pipe(
     Flag.withDefault(false),
     Flag.withDescription("Prints the verdict as one JSON object")
   ),
-  file: Argument.String("file").pipe(Argument.optional, Argument.withDescription("A folder or a file (standard input)"))
+  file: Argument.String("file").pipe(
+    Argument.optional,
+    Argument.withDescription("A run folder or history file; else standard input")
+  )
 }
 
 const isTransactional = (workload: Workloads.Name): boolean => workload.startsWith("txn-")
@@ -184,9 +189,9 @@ export const judge = Command.make(
 ).pipe(
   Command.withDescription(
     "Checks a saved history with its workload's checker, and shows the operations that prove each anomaly. " +
-      "It reads a folder of --out or of Maelstrom's store, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
+      "It reads a folder that --out wrote, a run folder of Maelstrom such as store/latest, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
       "a file may be gzipped. " +
-      "Exit code 0 if it is valid, 1 if not, 2 if it cannot be read."
+      "Exit code 0 if the history is valid, 1 if not, 2 if it cannot be read."
   ),
   Command.withExamples([
     {

@@ -62,6 +62,6 @@ export const list = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Prints the keys of the map in order, with their values and versions, one JSON object per line. import accepts this output."
+    "Prints the keys of the map in order, with their values and versions, one JSON object per line. The command import accepts this output."
   )
 )

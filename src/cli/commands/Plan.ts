@@ -58,12 +58,15 @@ export const described = {
     20,
     1000
   ),
-  median: limitFlag("median-ms", "The limit on the median stable latency, in ms"),
+  median: limitFlag(
+    "median-ms",
+    "The limit on the median stable latency (the time from a value's acknowledgement to the last read that misses it), in ms"
+  ),
   maximum: limitFlag("max-ms", "The limit on the maximum stable latency, in ms"),
   down: Flags.numeric("down", "How many nodes may be down at once", Range.integer(0, 9999), 0),
   check: Flags.toggle(
     "check",
-    `Simulates the plan with ${checkedSeeds} seeds, and prints the measurements beside the forecast`
+    `Simulates the plan with ${checkedSeeds} seeds, and prints the measured figures next to the predicted ones`
   ),
   seed
 }

@@ -16,7 +16,7 @@ export const put = Command.make(
   "put",
   {
     ...Cluster.flags,
-    ttlMs: TtlFlag.make("The time to live; the key never expires earlier"),
+    ttlMs: TtlFlag.make("The time to live, before which the key does not expire"),
     isText: Cluster.toggle("text", "Takes the value as plain text, and stores it as a JSON string"),
     file: Flag.withDescription(Flags.optionalText("file", "file"), "Reads the value from this file"),
     key: Input.keyArgument,
@@ -51,7 +51,7 @@ export const put = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Sets a key of the map. Over NATS it replaces the key's values at all nodes that answer, and exits once these have the write."
+    "Sets a key of the map. Over NATS, it replaces the key's values at all nodes that answer, and exits once those nodes have the new value."
   ),
   Command.withExamples([
     {

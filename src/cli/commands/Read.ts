@@ -10,6 +10,6 @@ export const read = Command.make("read", Cluster.flags, (options) =>
   Cluster.withClient(options, ({ values }) => Output.printValues(values))
 ).pipe(
   Command.withDescription(
-    "Prints the values of the set as one node knows them, one JSON value per line. broadcast - accepts this output."
+    "Prints the values of the set as one node knows them, one JSON value per line. To restore the values, pipe this output into 'broadcast -'."
   )
 )

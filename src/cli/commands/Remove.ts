@@ -45,7 +45,7 @@ const named = <const Name extends string>(name: Name) =>
     {
       ...Cluster.flags,
       prefix: Flag.withDescription(Flags.optionalText("prefix", "text"), "Removes all keys with this prefix"),
-      all: Cluster.toggle("all", "Removes every key; an empty prefix needs it"),
+      all: Cluster.toggle("all", "Removes every key; without this flag, an empty --prefix is refused"),
       key: Argument.withDefault(Input.keyArgument, undefined)
     },
     Effect.fnUntraced(function* ({ all, key, prefix, ...options }) {
@@ -62,7 +62,7 @@ const named = <const Name extends string>(name: Name) =>
     })
   ).pipe(
     Command.withDescription(
-      "Removes a key of the map, or with --prefix all keys that begin with it. A missing key is not an error. Also: del, delete, rm."
+      "Removes a key of the map, or with --prefix all keys that begin with it. A missing key is not an error. Aliases: del, delete, rm."
     )
   )
 

@@ -44,47 +44,53 @@ const decodeJsonText = Schema.decodeUnknownEffect(Schema.fromJsonString(Value))
 export const described = {
   workload: ScenarioFlags.workload(Programs.workloads, "broadcast"),
   node_count: ScenarioFlags.numeric("node_count", "The number of nodes"),
-  random_names: Flags.toggle("random-names", "Gives the name of each node a random suffix, as a pod has"),
+  random_names: Flags.toggle(
+    "random-names",
+    "Adds a random suffix to each node's name, as Kubernetes does for pods: n0 becomes n0-k3x9, for example"
+  ),
   rate: shared.rate,
   time_limit: ScenarioFlags.numeric(
     "time_limit",
-    `The duration of the workload, in seconds; ${defaults.quiet / 1000} s of quiet and a final read on every node follow`
+    `The duration of the workload, in seconds; ${defaults.quiet / 1000} s without requests follow, and then a final read at every node`
   ),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
   scatter: ScenarioFlags.numeric(
     "scatter",
-    "The mean CPU time that a node needs to send, in ms; nodes wait for each other on one machine, unless the network is ideal"
+    "The mean CPU time that a node needs to send, in ms. Nodes that send at the same moment queue for the CPU, as on one machine. Has no effect with --network ideal"
   ),
   topology: shared.topology,
   network: ScenarioFlags.choice(
     "network",
     Scenario.networks,
     defaults.network,
-    "The network model: one inbox per node with head-of-line blocking, or independent messages"
+    "The network model: maelstrom gives each node one inbox, with head-of-line blocking; in ideal, no message waits for another"
   ),
   service_faults: shared.service_faults,
   publish: Flags.toggle(
     "publish",
-    "Spreads values as serve does over NATS: each is published once to all, and under faults may reach only some nodes"
+    "Connects the nodes through simulated NATS servers. As with serve, a node publishes each value to all nodes in one message; under faults, that message may reach only some nodes"
   ),
   failure_timeout: FailureTimeoutFlag.simulated,
   nemesis: ScenarioFlags.nemesis(Scenario.allFaults),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
   duplicate_rate: shared.duplicate_rate,
-  clock_offset: ScenarioFlags.numeric("clock_offset", "The maximum offset that the fault clock injects, in ms"),
+  clock_offset: ScenarioFlags.numeric(
+    "clock_offset",
+    "With --nemesis clock: the maximum offset of a faulty clock, ahead or behind, in ms"
+  ),
   sync_time: ScenarioFlags.numeric(
     "sync_time",
-    "The maximum duration of an fsync, in ms; drawn for each fsync. Nodes have disks if they can crash"
+    "The maximum duration of an fsync, in ms; each fsync takes a random time up to this. Nodes have disks only in runs with a crash, restore or leave fault"
   ),
   timer_lateness: ScenarioFlags.numeric(
     "timer_lateness",
-    "The maximum lateness of a node's timers, in ms; drawn for each timer"
+    "The maximum lateness of a node's timers, in ms; each timer fires late by a random time up to this"
   ),
   clock_skew: ScenarioFlags.numeric(
     "clock_skew",
-    "The maximum skew of a node's clock, in ms; drawn once for each node"
+    "The maximum skew of a node's clock, in ms; each clock is ahead or behind by a random, constant time up to this"
   ),
   availability: shared.availability,
   seed: shared.seed,
@@ -105,10 +111,13 @@ export const described = {
   ),
   script: Flags.describe(
     "--script FILE",
-    "Replays a script.json; or applies the actions in this file to a broadcast or map run, one per line, such as 2000 cut-off n4",
+    "Replays the run in a script.json. For the workloads broadcast and map, the file may instead list actions, one per line: 2000 cut-off n4 isolates node n4 at 2,000 ms",
     Flags.last(Flag.String("script")).pipe(Flag.withMetavar("file"), Flag.optional)
   ),
-  shrink: Flags.toggle("shrink", "Shrinks the first failing run to a small script, and shows that instead"),
+  shrink: Flags.toggle(
+    "shrink",
+    "Shrinks the first failing run to a small script that still fails, and shows the run of that script"
+  ),
   out: ScenarioFlags.out("the script, results, operations, messages (compressed above 10 MB) and an HTML report"),
   force: shared.force,
   json: shared.json

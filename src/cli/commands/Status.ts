@@ -73,8 +73,8 @@ export const status = Command.make(
   ({ isJson, ...options }) => Cluster.withClient(options, (client) => show(client, isJson))
 ).pipe(
   Command.withDescription(
-    "Shows the nodes of a cluster: each one's values and keys, its unconfirmed writes (not yet known to have spread) and " +
-      "the age of the oldest (lag), when a meeting last listed values, and its non-default settings. " +
-      "Below them it names each node that is not current, with the reason."
+    "Shows a row for each node of a cluster: its numbers of values, keys and unconfirmed writes (not yet known to have spread), " +
+      "the age of the oldest such write (lag), when a gossip round or a publish last spread values (last meeting), and its non-default settings. " +
+      "Below the table, it prints each node that is not up to date (current), with the reason."
   )
 )

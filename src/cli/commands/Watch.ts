@@ -34,8 +34,8 @@ export const watch = Command.make(
 ).pipe(
   Command.withDescription(
     "Prints the values of the set, one JSON value per line, and then each new one as a node learns it. " +
-      "With --prefix it prints keys: a put for each existing one, and then puts, removals and expiries. " +
-      "If its node stops, it fails over to another, or waits for it."
+      "With --prefix, it watches keys of the map: it prints each existing key as a put, and then every put, removal and expiry. " +
+      "If the watched node stops, the command fails over to another node, or waits for the node to return."
   ),
   Command.withExamples([
     {

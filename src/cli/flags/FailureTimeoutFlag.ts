@@ -14,7 +14,8 @@ export const parseMs = (text: string): Effect.Effect<number, string> => {
 }
 
 const name = "failure-timeout"
-const description = "With --publish: for how long a node may be silent before its peers give it up"
+const description =
+  "With --publish: how long the peers of a node wait for a message from it before they declare it dead"
 const defaultText = `${FailureTimeout.defaultMs / 1000}s`
 
 /** The flag of `simulate`. */
@@ -27,6 +28,6 @@ export const simulated: Flags.Described<number> = {
     Flag.withMetavar("time"),
     Flag.mapEffect((text) => Effect.mapError(parseMs(text), (reason) => Flags.invalid(name, reason))),
     Flag.withDefault(FailureTimeout.defaultMs),
-    Flag.withDescription(`${description}, ${FailureTimeout.expected} (${defaultText})`)
+    Flag.withDescription(`${description}; ${FailureTimeout.expected} (${defaultText})`)
   )
 }

@@ -23,7 +23,7 @@ export const text = (name: string, metavar: string, description: string, variabl
 export const cluster = text(
   "cluster",
   "name",
-  "The name of the gossip cluster; several may share the same NATS servers",
+  "The name of the gossip cluster; several clusters may share the same NATS servers",
   clusterVariable
 )
 
@@ -40,12 +40,12 @@ export const described = {
     parser: Flag.mapEffect(cluster.parser, (name) => givenOrVariable(name, clusterVariable))
   },
   creds: text("creds", "file", "A NATS credentials file (.creds), or a user's NKey seed", variables.credentials),
-  tlsca: text("tlsca", "file", "The CA certificate that verifies the servers", variables.ca),
+  tlsca: text("tlsca", "file", "The CA certificate that verifies the NATS servers", variables.ca),
   tlscert: text("tlscert", "file", "The client certificate, for mutual TLS", variables.certificate),
   tlskey: text("tlskey", "file", "The private key of the client certificate", variables.key),
   tlsfirst: Flags.describe(
     "--tlsfirst",
-    `Begins with the TLS handshake, for servers with handshake_first (${variables.tlsFirst})`,
+    `Begins with the TLS handshake, for NATS servers that set handshake_first (${variables.tlsFirst})`,
     Flag.withDefault(Flags.last(Flag.withOptionalValue(Flag.Boolean("tlsfirst"), "true")), undefined)
   )
 }

@@ -54,7 +54,7 @@ const setting = ({ meaning: description, range, values, variable }: Settings.Des
 
 /** `--profile`: a preset for all settings. */
 export const profile = choice("profile", Settings.profileNames, Node.config.profile, {
-  description: "The preset for all settings that are not given",
+  description: "A preset for the gossip settings; a flag or variable for a single setting overrides it",
   defaultText: "default",
   variable: Settings.profileVariable
 })
@@ -64,7 +64,7 @@ export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)
   Flag.map((name): Settings.Profile | undefined => name),
   orVariable(Config.withDefault(Config.Literals(Settings.profileNames, Settings.profileVariable), undefined)),
   Flag.withDescription(
-    `Spreads values as this profile does under Maelstrom. Without it and without --fanout, the node publishes each value once to all (${Settings.profileVariable})`
+    `Spreads values by gossip, with the settings of this profile. Without --profile and --fanout, the node publishes each value to all nodes in one NATS message (${Settings.profileVariable})`
   )
 )
 
@@ -111,7 +111,7 @@ const durability = choice(
   Config.Literals(durabilities, durabilityVariable).pipe(Config.withDefault("disk")),
   {
     description:
-      "What an acknowledged write survives with --data: disk, a power cut (fsync); process, a crash of the process",
+      "With --data: disk means that an acknowledged write survives a power cut (fsync); process means that it survives only a crash of the process",
     defaultText: "disk",
     variable: durabilityVariable
   }
@@ -121,7 +121,7 @@ const durability = choice(
 export const storage = { data, durability }
 
 const maxMemoryDescription =
-  "The heap limit of the set and of the map, each, in MB; beyond it, clients' writes are refused"
+  "How many MB of the heap the set may take; the map may take as much again. The node refuses a client's write that would exceed the limit"
 
 const maxMemoryMb: NodeFlag<number | undefined> = {
   flag: "--max-memory-mb",

@@ -20,7 +20,7 @@ const defaultNodes = defaultNames.join()
 const countRange = Scenario.ranges.node_count
 
 const nodeCount = (): Flags.Described<Option.Option<number>> => {
-  const description = "The number of nodes, named n0, n1 and so on; it overrides the flags that name them"
+  const description = "The number of nodes, named n0, n1 and so on; overrides --nodes, --node and --nodes-file"
   const accepts = Range.describe(countRange)
   const parser = Flags.number("node-count", countRange).pipe(
     Flag.optional,

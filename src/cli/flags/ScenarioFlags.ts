@@ -118,7 +118,7 @@ const decodeFraction = Schema.decodeEffect(Range.fromText(ranges.availability))
 
 /** `--availability`: the fraction of requests that must succeed. */
 export const availability = (): Flags.Described<number> => {
-  const description = "The fraction of requests that must succeed for the run to be valid; total is 1"
+  const description = "The fraction of requests that must succeed for the run to be valid; the word total means 1"
   const accepts = Range.describe(ranges.availability)
   return {
     flag: "--availability",
@@ -177,15 +177,18 @@ export const shared = {
     "latency_dist",
     Scenario.latencyDistributions,
     defaults.latency_dist,
-    "The latency distribution; uniform is from 0 to twice the mean, and all but constant give integer ms"
+    "The distribution of latencies; uniform ranges from 0 to twice --latency. With uniform and exponential, latencies are rounded down to whole ms"
   ),
   topology: choice("topology", Scenario.topologies, defaults.topology, "The topology that is suggested to the nodes"),
   nemesis_interval: nemesisInterval(),
-  loss_rate: numeric("loss_rate", "The fraction of messages that the fault loss drops"),
-  duplicate_rate: numeric("duplicate_rate", "The fraction of messages that the fault duplicate delivers twice"),
+  loss_rate: numeric("loss_rate", "With --nemesis loss: the fraction of messages that are dropped during the fault"),
+  duplicate_rate: numeric(
+    "duplicate_rate",
+    "With --nemesis duplicate: the fraction of messages that are delivered twice during the fault"
+  ),
   service_faults: Flags.toggle(
     "service-faults",
-    "Applies network faults to seq-kv, lin-kv, lww-kv and lin-tso too; each is colocated with a random node"
+    "Applies network faults also to the services seq-kv, lin-kv, lww-kv and lin-tso; in a partition, each service is on the side of one randomly chosen node"
   ),
   availability: availability(),
   seed: numeric("seed", "The random seed"),
@@ -193,7 +196,7 @@ export const shared = {
   force: Flags.toggle("force", "Overwrites earlier runs in the output folder"),
   json: Flags.toggle(
     "json",
-    "Prints one JSON object per run, and a last one with the mean, minimum and maximum of each figure"
+    "Prints one JSON object per run, and then a summary object with the mean, minimum and maximum of each figure"
   )
 }
 

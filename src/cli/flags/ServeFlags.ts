@@ -55,17 +55,21 @@ export const described = {
   standalone: optional(
     "standalone",
     "",
-    "Runs a cluster of one, without NATS; it needs no --cluster",
+    "Runs a single node without NATS; --cluster is then not needed",
     Flags.last(Flag.Boolean("standalone")),
     Config.Boolean
   ),
   node: text(
     "node",
     "name",
-    "The name of this node, unique among the cluster's running nodes; by default the host name, or standalone"
+    "The name of this node, unique among the cluster's running nodes; by default the host name, or with --standalone the name standalone"
   ),
   failureTimeout: {
-    ...text("failure-timeout", "time", "For how long this node may be silent before its peers declare it dead"),
+    ...text(
+      "failure-timeout",
+      "time",
+      "How long the peers of this node wait for a message from it before they declare it dead"
+    ),
     accepts: FailureTimeout.expected,
     defaultText: `${FailureTimeout.defaultMs / 1000}s`
   },
@@ -74,13 +78,16 @@ export const described = {
   httpPort: port("http-port", "Serves the map and the set over HTTP at this port; /openapi.json describes the API"),
   httpHost: host(
     "http-host",
-    `The address of the HTTP port, by default ${defaultHost}; any but loopback needs --http-token-file`
+    `The address of the HTTP port, by default ${defaultHost}; an address other than loopback needs --http-token-file`
   ),
   httpTokenFile: text("http-token-file", "file", "A file with the bearer token that every HTTP request must carry"),
-  metricsPort: port("metrics-port", "Serves /metrics for Prometheus, and the probes, at this port"),
+  metricsPort: port(
+    "metrics-port",
+    "Serves /metrics for Prometheus, and the health probes such as /readyz, at this port"
+  ),
   metricsHost: host(
     "metrics-host",
-    `The address of the metrics port, by default ${defaultHost}; :: is all, of IPv4 and IPv6`
+    `The address of the metrics port, by default ${defaultHost}; the address :: means all IPv4 and IPv6 addresses`
   )
 }
 
@@ -91,16 +98,16 @@ export const command = Command.make("serve", {
 }).pipe(
   Command.withDescription(
     "Runs a node of a cluster whose machines talk over a NATS server. " +
-      "With --http-port, programs in any language use it over HTTP. SIGTERM shuts the node down gracefully."
+      "With --http-port, programs in any language can use the node over HTTP. SIGTERM shuts the node down gracefully."
   ),
   Command.withExamples([
     {
       command: `${Process.executablePath()} serve --nats nats://m1 --cluster shop --data /var/lib/gossip`,
-      description: "the same on every machine"
+      description: "run the same command on every machine"
     },
     {
       command: `${Process.executablePath()} serve --standalone --http-port 8080`,
-      description: "a cluster of one, to try with curl"
+      description: "a single node, to try with curl"
     }
   ])
 )

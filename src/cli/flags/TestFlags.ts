@@ -37,11 +37,12 @@ export const parseConcurrency = (text: string): Concurrency => ({
 export const concurrency = <const Default extends string | undefined>(
   defaultValue: Default
 ): Flags.Described<string | Default> => {
-  const description = "The number of concurrent clients; 2n is twice the number of nodes"
+  const description =
+    "The number of concurrent clients; with the suffix n, the number per node, so 2n is two clients per node"
   return {
     flag: "--concurrency",
     description,
-    accepts: "1 to 99,999, or that and `n`",
+    accepts: "1 to 99,999, optionally followed by `n`",
     defaultText: defaultValue === undefined ? "drawn" : Flags.code(defaultValue),
     parser: Flags.last(Flag.String("concurrency")).pipe(
       Flag.withMetavar("number"),
@@ -56,7 +57,7 @@ export const concurrency = <const Default extends string | undefined>(
 }
 
 const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
-  const description = "The models that transactions must satisfy, separated by commas"
+  const description = "The consistency models that transactions must satisfy, separated by commas"
   const parser = ScenarioFlags.consistencyModels.pipe(
     Flag.withDefault([defaultModel]),
     Flag.withDescription(`${description} (${defaultModel})`)
@@ -74,7 +75,7 @@ const positive = Range.integer(1, 1_000_000)
 
 /** It has no upper limit, because a huge number is the way to keep keys for ever. */
 const maxWritesPerKey = (): Flags.Described<number> => {
-  const description = "The number of writes after which a key is retired for a new one"
+  const description = "The number of writes to a key after which clients replace it with a new key"
   const [name, accepts] = ["max-writes-per-key", "1 or more"]
   const parser = Flags.last(Flag.String(name)).pipe(
     Flag.withMetavar("number"),
@@ -103,7 +104,7 @@ export const described = {
   ),
   virtual_time: Flags.toggle(
     "virtual-time",
-    "Runs Node.js, Python or Go nodes in virtual time: faster, repeatable, and with the fault clock"
+    "Runs Node.js, Python or Go nodes in virtual time, which is faster and repeatable, and allows --nemesis clock"
   ),
   lockstep: Flags.toggle("lockstep", "Like --virtual-time, for a program that speaks the lock-step protocol itself"),
   ...NodeNameFlags.described,
@@ -130,7 +131,7 @@ export const described = {
   key_count: Flags.numeric("key-count", "How many keys are in use at a time", positive, 10),
   max_txn_length: Flags.numeric(
     "max-txn-length",
-    "The maximum number of micro-operations in a transaction",
+    "The maximum number of reads and writes (micro-operations) in a transaction",
     positive,
     4
   ),
@@ -142,21 +143,24 @@ export const described = {
     flag: "--runs, --test-count",
     parser: Flag.withAlias(shared.runs.parser, "test-count")
   },
-  log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node"),
+  log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node's name"),
   log_net_send: Flags.toggle("log-net-send", "Shows every message on standard error when it is sent"),
   log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),
   script: Flags.describe(
     "--script FILE",
-    "Replays a script.json, as search or --out writes it",
+    "Replays the run in a script.json, a file that search and --out write",
     Flags.optionalText("script", "file")
   ),
   tries: Flags.numeric(
     "tries",
-    "With --script: runs it up to this many times, until it fails",
+    "With --script: replays the script up to this many times, and stops at the first failure",
     Range.integer(1, 1000),
     1
   ),
-  shrink: Flags.toggle("shrink", "Shrinks the first failing run to a small script, and shows that instead"),
+  shrink: Flags.toggle(
+    "shrink",
+    "Shrinks the first failing run to a small script that still fails, and shows the run of that script"
+  ),
   out: ScenarioFlags.out(
     "the script, results, operations, messages (compressed above 10 MB), node logs and an HTML report"
   ),

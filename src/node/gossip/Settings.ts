@@ -57,7 +57,8 @@ const describe = <const Names extends string>(
  */
 export const descriptions = describe({
   fanout: {
-    meaning: "K: how many random peers a new value is forwarded to at once; 0 leaves it to the next meeting",
+    meaning:
+      "K: how many random peers a new value is forwarded to at once; with 0, the value waits for the next meeting (gossip round)",
     range: Range.integer(0, 1_000_000),
     variable: "MAELSTROM_GOSSIP_FANOUT",
     values: { default: 2, fast: 0, frugal: 0 }
@@ -75,13 +76,15 @@ export const descriptions = describe({
     values: { default: 1, fast: 1, frugal: 1 }
   },
   attendance: {
-    meaning: "Q: the share of a meeting's guests that its host waits for; late guests wait for the next meeting",
+    meaning:
+      "Q: the share of a meeting's guests (the nodes with new values) that its host waits for; the values of late guests wait for the next meeting",
     range: Range.number(0.1, 1),
     variable: "MAELSTROM_GOSSIP_ATTENDANCE",
     values: { default: 1, fast: 1, frugal: 1 }
   },
   rounds: {
-    meaning: "R: how many meetings a node brings an unlisted value to, before it leaves it to anti-entropy",
+    meaning:
+      "R: at how many meetings a node tries to have a host send a value to all nodes; after that, only anti-entropy spreads the value",
     range: Range.integer(1, 1000),
     variable: "MAELSTROM_GOSSIP_ROUNDS",
     values: { default: 10, fast: 10, frugal: 10 }
