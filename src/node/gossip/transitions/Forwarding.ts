@@ -2,7 +2,8 @@
  * Connects gossip fanout (../Fanout.ts) to the rest of the protocol.
  *
  * Values enter through {@link originate} or {@link relay}, which decide when their forwarding ends. {@link spread} then
- * stores and forwards them. Values that arrive in one input chunk from one sender form a batch, and share their messages.
+ * stores and forwards them. Values that arrive in one input chunk from one sender form a batch, and share their
+ * messages.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/parts/Component.ts"

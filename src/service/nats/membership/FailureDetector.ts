@@ -114,9 +114,10 @@ export const roundDueMs = (state: State): number => {
 }
 
 /**
- * How many missed rounds this round counts as, for a suspect that has already been probed. It can be more than one,
- * because the suspect had time to answer while this node was paused, or while the ping crossed a slow link. A single
- * slow ping may instead mean that the NATS server hung, so only the shorter of the last two round trips counts.
+ * How many missed rounds this round counts as, for a suspect that is past `misses.suspected`, and so has been probed.
+ * It can be more than one, because the suspect had time to answer while this node was paused, or while the ping crossed
+ * a slow link. A single slow ping may instead mean that the NATS server hung, so only the shorter of the last two round
+ * trips counts.
  */
 const roundsElapsed = ({ probedMs, roundBeganMs }: State, beganMs: number, nowMs: number): number => {
   const previousRoundTripMs = Math.max(0, probedMs - roundBeganMs)
