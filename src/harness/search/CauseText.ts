@@ -19,10 +19,13 @@ export interface Explanation {
   readonly challenge?: Challenge
 }
 
-/** A run of the command of a challenge. */
-export interface ChallengeRun extends Pick<Outcome, "failure" | "isInconclusive"> {
-  readonly isRealTime: boolean
-}
+/** How the run with the flags of a challenge ended. */
+export type ChallengeEnding =
+  | ({ readonly _tag: "Judged" } & Pick<Outcome, "failure" | "isInconclusive">)
+  /** For example, virtual time cannot follow what the nodes do under these flags. */
+  | { readonly _tag: "NotMade" }
+  | { readonly _tag: "OutOfTime"; readonly limitMs: number }
+  | { readonly _tag: "Interrupted" }
 
 type Wording = Readonly<Record<Condition, { readonly text: string; readonly flag: string }>>
 
@@ -77,18 +80,30 @@ const formatCondition = ({ changed, condition, failing, passing }: Cause, failur
   return `It ${isConfirmed(failure) ? "fails" : "goes wrong"} with ${exposing}. With ${settings} it passed ${run}.`
 }
 
-/** Only a pass cites the challenge. A wrong answer or a crash is told too; a timeout may be that of a slow tester. */
-export const formatChallenge = (
-  challenge: Challenge,
-  { failure, isInconclusive, isRealTime }: ChallengeRun
-): ReadonlyArray<string> => {
+/**
+ * One sentence on the run with the flags of a challenge. Only a pass cites the challenge by its number, because nodes
+ * that do not pass may have been written for another one.
+ */
+export const formatChallenge = (challenge: Challenge, ending: ChallengeEnding, isRealTime: boolean): string => {
   const command = `in ${isRealTime ? "real" : "virtual"} time (${flagsOf(challenge).join(" ")})`
+  const otherRun = (predicate: string) => `Without that condition, another run ${command} ${predicate}.`
+  if (ending._tag === "NotMade") return otherRun("could not be made; to see why, try test with these flags")
+  if (ending._tag === "Interrupted") return otherRun("was interrupted before it had a verdict")
+  if (ending._tag === "OutOfTime")
+    return otherRun(
+      `did not end within ${number(ending.limitMs / 1000)} s; raise --budget, or try test with these flags`
+    )
+  const { failure, isInconclusive } = ending
   if (failure === undefined) {
-    return isInconclusive ? [] : [`The nodes passed the command of challenge ${challenge.name}, run once ${command}.`]
+    return isInconclusive
+      ? otherRun("could not be judged in full; to see why, try test with these flags")
+      : `The nodes passed the command of challenge ${challenge.name}, run once ${command}.`
   }
-  return (isWrongAnswer(failure) || failure.category === "crash") && isConfirmed(failure)
-    ? [`Without that condition, the nodes still failed with ${nameOf(failure)} in another run ${command}.`]
-    : []
+  // In real time, a timeout may be the fault of a slow machine.
+  const isCertain = isConfirmed(failure) && (!isRealTime || isWrongAnswer(failure) || failure.category === "crash")
+  return isCertain
+    ? `Without that condition, the nodes still failed with ${nameOf(failure)} in another run ${command}.`
+    : otherRun(`went wrong with ${nameOf(failure)}, which a lack of time may explain`)
 }
 
 /** Names the condition of a failure. A run that passes does not excuse a wrong answer, so its evidence comes first. */

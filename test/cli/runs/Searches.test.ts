@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as TestClock from "effect/testing/TestClock"
 import * as TestConsole from "effect/testing/TestConsole"
+import { NotWritten } from "../../../src/cli/output/Folder.ts"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
 import { parse, type Script, toScenario } from "../../../src/harness/search/Script.ts"
@@ -19,13 +20,14 @@ const search = Effect.fnUntraced(
     timeMs: number,
     interruption: Effect.Effect<void> = Effect.never,
     more: Partial<Searches.Options> = {},
-    challenge: Effect.Effect<Outcome | undefined> = Effect.undefined
+    challenge: Effect.Effect<Outcome | undefined> = Effect.undefined,
+    writeRun: Effect.Effect<void, NotWritten> = Effect.void
   ) {
-    const subject: Searches.Subject<never, never> = {
+    const subject: Searches.Subject<NotWritten, never> = {
       start: () => Effect.succeed(workers),
       runChallenge: () => challenge,
       simplify: () => [],
-      writeRun: () => Effect.void,
+      writeRun: () => writeRun,
       replayCommand: (file) => file
     }
     const fs = yield* FileSystem.FileSystem
@@ -166,7 +168,8 @@ const searchCounter = Effect.fnUntraced(function* (
   found: Partial<Failure>,
   challenge: Effect.Effect<Outcome | undefined>,
   isJson: boolean = false,
-  interruption: Effect.Effect<void> = Effect.never
+  interruption: Effect.Effect<void> = Effect.never,
+  writeRun: Effect.Effect<void, NotWritten> = Effect.void
 ) {
   const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
   const trial = (one: Script) =>
@@ -174,7 +177,7 @@ const searchCounter = Effect.fnUntraced(function* (
       outcomeOf(one.latency === 50 ? { ...failure, ...found, evidence: ["EVIDENCE"], script: one } : undefined)
     )
   const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }), isJson, shrinkMs: 60_000 }
-  yield* search({ trial }, Infinity, interruption, options, challenge)
+  yield* search({ trial }, Infinity, interruption, options, challenge, writeRun)
   return (yield* TestConsole.logLines).join()
 })
 
@@ -228,6 +231,37 @@ it.effect.each([false, true])("an interrupted challenge leaves one finding and e
     const challenge = Effect.andThen(Deferred.succeed(isRunning, undefined), Effect.never)
     const text = yield* searchCounter({}, challenge, isJson, Deferred.await(isRunning))
     assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
+    assertMentions(isJson ? JSON.parse(text).cause : text, "--rate 100", "interrupted")
+  })
+)
+
+it.effect.each([false, true])(
+  "a search writes the files of its run before it runs the challenge (JSON: %s)",
+  (isJson) =>
+    Effect.gen(function* () {
+      const steps: Array<string> = []
+      const step = (name: string) => Effect.sync(() => void steps.push(name))
+      yield* searchCounter({}, Effect.as(step("challenge"), outcomeOf()), isJson, Effect.never, step("files"))
+      assert.deepStrictEqual(steps, ["files", "challenge"])
+    })
+)
+
+it.effect.each([false, true])("an interruption of the files leaves one finding and exit code 1 (JSON: %s)", (isJson) =>
+  Effect.gen(function* () {
+    yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
+    process.exitCode = undefined
+    const isWriting = yield* Deferred.make<void>()
+    const writeRun = Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never)
+    const text = yield* searchCounter({}, Effect.never, isJson, Deferred.await(isWriting), writeRun)
+    assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
+  })
+)
+
+it.effect.each([false, true])("a search prints its finding although the files cannot be written (JSON: %s)", (isJson) =>
+  Effect.gen(function* () {
+    const writeRun = Effect.fail(new NotWritten({ message: "the disk is full" }))
+    const text = yield* searchCounter({}, Effect.never, isJson, Effect.never, writeRun)
+    assert.lengthOf(text.match(/EVIDENCE/g) ?? [], 1)
   })
 )
 
@@ -238,22 +272,30 @@ it.effect("a search says which run passed without the condition, and claims neit
   })
 )
 
-it.effect.each([
-  { what: "gets a wrong answer", outcome: outcomeOf(failure), isTold: true },
-  { what: "crashes a node", outcome: outcomeOf({ ...failure, category: "crash" }), isTold: true },
-  { what: "is in doubt", outcome: outcomeOf({ ...failure, isDoubtful: true }), isTold: false },
-  { what: "is too slow", outcome: outcomeOf(tooSlow), isTold: false },
-  { what: "cannot be judged", outcome: { ...outcomeOf(), isInconclusive: true }, isTold: false },
-  { what: "cannot be made", outcome: undefined, isTold: false }
-])("a search does not cite a challenge whose run $what", ({ isTold, outcome }) =>
-  Effect.map(searchCounter({}, Effect.succeed(outcome)), (text) => {
-    assertMentions(text, "--latency 0")
-    assert.notInclude(text, "challenge")
-    assert.strictEqual(text.includes("--nemesis"), isTold)
-  })
+const challengeEndings = [
+  { what: "gets a wrong answer", outcome: outcomeOf(failure), facts: ["failed", "lost", "--rate 100"] },
+  { what: "crashes a node", outcome: outcomeOf({ ...failure, category: "crash" }), facts: ["failed", "--rate 100"] },
+  { what: "is in doubt", outcome: outcomeOf({ ...failure, isDoubtful: true }), facts: ["--rate 100", "lost", "may"] },
+  { what: "is too slow", outcome: outcomeOf(tooSlow), facts: ["final-read-failed", "--rate 100"] },
+  {
+    what: "has too few successes",
+    outcome: outcomeOf({ ...failure, kind: "unavailable: error", category: "availability" }),
+    facts: ["unavailable", "--rate 100"]
+  },
+  { what: "cannot be judged", outcome: { ...outcomeOf(), isInconclusive: true }, facts: ["--rate 100", "judged"] },
+  { what: "cannot be made", outcome: undefined, facts: ["--rate 100", "not be made"] }
+]
+
+it.effect.each(challengeEndings.flatMap((ending) => [false, true].map((isJson) => ({ ...ending, isJson }))))(
+  "a search reports a challenge's run that $what, and does not cite the challenge (JSON: $isJson)",
+  ({ facts, isJson, outcome }) =>
+    Effect.map(searchCounter({}, Effect.succeed(outcome), isJson), (text) => {
+      assertMentions(isJson ? JSON.parse(text).cause : text, "--latency 0", ...facts)
+      assert.notInclude(text, "challenge")
+    })
 )
 
-it.effect("a search does not wait for a challenge beyond its budget, and then does not cite it", () =>
+it.effect("a search does not wait for a challenge beyond its budget, says so, and does not cite it", () =>
   Effect.gen(function* () {
     const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
     const trial = (one: Script) =>
@@ -261,6 +303,7 @@ it.effect("a search does not wait for a challenge beyond its budget, and then do
     const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }) }
     yield* search({ trial }, Infinity, Effect.never, options, Effect.never)
     assert.notInclude((yield* TestConsole.logLines).join(), "challenge")
+    assertMentions((yield* TestConsole.logLines).join(), "--rate 100", "--budget")
   })
 )
 

@@ -4,6 +4,7 @@
 import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as Terminal from "../../../harness/report/Terminal.ts"
@@ -42,7 +43,7 @@ const formatFound = (
   { explanation, found }: Confirmed,
   command: string,
   isJson: boolean,
-  challengeNotes: ReadonlyArray<string>
+  challengeSentence: string | undefined
 ): string => {
   const { failure, hasRepeated = false, index, shrunk } = found
   const { ending, repeats, runs, smallest } = shrunk
@@ -54,7 +55,7 @@ const formatFound = (
       run: index + 1,
       seed,
       kind,
-      cause: explanation && [explanation.text, ...challengeNotes].join(" "),
+      cause: explanation && [explanation.text, ...Arr.fromNullishOr(challengeSentence)].join(" "),
       evidence,
       shrink_runs: runs,
       ending,
@@ -92,21 +93,22 @@ const formatOther = ({ failure, index }: FailedRun): string =>
     ...failure.evidence
   ].join("\n")
 
-/** Saves the script of a finding, and prints the finding. Returns the command that replays the script. */
-const printFinding = Effect.fnUntraced(function* <E, R>(
-  { folder, isJson, subject }: Context<E, R>,
-  finding: Confirmed,
-  challengeNotes: ReadonlyArray<string> = []
+/** Saves the script of the shrunk run, and returns the command that replays it. */
+const saveShrunk = <E, R>({ folder, subject }: Context<E, R>, { found: { shrunk } }: Confirmed) =>
+  Effect.map(writeScript(shrunk.smallest.script, folder), (file) => subject.replayCommand(file, shrunk.repeats))
+
+const printConfirmed = Effect.fnUntraced(function* (
+  { isJson }: Pick<Options, "isJson">,
+  confirmed: Confirmed,
+  command: string,
+  challengeSentence?: string
 ) {
-  const { found, isRealTime, state } = finding
-  const { repeats, smallest } = found.shrunk
-  const command = subject.replayCommand(yield* writeScript(smallest.script, folder), repeats)
-  yield* Console.log(formatFound(finding, command, isJson, challengeNotes))
+  const { found, isRealTime, state } = confirmed
+  yield* Console.log(formatFound(confirmed, command, isJson, challengeSentence))
   // In virtual time the next search finds the other failures again. In real time a race may not come back.
   const others = isRealTime ? state.failures : []
   for (const other of Arr.dedupeWith([found, ...others], (a, b) => isSame(a.failure, b.failure)).slice(1))
     yield* Console.error(formatOther(other))
-  return command
 })
 
 /** Prints what was tried. If a failure is unconfirmed, saves its script, and returns the text that describes it. */
@@ -132,31 +134,40 @@ export const reportInterrupted = Effect.fnUntraced(
       return
     }
     yield* Process.markFailed
-    yield* printFinding(context, { ...result, found })
+    const confirmed = { ...result, found }
+    yield* printConfirmed(context, confirmed, yield* saveShrunk(context, confirmed))
   },
   Effect.catch(({ message }) => Console.error(message))
 )
 
-/** The sentences on a run of a challenge's command. That may take minutes, so only JSON waits for it. */
-const tryChallenge = Effect.fnUntraced(function* <E, R>(
+/**
+ * Runs the command of the challenge, if the explanation has one. However that run ends, even by an interruption, `tell`
+ * is called once: with the sentence on the run, or with none if there is no challenge.
+ */
+const runChallenge = Effect.fnUntraced(function* <E, R, E2, R2>(
   { shrinkMs, subject }: Context<E, R>,
-  { explanation, isRealTime }: Result
+  { explanation, isRealTime }: Result,
+  tell: (sentence?: string) => Effect.Effect<void, E2, R2>
 ) {
   const challenge = explanation?.challenge
-  if (challenge === undefined || subject.runChallenge === undefined) return []
-  yield* Progress.showOrLogLine(Effect.succeed("running the command of the challenge"))
-  const outcome = yield* within(shrinkMs, subject.runChallenge(challenge))
-  return outcome === undefined ? [] : CauseText.formatChallenge(challenge, { ...outcome, isRealTime })
-}, Effect.scoped)
-
-const printChallenge = Effect.fnUntraced(function* <E, R>(
-  context: Context<E, R>,
-  result: Result,
-  log: typeof Console.log
-) {
-  for (const text of yield* tryChallenge(context, result))
-    yield* log(["", ...Terminal.wrap(text, Terminal.terminalWidth)].join("\n"))
+  if (challenge === undefined || subject.runChallenge === undefined) return yield* tell()
+  const run = Effect.map(subject.runChallenge(challenge), (outcome): CauseText.ChallengeEnding =>
+    outcome === undefined ? { _tag: "NotMade" } : { _tag: "Judged", ...outcome }
+  )
+  const endingOf = (exit: Exit.Exit<CauseText.ChallengeEnding | undefined>): CauseText.ChallengeEnding =>
+    Exit.isSuccess(exit)
+      ? (exit.value ?? { _tag: "OutOfTime", limitMs: shrinkMs })
+      : { _tag: Exit.hasInterrupts(exit) ? "Interrupted" : "NotMade" }
+  yield* Progress.showOrLogLine(Effect.succeed("running the command of the challenge")).pipe(
+    Effect.andThen(within(shrinkMs, run)),
+    Effect.scoped,
+    Effect.interruptible,
+    Effect.onExit((exit) => tell(CauseText.formatChallenge(challenge, endingOf(exit), isRealTime)))
+  )
 })
+
+const printParagraph = (log: typeof Console.log) => (text?: string) =>
+  text === undefined ? Effect.void : log(["", ...Terminal.wrap(text, Terminal.terminalWidth)].join("\n"))
 
 /** An error is printed only when the command ends. So if a challenge is still to run, the details go ahead of it. */
 const endWithoutResult = Effect.fnUntraced(function* <E, R>(
@@ -167,25 +178,46 @@ const endWithoutResult = Effect.fnUntraced(function* <E, R>(
 ) {
   if (result.explanation?.challenge === undefined) return yield* new Process.NoResult({ message: details })
   yield* Console.error(details)
-  yield* printChallenge(context, result, Console.error)
+  yield* runChallenge(context, result, printParagraph(Console.error))
   return yield* new Process.NoResult({ message: summary })
 })
 
-const reportFinding = Effect.fnUntraced(function* <E, R>(context: Context<E, R>, finding: Confirmed) {
-  const { folder, isJson, subject } = context
-  const challengeNotes = isJson
-    ? yield* Effect.onInterrupt(tryChallenge(context, finding), () => reportInterrupted(context, finding))
-    : []
-  const command = yield* printFinding(context, finding, challengeNotes)
-  if (folder !== undefined) {
-    const { script } = finding.found.shrunk.smallest
-    yield* subject.writeRun(script, folder, command)
-    // The run has written its own recording, which may spell out defaults.
-    yield* writeScript(script, folder)
-    yield* Console.error(`The page of the run: ${folder}/index.html`)
-  }
-  if (!isJson) yield* Effect.onInterrupt(printChallenge(context, finding, Console.log), () => Process.markFailed)
+/** Writes the HTML report and the other files of the shrunk run, if the user has named a folder. */
+const writeFiles = Effect.fnUntraced(function* <E, R>(
+  { folder, subject }: Context<E, R>,
+  { found }: Confirmed,
+  command: string
+) {
+  if (folder === undefined) return
+  const { script } = found.shrunk.smallest
+  // The run writes its own recording over the script, and that may spell out defaults.
+  const restoreScript = writeScript(script, folder)
+  yield* Effect.onInterrupt(Effect.interruptible(subject.writeRun(script, folder, command)), () =>
+    Effect.ignore(restoreScript)
+  )
+  yield* restoreScript
+  yield* Console.error(`The page of the run: ${folder}/index.html`)
 })
+
+/**
+ * Reports a confirmed failure exactly once: only the runs in between can be interrupted. The challenge may take
+ * minutes, so it comes last. JSON is one object that includes the challenge's sentence, so it has to wait for that.
+ */
+const reportConfirmed = Effect.fnUntraced(
+  function* <E, R>(context: Context<E, R>, confirmed: Confirmed) {
+    const command = yield* saveShrunk(context, confirmed)
+    const print = (challengeSentence?: string) => printConfirmed(context, confirmed, command, challengeSentence)
+    if (context.isJson) {
+      yield* Effect.onError(writeFiles(context, confirmed, command), () => print())
+      return yield* runChallenge(context, confirmed, print)
+    }
+    yield* print()
+    yield* writeFiles(context, confirmed, command)
+    yield* runChallenge(context, confirmed, printParagraph(Console.log))
+  },
+  Effect.uninterruptible,
+  Effect.onInterrupt(() => Process.markFailed)
+)
 
 /** Reports a search that has ended. Fails if a run went wrong, and otherwise returns what was tried. */
 export const report = Effect.fnUntraced(function* <E, R>(context: Context<E, R>, result: Result) {
@@ -203,7 +235,7 @@ export const report = Effect.fnUntraced(function* <E, R>(context: Context<E, R>,
     const details = [...CauseText.formatWhy(failure, explanation), ...(hint === undefined ? [] : [`hint: ${hint}`])]
     return yield* endWithoutResult(context, result, "a node does not start", details.join("\n"))
   }
-  yield* reportFinding(context, { ...result, found })
+  yield* reportConfirmed(context, { ...result, found })
   if (!failure.hasRun) return yield* new Process.NoResult({ message: "a node does not start" })
   return yield* new RunFailed({ message: "a run fails" })
 })
