@@ -73,14 +73,14 @@ const investigate = Effect.fnUntraced(function* <E, R>(
     return { ...result, found: { ...found, shrunk: { ...found.shrunk, ending } }, explanation } satisfies Confirmed
   }
 
-  const findingOf = (latest: Found): Confirmed => ({
+  const withFound = (latest: Found): Confirmed => ({
     ...result,
     found: latest,
     explanation: Explaining.explainIfKept(cause, latest)
   })
-  const shrunk = findingOf(
+  const shrunk = withFound(
     yield* Shrinking.shrink({ ...context, timeMs }, found, (partial) =>
-      observer.update("shrinking", findingOf(partial))
+      observer.update("shrinking", withFound(partial))
     )
   )
 

@@ -6,8 +6,8 @@ import { finalReadFailed } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import * as Terminal from "../report/Terminal.ts"
 import type { Challenge, Values } from "./Challenges.ts"
-import type { Cause, Condition } from "./Conditions.ts"
-import { toScenario } from "./Script.ts"
+import { type Cause, type Condition, valuesOf } from "./Conditions.ts"
+import { type Script, toScenario } from "./Script.ts"
 import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
 
 /** What is said about a failure beside its evidence. */
@@ -72,8 +72,22 @@ export const flagsOf = (challenge: Challenge): ReadonlyArray<string> => {
 const isWrongAnswer = (failure: Failure): boolean =>
   failure.category === "safety" || (failure.category === "convergence" && nameOf(failure) !== finalReadFailed)
 
-const formatCondition = ({ changed, condition, failing, passing }: Cause, failure: Failure): string => {
-  const [exposing, words] = [wordsFor(failing)[condition].text, wordsFor(passing)]
+/** A condition as a recorded script has it. Such a script has no rate, and may delay single messages instead of all. */
+const describeIn = (script: Script, condition: Condition): string => {
+  const values = valuesOf(script)
+  const { latency } = toScenario(script)
+  if (condition === "rate")
+    return `${plural(script.requests.length, "request", "requests")} in ${Math.ceil(values.time_limit) / 1000} s`
+  if (latency === 0 && (condition === "latency" || condition === "latency_dist"))
+    return `a message that is ${number(values.latency)} ms late`
+  return wordsFor({ ...values, latency, time_limit: Math.ceil(values.time_limit) })[condition].text
+}
+
+/** `shown` is the run whose evidence is printed. If shrinking has changed the condition, the sentence gives both. */
+const formatCondition = ({ changed, condition, failing, passing }: Cause, failure: Failure, shown: Failure): string => {
+  const [drawn, words] = [wordsFor(failing)[condition].text, wordsFor(passing)]
+  const shrunk = describeIn(shown.script, condition)
+  const exposing = shrunk === describeIn(failure.script, condition) ? drawn : `${shrunk} (${drawn} before shrinking)`
   const flags = changed.map((one) => words[one].flag).join(" ")
   const settings = `${changed.length === 1 ? words[condition].text : "other settings"} (${flags})`
   const run = `a run of ${passing.time_limit / 1000} s at ${words.rate.text}`
@@ -106,9 +120,12 @@ export const formatChallenge = (challenge: Challenge, ending: ChallengeEnding, i
     : otherRun(`went wrong with ${nameOf(failure)}, which a lack of time may explain`)
 }
 
-/** Names the condition of a failure. A run that passes does not excuse a wrong answer, so its evidence comes first. */
-export const explainCause = (cause: Cause, failure: Failure): Explanation => ({
-  text: formatCondition(cause, failure),
+/**
+ * Names the condition of a failure, beside the evidence of `shrunk`. A run that passes does not excuse a wrong answer,
+ * so its evidence comes first.
+ */
+export const explainCause = (cause: Cause, failure: Failure, shrunk: Failure = failure): Explanation => ({
+  text: formatCondition(cause, failure, shrunk),
   isFirst: !isWrongAnswer(failure),
   challenge: cause.challenge
 })

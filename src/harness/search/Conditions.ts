@@ -50,7 +50,7 @@ const differs = (one: Condition, run: Values, challenge: Values): boolean => {
 }
 
 /** The settings of a drawn or a shrunk script. */
-const valuesOf = (script: Script): Values => {
+export const valuesOf = (script: Script): Values => {
   const scenario = toScenario(script)
   return {
     ...scenario,

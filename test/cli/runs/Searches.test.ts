@@ -8,6 +8,7 @@ import * as TestConsole from "effect/testing/TestConsole"
 import { NotWritten } from "../../../src/cli/output/Folder.ts"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
+import { nodeIds } from "../../../src/harness/drivers/Scenario.ts"
 import { parse, type Script, toScenario } from "../../../src/harness/search/Script.ts"
 import type { Failure, Outcome, Trial } from "../../../src/harness/search/Trial.ts"
 import { assertMentions } from "../../Mentions.ts"
@@ -322,5 +323,17 @@ it.effect("a script that was never replayed is not said to repeat its failure", 
         : Effect.andThen(Deferred.succeed(isShrinking, undefined), Effect.never)
     yield* search({ trial }, Infinity, Deferred.await(isShrinking), { isJson: false })
     assert.notInclude((yield* TestConsole.logLines).join(), "repeats")
+  })
+)
+
+it.effect.each([false, true])("the condition that a search names is that of the shrunk run (JSON: %s)", (isJson) =>
+  Effect.gen(function* () {
+    const draw = ({ node_count = 2 }): Script => ({ ...script, workload: "g-counter", nodes: nodeIds(node_count) })
+    const trial = (one: Script) =>
+      Effect.succeed(outcomeOf(one.nodes.length < 3 ? { ...failure, script: one } : undefined))
+    const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }), isJson, shrinkMs: 60_000 }
+    const { saved } = yield* search({ trial }, Infinity, Effect.never, options)
+    assert.lengthOf(saved?.nodes ?? [], 1)
+    assertMentions((yield* TestConsole.logLines).join(), "fails with 1 node", "2 nodes", "--node-count 3")
   })
 )

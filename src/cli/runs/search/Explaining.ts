@@ -47,21 +47,24 @@ export const explainIfKept = (
   cause: Conditions.Cause | undefined,
   { failure, shrunk }: Found
 ): CauseText.Explanation | undefined =>
-  cause && Conditions.isIn(cause, shrunk.smallest.script) ? CauseText.explainCause(cause, failure) : undefined
+  cause && Conditions.isIn(cause, shrunk.smallest.script)
+    ? CauseText.explainCause(cause, failure, shrunk.smallest)
+    : undefined
 
 /** Explains a shrunk failure that has no explanation yet. `cause` is what was found before shrinking. */
 export const explainShrunk = Effect.fnUntraced(function* <E, R>(
   context: Context<E, R>,
-  finding: Confirmed,
+  confirmed: Confirmed,
   cause: Conditions.Cause | undefined
 ) {
-  if (finding.explanation !== undefined) return finding
-  const { found } = finding
+  if (confirmed.explanation !== undefined) return confirmed
+  const { found } = confirmed
   const { failure, shrunk } = found
   const remaining = cause && (yield* findCause(context, found, shrunk.smallest.script))
-  if (remaining !== undefined) return { ...finding, explanation: CauseText.explainCause(remaining, failure) }
+  if (remaining !== undefined)
+    return { ...confirmed, explanation: CauseText.explainCause(remaining, failure, shrunk.smallest) }
   const longerMs = yield* within(context.shrinkMs, Conditions.findSufficientQuiet(context.runner, shrunk))
   return longerMs === undefined
-    ? finding
-    : { ...finding, explanation: CauseText.explainSlowness(shrunk.smallest, longerMs) }
+    ? confirmed
+    : { ...confirmed, explanation: CauseText.explainSlowness(shrunk.smallest, longerMs) }
 })
