@@ -337,3 +337,27 @@ it.effect.each([false, true])("the condition that a search names is that of the 
     assertMentions((yield* TestConsole.logLines).join(), "fails with 1 node", "2 nodes", "--node-count 3")
   })
 )
+
+it.effect.each([false, true])("a search announces a confirmed failure while other runs go on (JSON: %s)", (isJson) =>
+  Effect.gen(function* () {
+    const seen: Array<string> = []
+    const lateFailure = Effect.gen(function* () {
+      yield* Effect.sleep(50)
+      seen.push((yield* TestConsole.errorLines).join())
+      return outcomeOf(failure)
+    })
+    const trial: Trial<never, never> = ({ seed }, monitor) =>
+      monitor === undefined || seed === 1 ? Effect.succeed(outcomeOf(failure)) : lateFailure
+    yield* search({ trial, guard: { trial, recheck: () => Effect.never } }, Infinity, Effect.never, { isJson })
+    assertMentions(seen[0], "run 2", "lost")
+    assert.lengthOf(yield* TestConsole.errorLines.pipe(Effect.map((all) => all.filter((one) => one === seen[0]))), 1)
+  })
+)
+
+it.effect.each([true, false])("a search announces a doubtful failure only if its replay confirms it: %s", (confirms) =>
+  Effect.gen(function* () {
+    const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true }))
+    yield* search({ trial, guard: { trial, recheck: () => Effect.succeed(confirms ? failure : undefined) } }, 60_000)
+    assert.strictEqual((yield* TestConsole.errorLines).join().includes("Ctrl-C"), confirms)
+  })
+)

@@ -1,13 +1,17 @@
 /**
  * The first phase of a search: makes runs until one has a confirmed failure, or the budget is spent.
  */
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import { nameOf } from "../../../harness/checker/Finding.ts"
 import { Unsupported } from "../../../harness/drivers/lockstep/Unsupported.ts"
 import * as Exploration from "../../../harness/search/Exploration.ts"
 import * as Lateness from "../../../harness/search/Lateness.ts"
 import * as Preference from "../../../harness/search/Preference.ts"
 import type { Script } from "../../../harness/search/Script.ts"
 import { dependsOnSize, isConfirmed, type Monitor } from "../../../harness/search/Trial.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Observer, Result } from "./Result.ts"
 import type { Options, Workers } from "./Subject.ts"
 
@@ -19,6 +23,9 @@ const resultOf = (state: Exploration.State, isRealTime: boolean): Result => {
   const found: Result["found"] = best && { ...best, shrunk: { smallest: best.failure, runs: 0, ending: "interrupted" } }
   return { state, isRealTime, found }
 }
+
+const formatConfirmed = ({ failure, index }: Preference.FailedRun): string =>
+  `confirmed a failure in run ${number(index + 1)}: ${nameOf(failure)}. Details follow; Ctrl-C shows them now.`
 
 /** Searches. `hasDiverged` says that the first run did not repeat, so that the nodes are not deterministic. */
 export const search = Effect.fnUntraced(function* <E, R>(
@@ -37,6 +44,11 @@ export const search = Effect.fnUntraced(function* <E, R>(
     hasDiverged ||= warning.length > 0
     return outcome
   })
+  // Other runs may be awaited for a minute after this, and explaining and shrinking take longer still.
+  const firstConfirmed = yield* Deferred.make<Preference.FailedRun>()
+  const announcing = yield* Effect.forkChild(
+    Effect.flatMap(Deferred.await(firstConfirmed), (run) => observer.print(formatConfirmed(run)))
+  )
   yield* Exploration.explore({
     run: (index, monitor) =>
       Lateness.runAndSettle(index === 0 ? trialOfFirst : trial, scriptOf(index), monitor, { isRealTime }),
@@ -56,6 +68,7 @@ export const search = Effect.fnUntraced(function* <E, R>(
       options.onProgress?.(state)
       result = resultOf(state, isRealTime)
       observer.update("searching", result)
+      if (result.found !== undefined) Deferred.doneUnsafe(firstConfirmed, Effect.succeed(result.found))
     }
   }).pipe(
     // A failure that was found stands, even if virtual time cannot make another run.
@@ -64,5 +77,6 @@ export const search = Effect.fnUntraced(function* <E, R>(
       () => Effect.void
     )
   )
+  yield* result.found === undefined ? Fiber.interrupt(announcing) : Fiber.join(announcing)
   return { result, hasDiverged }
 })
