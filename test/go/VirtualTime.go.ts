@@ -4,7 +4,7 @@
 import { execFileSync } from "node:child_process"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { afterAll, beforeAll, describe, it } from "@effect/vitest"
+import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { conformance, nodeFolder, runEcho } from "../harness/drivers/lockstep/Conformance.ts"
 import { assertMentions } from "../Mentions.ts"
@@ -41,6 +41,17 @@ describe("Go in lock-step", () => {
     Effect.map(runEcho(buildStatement(imported, statement)), ({ unsupported }) =>
       assertMentions(unsupported?.reason, name)
     )
+  )
+
+  it.live("a program that never waits is advised a native build, because plain test refuses WebAssembly", () =>
+    Effect.gen(function* () {
+      const program = buildStatement("os", "for os.Args != nil {}")
+      const { failures = [], unsupported } = yield* runEcho(program, { stepTimeoutMs: 2000 })
+      for (const text of [unsupported?.message, failures[0]?.text]) {
+        assertMentions(text, "never waits", "native build")
+        assert.notInclude(text, "--virtual-time")
+      }
+    })
   )
 
   it.live("an HTTP request is named, although the program ignores its error", () =>

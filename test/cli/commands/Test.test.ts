@@ -78,6 +78,8 @@ describe("a program of the wrong kind", () => {
   it.live.each([
     { command: "test", name: "node.wasm", content: "\0asm", use: "--virtual-time" },
     { command: "search --real-time", name: "node.wasm", content: "\0asm", use: "--virtual-time" },
+    { command: "test --virtual-time", name: "node.wasm", content: "\0asm", use: "native build" },
+    { command: "search", name: "node.wasm", content: "\0asm", use: "native build" },
     { command: "search", name: "main.go", content: "package main", use: "go build" },
     { command: "test", name: "node.jar", content: "PK", use: "java -- -jar" },
     { command: "test --lockstep -n a", name: "node.sh", content: "#!/bin/sh\nexit 1", use: "leave it out" },

@@ -13,6 +13,7 @@ import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as ChildProcesses from "./ChildProcesses.ts"
 import { detect, headBytes, Kind, nativeAdvice } from "./Kind.ts"
+import type { Launch } from "./SteppedProcess.ts"
 import { Unsupported } from "./Unsupported.ts"
 
 /** The program to run. */
@@ -114,6 +115,15 @@ const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) 
   return command
 })
 
+/** Marks the processes and the errors as those of WebAssembly, so that nobody is advised to try it in real time. */
+const launchWebAssembly = (options: Options, shims: string) =>
+  Effect.mapBoth(Effect.flatMap(go(options, shims), ChildProcesses.make), {
+    onSuccess:
+      (launch): Launch =>
+      (launchOptions) => ({ ...launch(launchOptions), isWebAssembly: true }),
+    onFailure: ({ advice, reason, subject }) => new Unsupported({ subject, reason, advice, isWebAssembly: true })
+  })
+
 const readHead = (file: string) =>
   FileSystem.FileSystem.use((fs) => Stream.runCollect(fs.stream(file, { bytesToRead: headBytes }))).pipe(
     Effect.map((chunks) => Buffer.concat(chunks).toString("latin1"))
@@ -130,7 +140,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   return yield* Kind.$match(detect(file, args, head.success), {
     Node: () => ChildProcesses.make(node(options, shims)),
     Python: ({ interpreter }) => Effect.flatMap(python(options, shims, interpreter), ChildProcesses.make),
-    WebAssembly: () => Effect.flatMap(go(options, shims), ChildProcesses.make),
+    WebAssembly: () => launchWebAssembly(options, shims),
     Unsupported: ({ advice, reason }) => Effect.fail(new Unsupported({ subject: file, reason, advice }))
   })
 })

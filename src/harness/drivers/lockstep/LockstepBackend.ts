@@ -100,7 +100,7 @@ export const make = Effect.fnUntraced(function* (
         reportOnce(() => diagnostics.fail(node, reason, cause))
       },
       onUnsupported: (why) => {
-        const unsupported = new Unsupported({ subject: node, ...why })
+        const unsupported = new Unsupported({ subject: node, ...why, isWebAssembly: process.isWebAssembly })
         reportOnce(() => {
           diagnostics.cannotRun(node, unsupported.predicate)
           onUnsupported(unsupported)

@@ -21,6 +21,8 @@ export interface SteppedProcess {
   readonly kill: () => void
   /** Waits until the process has ended and its log is complete. */
   readonly ended: Effect.Effect<void>
+  /** Whether it runs WebAssembly. Default: false. */
+  readonly isWebAssembly?: boolean
 }
 
 /** What a process is started with. */
