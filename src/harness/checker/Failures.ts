@@ -3,34 +3,22 @@
  * decode, violates no rule of the checker. So the verdict has to report these failures separately.
  */
 import * as Arr from "effect/Array"
-import { type History, left, type Operation } from "../history/History.ts"
+import type { History, Operation, OperationCause } from "../history/History.ts"
+import { causeOf, isTimedOut } from "../history/OperationCause.ts"
 import * as Unanswered from "../history/Unanswered.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
 import * as Finding from "./Finding.ts"
 
-/** Why an operation did not succeed. A client crash is part of some workloads, and sends no request. */
-export type Cause = "timeout" | "error" | "malformed-reply" | "client-crash"
-
-/** The reasons that clients give for a reply of the wrong type, or with the wrong fields. */
-const malformedReply = /^(answered with |\w+_ok: )/
-
-/** Classifies an operation that did not succeed. */
-export const causeOf = ({ reason = "" }: Operation): Cause => {
-  if (reason === Unanswered.timedOut) return "timeout"
-  if (reason === left) return "client-crash"
-  return malformedReply.test(reason) ? "malformed-reply" : "error"
-}
-
 /** Whether a node was asked anything. A client that leaves on purpose is an operation too, but sends nothing. */
-export const isRequest = ({ reason }: Operation): boolean => reason !== left
+export const isRequest = (operation: Operation): boolean => causeOf(operation) !== "client-crash"
 
 const ms = (time: number): string => `${Words.number(time)} ms`
 
 /** Describes an operation that did not succeed as #1: its node, its time and its cause. */
 export const describe = (operation: Operation): string => {
   const { completed, f, invoked, node, reason } = operation
-  const outcome: Record<Cause, string> = {
+  const outcome: Record<OperationCause, string> = {
     timeout: `got no reply within ${ms(completed - invoked)}`,
     error: `got an error: ${reason}`,
     "malformed-reply": `got a malformed reply: ${reason}`,
@@ -141,7 +129,7 @@ export const findMalformedReplies = (operations: ReadonlyArray<Operation>): Read
 /** Finds the nodes that answered no request while others did. That violates no rule of Maelstrom's. */
 export const findUnresponsiveNodes = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> => {
   const requests = operations.filter(isRequest)
-  const answering = new Set(requests.flatMap(({ node, reason }) => (reason === Unanswered.timedOut ? [] : [node])))
+  const answering = new Set(requests.flatMap((one) => (isTimedOut(one) ? [] : [one.node])))
   const unanswered = answering.size === 0 ? [] : requests.filter(({ node }) => !answering.has(node))
   const names = Words.shortList([...new Set(unanswered.map(({ node }) => node))])
   return Finding.report(

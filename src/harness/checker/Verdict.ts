@@ -24,7 +24,7 @@ import {
   type Operation,
   type Transmission
 } from "../history/History.ts"
-import { timedOut } from "../history/Unanswered.ts"
+import { isTimedOut } from "../history/OperationCause.ts"
 import { number } from "../../node/text/Words.ts"
 
 export type { Category, Finding, OperationRef } from "./Finding.ts"
@@ -273,7 +273,7 @@ const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: Histo
   const asked = new Set(operations.map(({ node }) => node))
   const broken = [...failures, ...silences]
   // Nodes that wait for a broken node time out too, and their logs would hide its log.
-  const causes = broken.length > 0 ? broken : operations.filter(({ reason }) => reason === timedOut)
+  const causes = broken.length > 0 ? broken : operations.filter(isTimedOut)
   const inTrouble = new Set(causes.map(({ node }) => node))
   const suspects = nodes.filter((node) => inTrouble.has(node) || (asked.has(node) && !answered.has(node)))
   return { logs: Object.fromEntries(suspects.map((node) => [node, logs[node] ?? []])) }

@@ -11,7 +11,7 @@ import type { RawBody } from "../../node/protocol/Wire.ts"
 import { lagOf } from "../checker/Lag.ts"
 import type { History, Operation, Recovery } from "../history/History.ts"
 import { bodyOf } from "../history/Transmissions.ts"
-import { timedOut } from "../history/Unanswered.ts"
+import { isTimedOut } from "../history/OperationCause.ts"
 import type { Session, Workload } from "../workload/Workload.ts"
 import type { Tap } from "../world/network/Network.ts"
 import type { Time } from "../world/time/Time.ts"
@@ -147,10 +147,10 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
       },
       learn: (operation) => {
         if (isProbing) {
-          if (operation.reason === timedOut) lateReplies.set(operation.client, undefined)
+          if (isTimedOut(operation)) lateReplies.set(operation.client, undefined)
           return void probed.add(operation)
         }
-        if (operation.reason === timedOut && !operation.final) abandoned.add(operation.client)
+        if (isTimedOut(operation) && !operation.final) abandoned.add(operation.client)
         session.learn(operation)
       }
     },

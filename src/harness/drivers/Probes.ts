@@ -11,7 +11,7 @@ import type { RawBody } from "../../node/protocol/Wire.ts"
 import * as ExpectedErrors from "../checker/ExpectedErrors.ts"
 import { survivors } from "../faults/Fault.ts"
 import { betweenServers, type History, type Operation } from "../history/History.ts"
-import { timedOut } from "../history/Unanswered.ts"
+import { isTimedOut } from "../history/OperationCause.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
 import type { AskedWithin } from "../world/clients/Clients.ts"
 import type { Time } from "../world/time/Time.ts"
@@ -49,9 +49,7 @@ export const choose = <Op extends Operation>(
     return last
   }
   const unanswered = new Map(
-    operations
-      .filter(({ node, reason }) => reason === timedOut && nodes.includes(node))
-      .map((one) => [`${one.f} ${one.node}`, one])
+    operations.filter((one) => isTimedOut(one) && nodes.includes(one.node)).map((one) => [`${one.f} ${one.node}`, one])
   )
   return [
     ...nodes.flatMap((node) => [...lastOfType].map(([type, last]) => ({ node, type, draw: () => drawLike(last) }))),

@@ -44,14 +44,40 @@ export interface Invocation<Request extends Tagged> {
 }
 
 /**
- * The completion of an operation: a reply, or the reason why there is none.
+ * Why an operation did not succeed:
+ *
+ * - `timeout`: the client got no reply in time.
+ * - `error`: the node replied with an error.
+ * - `malformed-reply`: the reply had the wrong type or the wrong fields.
+ * - `client-crash`: the client crashed on purpose, as some workloads demand, and sent no request.
+ *
+ * @category models
+ * @since 0.8.0
+ */
+export type OperationCause = "timeout" | "error" | "malformed-reply" | "client-crash"
+
+/**
+ * The completion of an operation: a reply, or the reason why there is none. The `reason` is for people, and may be the
+ * text of a node's error. Programs should read the `cause`. If that is absent, as in Jepsen's histories, checkers infer
+ * it from the `reason`.
  *
  * @category models
  * @since 0.1.0
  */
 export type Outcome<Reply> =
-  | { readonly ending: "ok"; readonly reply: Reply; readonly reason: undefined }
-  | { readonly ending: Exclude<Ending, "ok">; readonly reply: undefined; readonly reason: string }
+  | {
+      readonly ending: "ok"
+      readonly reply: Reply
+      readonly reason: undefined
+      /** Never set by a run, and ignored. It is allowed so that a copy of any operation can be given this ending. */
+      readonly cause?: OperationCause | undefined
+    }
+  | {
+      readonly ending: Exclude<Ending, "ok">
+      readonly reply: undefined
+      readonly reason: string
+      readonly cause?: OperationCause | undefined
+    }
 
 /**
  * The `reason` of an operation in which the client crashed on purpose instead of sending a request.

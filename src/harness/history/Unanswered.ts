@@ -4,10 +4,8 @@
 import { print } from "../../node/protocol/JsonText.ts"
 import { keepDigits } from "../../node/protocol/Literals.ts"
 import type { History, Operation, Transmission } from "./History.ts"
+import { isTimedOut } from "./OperationCause.ts"
 import { bodyOf } from "./Transmissions.ts"
-
-/** The `reason` of an operation that timed out. */
-export const timedOut = "no answer in time"
 
 /** Ids are compared digit by digit, because a node may have written `1.0` for `1`. */
 const exactBodyOf = ({ text }: Transmission) => bodyOf({ text: keepDigits(text) })
@@ -54,9 +52,7 @@ export const firstLateReply = ({
   operations,
   transmissions
 }: Pick<History, "operations" | "transmissions">): { request: Transmission; answer: Transmission } | undefined => {
-  const timeouts = new Map(
-    operations.flatMap(({ client, completed, reason }) => (reason === timedOut ? [[client, completed]] : []))
-  )
+  const timeouts = new Map(operations.filter(isTimedOut).map(({ client, completed }) => [client, completed]))
   // A client sends nothing after a timeout, so its last request is the one that timed out.
   const requests = new Map(transmissions.filter(({ src }) => timeouts.has(src)).map((one) => [one.src, one]))
   for (const answer of transmissions) {

@@ -5,6 +5,7 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../node/protocol/Issue.ts"
+import { operationCauses } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import { clientOf, type Collector, Process, type Recorded, Time } from "./Format.ts"
 import { Invalid } from "./Invalid.ts"
@@ -23,7 +24,9 @@ const Line = Schema.Struct({
   completed: Time,
   ending: Schema.Literals(["ok", "fail", "info"]),
   reply: Schema.optionalKey(Schema.NullOr(Fields)),
-  reason: Schema.optionalKey(Schema.String)
+  reason: Schema.optionalKey(Schema.String),
+  /** Other programs may use a field of this name for something else, so an unknown value is ignored. */
+  cause: Schema.optionalKey(Schema.Unknown)
 })
 
 const decodeLine = Schema.decodeUnknownResult(Line)
@@ -54,7 +57,8 @@ export const decode = (fields: unknown, readTime = Numbers.makeTimeReader()): Re
     request: { type: line.f, ...line.request },
     ending: line.ending,
     reply: line.reply ?? undefined,
-    reason: line.reason ?? (Predicate.isString(text) ? text : undefined)
+    reason: line.reason ?? (Predicate.isString(text) ? text : undefined),
+    cause: operationCauses.find((known) => known === line.cause)
   })
 }
 

@@ -12,14 +12,22 @@ import { constFalse, constTrue, constVoid } from "effect/Function"
 import * as Predicate from "effect/Predicate"
 import type * as Random from "effect/Random"
 import * as Result from "effect/Result"
-import { type Ending, type History, type Invocation, left, type Operation, type Outcome } from "../history/History.ts"
+import {
+  type Ending,
+  type History,
+  type Invocation,
+  left,
+  type Operation,
+  type OperationCause,
+  type Outcome
+} from "../history/History.ts"
 import type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 import type { Checker, Judgement } from "../checker/Verdict.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
-import { timedOut } from "../history/Unanswered.ts"
+import { timedOut } from "../history/OperationCause.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
@@ -49,6 +57,12 @@ export interface Saved extends Circumstances {
   readonly reply: RawBody | undefined
   /** Why there is no reply. */
   readonly reason: string | undefined
+  /**
+   * The same as a typed value. Default: it is inferred from `reason`.
+   *
+   * @since 0.8.0
+   */
+  readonly cause?: OperationCause | undefined
 }
 
 /**
@@ -201,22 +215,24 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   const type = Message.typeOf(requestSchema)
   const replyType = Message.typeOf(replySchema)
   const decode = Compiled.decode(replySchema, { onExcessProperty: "error" })
-  const failed = (reason: string, code?: unknown): Outcome<Reply> => ({
+  const failed = (cause: OperationCause, reason: string, code?: unknown): Outcome<Reply> => ({
     ending: isDefiniteFailure(code) ? "fail" : "info",
     reply: undefined,
-    reason
+    reason,
+    cause
   })
+  const malformed = (reason: string): Outcome<Reply> => failed("malformed-reply", reason)
   const outcome = (raw: RawBody | undefined): Outcome<Reply> => {
-    if (raw === undefined) return failed(timedOut)
+    if (raw === undefined) return failed("timeout", timedOut)
     if (raw["type"] === "error") {
-      return failed(Predicate.isString(raw["text"]) ? raw["text"] : "error", raw["code"])
+      return failed("error", Predicate.isString(raw["text"]) ? raw["text"] : "error", raw["code"])
     }
-    if (raw["type"] !== replyType) return failed(`answered with ${String(raw["type"])} instead of ${replyType}`)
+    if (raw["type"] !== replyType) return malformed(`answered with ${String(raw["type"])} instead of ${replyType}`)
     const { in_reply_to: _, msg_id = 0, ...fields } = raw
-    if (!Number.isInteger(msg_id)) return failed(`${replyType}: msg_id: must be an integer`)
+    if (!Number.isInteger(msg_id)) return malformed(`${replyType}: msg_id: must be an integer`)
     const reply = decode(fields)
     return reply instanceof Compiled.DecodeFailure
-      ? failed(`${replyType}: ${Issue.format(reply.issue)}`)
+      ? malformed(`${replyType}: ${Issue.format(reply.issue)}`)
       : { ending: "ok", reply, reason: undefined }
   }
   const isRequest = (body: Message.Tagged): body is Request => body.type === type
@@ -237,16 +253,16 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
         const second = begun.ending === "ok" ? follow(begun.reply) : undefined
         if (second === undefined) return undefined
         return asked(second.body, (answer, context) => {
-          const { ending, reason } = second.conclude(context, answer)
-          return ending === "ok" ? begun : { ending, reply: undefined, reason }
+          const { cause, ending, reason } = second.conclude(context, answer)
+          return ending === "ok" ? begun : { ending, reply: undefined, reason, cause }
         })
       }
     }
   }
   return {
     ask: (request) => (isRequest(request) ? ask(request) : undefined),
-    restore: makeRestore<Request, Reply>(requestSchema, isQuery, ({ ending, reason = "no answer", reply }) => {
-      if (ending !== "ok") return Result.succeed({ ending, reply: undefined, reason })
+    restore: makeRestore<Request, Reply>(requestSchema, isQuery, ({ cause, ending, reason = "no answer", reply }) => {
+      if (ending !== "ok") return Result.succeed({ ending, reply: undefined, reason, ...(cause && { cause }) })
       const decoded = decode({ ...reply, type: replyType })
       return decoded instanceof Compiled.DecodeFailure
         ? Result.fail(Issue.format(decoded.issue, ["reply"]))
@@ -295,6 +311,8 @@ export const query = <Request extends Message.Tagged, Reply extends Message.Tagg
   reply: Message.MessageSchema<Reply>
 ): Call<Operation<Request, Reply>> => call(request, reply, querying)
 
+const clientCrash = { ending: "info", reply: undefined, reason: left, cause: "client-crash" } as const
+
 /**
  * A client crash: the client sends nothing and loses its state, and a new client replaces it.
  *
@@ -311,18 +329,11 @@ export const leave = <Request extends Message.Tagged>(
       isRequest(request)
         ? {
             body: Compiled.encode(schema)(request),
-            conclude: (context) =>
-              Object.assign(invocation(request, true, context), {
-                ending: "info",
-                reply: undefined,
-                reason: left
-              } as const),
+            conclude: (context) => Object.assign(invocation(request, true, context), clientCrash),
             leaves: true
           }
         : undefined,
-    restore: makeRestore<Request, never>(schema, true, () =>
-      Result.succeed({ ending: "info", reply: undefined, reason: left })
-    )
+    restore: makeRestore<Request, never>(schema, true, () => Result.succeed(clientCrash))
   }
 }
 

@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Verdict from "../../../src/harness/checker/Verdict.ts"
 import type { History, Operation } from "../../../src/harness/history/History.ts"
-import { timedOut } from "../../../src/harness/history/Unanswered.ts"
+import { timedOut } from "../../../src/harness/history/OperationCause.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const asked = {

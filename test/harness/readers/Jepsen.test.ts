@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { timedOut } from "../../../src/harness/history/Unanswered.ts"
+import { timedOut } from "../../../src/harness/history/OperationCause.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { event, maelstromHistory, ok, read } from "./Fixtures.ts"
 

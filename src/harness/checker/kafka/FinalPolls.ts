@@ -7,6 +7,7 @@
 import { number, plural } from "../../../node/text/Words.ts"
 import type { Operation } from "../../history/History.ts"
 import type { Anomaly } from "../Anomaly.ts"
+import { causeOf } from "../../history/OperationCause.ts"
 import * as Failures from "../Failures.ts"
 import * as Finding from "../Finding.ts"
 import type { LogOperation, Poll } from "./LogOrder.ts"
@@ -47,7 +48,7 @@ export const toUnseen = ({ send, what }: Unreached): Anomaly => ({
 
 /** Reports the final polls, if they have left messages unread. The finding counts the messages. */
 export const report = (poll: Poll, unreached: ReadonlyArray<Unreached>): ReadonlyArray<Finding.Finding> => {
-  const cause = poll.ending === "ok" ? "timeout" : Failures.causeOf(poll)
+  const cause = poll.ending === "ok" ? "timeout" : causeOf(poll)
   const why =
     poll.ending === "ok"
       ? `#1, the slowest, took ${number(durationMs(poll))} ms at ${poll.node}, ` +

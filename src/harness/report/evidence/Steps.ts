@@ -3,7 +3,7 @@
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { abbreviate } from "../../../node/text/Words.ts"
-import { causeOf } from "../../checker/Failures.ts"
+import { causeOf } from "../../history/OperationCause.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, Transmission } from "../../history/History.ts"
 import { shorten } from "../PlainText.ts"

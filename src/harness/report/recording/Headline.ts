@@ -2,7 +2,9 @@
  * The headline of a run, in a sentence or two: its worst fault and its outcome.
  */
 import * as Record from "effect/Record"
-import { type Cause, causeOf, isRequest } from "../../checker/Failures.ts"
+import { isRequest } from "../../checker/Failures.ts"
+import type { OperationCause } from "../../history/History.ts"
+import { causeOf } from "../../history/OperationCause.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { isDisturbed } from "../../checker/propagation/Trace.ts"
 import * as Report from "../../checker/Report.ts"
@@ -106,7 +108,7 @@ const describeRecovery = (recording: Recording, { period }: WorstFault, faults: 
   return `Every node had everything ${formatDuration(convergedMs - period.to)} after that${isDisturbed(period, faults, convergedMs) ? ", with other faults meanwhile" : ""}.`
 }
 
-const causeWords: Record<Exclude<Cause, "client-crash">, string> = {
+const causeWords: Record<Exclude<OperationCause, "client-crash">, string> = {
   error: "got an error",
   timeout: "got no reply",
   "malformed-reply": "got a malformed reply"

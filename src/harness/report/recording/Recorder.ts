@@ -9,7 +9,7 @@ import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type Operation, type Transmission } from "../../history/History.ts"
 import { endedAt } from "../../history/Transmissions.ts"
-import { timedOut } from "../../history/Unanswered.ts"
+import { isTimedOut } from "../../history/OperationCause.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
 import { shorten } from "../PlainText.ts"
@@ -145,7 +145,7 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
     from: micros(one.invoked),
     to: micros(one.completed),
     reason: one.reason === undefined ? -1 : reasons.intern(shorten(one.reason, maxReasonChars)),
-    isTimedOut: one.reason === timedOut,
+    isTimedOut: isTimedOut(one),
     content: Anomaly.formatContent(one)
   })
   const recording = withDeliveries({

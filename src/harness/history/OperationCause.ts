@@ -1,0 +1,33 @@
+/**
+ * Why an operation did not succeed. Code that depends on that asks here, and never looks at the operation's `reason`,
+ * which may be any text that a node has put into an error.
+ */
+import { left, type Operation, type OperationCause } from "./History.ts"
+
+/** All causes, for the schema of a saved history. */
+export const operationCauses = [
+  "timeout",
+  "error",
+  "malformed-reply",
+  "client-crash"
+] as const satisfies ReadonlyArray<OperationCause>
+
+/** The `reason` of an operation that timed out. */
+export const timedOut = "no answer in time"
+
+/** The reasons that clients give for a reply of the wrong type, or with the wrong fields. */
+const malformedReply = /^(answered with |\w+_ok: )/
+
+/** Histories of Jepsen, of earlier versions and of users' own calls may have a reason alone. */
+const inferCause = (reason: string): OperationCause => {
+  if (reason === timedOut) return "timeout"
+  if (reason === left) return "client-crash"
+  return malformedReply.test(reason) ? "malformed-reply" : "error"
+}
+
+/** The cause of an operation that did not succeed. */
+export const causeOf = ({ cause, ending, reason = "" }: Operation): OperationCause =>
+  (ending === "ok" ? undefined : cause) ?? inferCause(reason)
+
+/** Whether the client got no reply in time. */
+export const isTimedOut = (operation: Operation): boolean => causeOf(operation) === "timeout"
