@@ -134,7 +134,10 @@ export interface Unchecked {
   readonly assess: () => Report.Report<Driver.Scenario>
 }
 
-/** Like {@link run}, but leaves the check to the caller. That of a broadcast run also tells how values propagated, if the messages show it. */
+/**
+ * Like {@link run}, but leaves the check to the caller. The check of a broadcast run also tells how values propagated,
+ * if the messages show it.
+ */
 export const runUnchecked = (program: Program, spec: Run, observers: Observers) =>
   spec.workload === "broadcast"
     ? Effect.map(historyOf(program, spec, broadcast, observers), (history): Unchecked => ({

@@ -67,7 +67,10 @@ export const valuesOf = (script: Script): Values => {
 const isFixed = (name: Condition, fixed: Fixed): boolean =>
   fixed[name] !== undefined || (fixed.concurrency !== undefined && (name === "node_count" || name === "clientsPerNode"))
 
-/** Gives these conditions the values of a challenge. At a lower rate the run lasts longer, so that it keeps its requests if it can. */
+/**
+ * Gives these conditions the values of a challenge. At a lower rate the run lasts longer, so that it keeps its requests
+ * if it can.
+ */
 const takeBack = (some: ReadonlyArray<Condition>, run: Values, challenge: Values, fixed: Fixed): Fixed => {
   const time_limit = Math.min(challenge.time_limit, Math.ceil((run.time_limit * run.rate) / challenge.rate))
   return { ...(some.includes("rate") && { time_limit }), ...fixed, ...Struct.pick(challenge, some) }

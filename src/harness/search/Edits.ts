@@ -1,5 +1,6 @@
 /**
- * Edits of a script. None that is kept shortens the quiet period or moves a fault into it, so correct nodes pass the result.
+ * Edits of a script. None that is kept shortens the quiet period or moves a fault into it, so correct nodes pass the
+ * result.
  */
 import * as Struct from "effect/Struct"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -53,7 +54,10 @@ export const withQuiet = (script: Script, quietMs: number): Script => {
   }
 }
 
-/** In real time, candidates wait no longer for their nodes than Maelstrom does. A result is confirmed with the full waits. */
+/**
+ * In real time, candidates wait no longer for their nodes than Maelstrom does. A result is confirmed with the full
+ * waits.
+ */
 export const shortenWaits = (script: Script): Script => {
   const { convergence_timeout, liveness_timeout } = script
   const quiet = Math.min(toScenario(script).quiet, Scenario.defaults.quiet)
@@ -91,8 +95,9 @@ export const excerpt = (script: Script, requests: Script["requests"]): Script =>
   truncate(keepRequests(script, requests), Math.ceil(requests.at(-1)?.at ?? 0) + excerptTailMs)
 
 /**
- * Makes faults last for the whole workload, and `loss` and `duplicate` hit every message. It then no longer matters just when a
- * message is sent. If the script demands availability, `loss` stays as it is: correct nodes may need some messages for that.
+ * Makes faults last for the whole workload, and `loss` and `duplicate` hit every message. It then no longer matters
+ * just when a message is sent. If the script demands availability, `loss` stays as it is: correct nodes may need some
+ * messages for that.
  */
 export const saturate = (script: Script, faults: Script["faults"]): Script => {
   const time_limit = Math.max(durationOf(script), Math.ceil(script.requests.at(-1)?.at ?? 0) + excerptTailMs)
@@ -152,8 +157,8 @@ export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault
 }
 
 /**
- * Removes the other nodes, with their requests. The rest take the first names, because programs compute with the numbers in
- * them, and keep their randomness.
+ * Removes the other nodes, with their requests. The rest take the first names, because programs compute with the
+ * numbers in them, and keep their randomness.
  */
 export const keepNodes = (script: Script, kept: ReadonlyArray<NodeId>): Script => {
   const nodes = script.random_names === true ? kept : script.nodes.slice(0, kept.length)
@@ -187,7 +192,10 @@ export const renumberClients = (script: Script): Script => {
   return { ...Struct.omit(script, ["concurrency"]), requests }
 }
 
-/** Sends all requests at the time of the first. With `addsClients`, each gets a client of its own, so that none waits for another. */
+/**
+ * Sends all requests at the time of the first. With `addsClients`, each gets a client of its own, so that none waits
+ * for another.
+ */
 export const collide = (script: Script, addsClients: boolean): Script => {
   const { at = 0 } = script.requests[0] ?? {}
   const requests = script.requests.map((request, index) => ({

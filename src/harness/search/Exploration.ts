@@ -1,7 +1,8 @@
 /**
  * Tries one run after another, several at a time, until one fails or the budget is spent.
  *
- * No failure is passed over. A run that is stopped is judged as far as it got, and one that has gone wrong outlasts the budget.
+ * No failure is ignored. If a run is stopped, the part that was made is judged. A run with a suspected failure may go
+ * on after the budget is spent.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
@@ -10,7 +11,10 @@ import * as Caveats from "./Caveats.ts"
 import { earliest, type FailedRun, type Preference } from "./Preference.ts"
 import { type Failure, isConfirmed, isSame, type Monitor, type Outcome } from "./Trial.ts"
 
-/** No run begins after this many, or when the time is over. Settling the runs that have gone wrong may take as long again. */
+/**
+ * No run begins after this many, or when the time is over. Settling the runs that have gone wrong may take as long
+ * again.
+ */
 export interface Budget {
   readonly runs: number
   readonly timeMs: number
@@ -24,8 +28,8 @@ export const within = <A, E, R>(timeMs: number, effect: Effect.Effect<A, E, R>):
       ? Effect.undefined
       : Effect.timeoutOrElse(effect, { duration: timeMs, orElse: () => Effect.undefined })
 
-// Literals of `Tally` that were written for earlier versions lack fields that later programs read as numbers. Only `any` allows both:
-// every other type of an optional field is read with `undefined`.
+// Literals of `Tally` that were written for earlier versions lack fields that later programs read as numbers. Only
+// `any` allows both: every other type of an optional field is read with `undefined`.
 // oxlint-disable-next-line typescript/no-explicit-any -- see above
 type OptionalCount = any
 
@@ -139,10 +143,15 @@ export interface Options<E, R> {
   readonly run: (index: number, monitor: Monitor) => Effect.Effect<Outcome, E, R>
   /** Chooses among the failures of concurrent runs. Default: the earliest run. */
   readonly preference?: Preference | undefined
-  /** For real time: replays a run whose failure is in doubt, while no other runs. Returns the failure that confirms it. */
+  /**
+   * For real time: replays a run whose failure is in doubt, while no other runs. Returns the failure that confirms it.
+   */
   readonly recheck?: ((doubted: FailedRun) => Effect.Effect<Failure | undefined, E, R>) | undefined
   readonly budget: Budget
-  /** For virtual time, in which some nodes compute for minutes: the share of the budget that a run may take. Default: all. */
+  /**
+   * For virtual time, in which some nodes compute for minutes: the share of the budget that a run may take. Default:
+   * all.
+   */
   readonly maxBudgetShare?: number | undefined
   readonly concurrency: number
   /** The state of an earlier exploration to continue. Its unfinished runs begin again. Default: none. */
@@ -163,7 +172,10 @@ type Status =
   | { readonly _tag: "Running"; readonly getPartialOutcome?: () => Outcome }
   /** It had shown nothing wrong, and may begin again. */
   | { readonly _tag: "Stopped" }
-  /** An open failure halts the search: it is confirmed, or awaits its recheck. Any other stays in doubt, and is only reported. */
+  /**
+   * An open failure halts the search: it is confirmed, or awaits its recheck. Any other stays in doubt, and is only
+   * reported.
+   */
   | { readonly _tag: "Failed"; readonly failure: Failure; readonly isOpen: boolean }
 
 /** Makes the run of each index, from 0. */

@@ -1,11 +1,12 @@
 /**
  * Tells a node that is late from one that is wrong.
  *
- * A run with a `convergence_timeout` repeats its final reads, and they may become right for two reasons: the nodes had a
- * backlog, or the reads themselves cured a stale copy. Only the first is innocent. So such a run is made again, with a quiet
- * period that is ample for the backlog, a single round of reads, and a seq-kv that is never fresh by chance.
+ * A run with a `convergence_timeout` repeats its final reads, and they may become right for two reasons: the nodes had
+ * a backlog, or the reads themselves cured a stale copy. Only the first is innocent. So such a run is made again, with
+ * a quiet period that is ample for the backlog, a single round of reads, and a seq-kv that is never fresh by chance.
  *
- * This can clear a failure, but never confirms one: a replay that fails counts as any other run does, with its own doubts.
+ * This can clear a failure, but never confirms one: a replay that fails counts as any other run does, with its own
+ * doubts.
  */
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
@@ -14,7 +15,10 @@ import { withQuiet } from "./Edits.ts"
 import { type Script, toScenario } from "./Script.ts"
 import { type Monitor, type Outcome, realTimeReplays, type Trial } from "./Trial.ts"
 
-/** Replays a run that may have been late. Returns a replay that fails, a pass that clears the run, or else `first` in doubt. */
+/**
+ * Replays a run that may have been late. Returns a replay that fails, a pass that clears the run, or else `first` in
+ * doubt.
+ */
 export const settle = Effect.fnUntraced(function* <E, R>(
   trial: Trial<E, R>,
   script: Script,
@@ -44,7 +48,8 @@ export const settle = Effect.fnUntraced(function* <E, R>(
     const last = outcomes.at(-1) ?? first
     if (last.failure === undefined) {
       if (outcomes.some(({ isInconclusive }) => isInconclusive)) return first
-      // A rare race passes with any quiet period. Unless the nodes were seen to catch up, the short one must fail again.
+      // A rare race passes with any quiet period. Unless the nodes were seen to catch up, the short one must fail
+      // again.
       const control = isRealTime && !hasCaughtUp ? yield* trial(script) : first
       if (control.failure === undefined) return first
       return control.lateness === undefined ? control : { ...last, lateness, overload: first.overload ?? last.overload }

@@ -1,8 +1,9 @@
 /**
  * Keeps the load of the machine out of the verdicts of a search in real time.
  *
- * A run is admitted only while the machine has room for it. That is an estimate, so a failure that load may explain is doubted.
- * Its run is then replayed alone, with waits that are stretched by as much as other programs slow the machine down.
+ * A run is admitted only while the machine has room for it. That is an estimate, so a failure that load may explain is
+ * doubted. Its run is then replayed alone, with waits that are stretched by as much as other programs slow the machine
+ * down.
  */
 import { availableParallelism } from "node:os"
 import * as Effect from "effect/Effect"
@@ -26,7 +27,10 @@ const initTimeoutMs = 10_000
 
 const pollMs = 50
 
-/** Nothing explains a violation of safety. A single timeout takes less load than can be measured. The rest takes a busy machine. */
+/**
+ * Load never explains a violation of safety. It may always explain a timeout, because even a load too small to measure
+ * can cause one. It may explain any other failure only if the machine was busy.
+ */
 const mayBeLoad = ({ category }: Failure, load: Machine.Load): boolean =>
   category !== "safety" &&
   (category === "availability" || category === "inconclusive" || Machine.explainOverload(load) !== undefined)
@@ -47,14 +51,18 @@ export interface Options<E, R> {
 export interface Guard<E, R> {
   /** Waits for room, and runs a script. */
   readonly trial: Trial<E, R>
-  /** Replays a script whose failure is in doubt, while nothing else runs. Returns the failure that confirms it, if there is one. */
+  /**
+   * Replays a script whose failure is in doubt, while nothing else runs. Returns the failure that confirms it, if there
+   * is one.
+   */
   readonly recheck: (script: Script, doubted: Failure) => Effect.Effect<Failure | undefined, E, R>
 }
 
 /** Gives nodes that other programs slow down by a factor as much more time. */
 const stretch = (script: Script, slowdown: number, timeoutMs: number): Script => {
   if (slowdown === 1) return script
-  // Just Maelstrom's part of the quiet period is stretched: any more is time in which the nodes were seen to make no progress.
+  // Just Maelstrom's part of the quiet period is stretched: any more is time in which the nodes were seen to make no
+  // progress.
   const { quiet } = toScenario(script)
   const quietMs = quiet + (slowdown - 1) * Math.min(quiet, Scenario.defaults.quiet)
   return { ...withQuiet(script, quietMs), request_timeout: slowdown * timeoutMs }

@@ -1,6 +1,6 @@
 /**
- * The passes of the shrinker. A pass is a pure generator: it yields a candidate script, and is told whether that still fails
- * for the same reason.
+ * The passes of the shrinker. A pass is a pure generator: it yields a candidate script, and is told whether that still
+ * fails for the same reason.
  */
 import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
@@ -169,8 +169,8 @@ const stretchings = (script: Script, timing: Timing.Timing): ReadonlyArray<Scrip
 const maxWindows = 8
 
 /**
- * Scripts with a single fault: of each kind, the one that is active at the first request or comes next. A fault of the network
- * is saturated.
+ * Scripts with a single fault: of each kind, the one that is active at the first request or comes next. A fault of the
+ * network is saturated.
  */
 const withOneFault = (script: Script): ReadonlyArray<Script> => {
   const ofProcesses = new Set(Timing.withoutNetworkFaults(script))
@@ -185,8 +185,8 @@ const withOneFault = (script: Script): ReadonlyArray<Script> => {
 export const keepOneFault: Pass = firstOf(withOneFault)
 
 /**
- * Guesses at the few requests that matter, the boldest guess first. Delta debugging needs many steps one after the other, which
- * real time cannot afford. Guesses can all be tried at once.
+ * Guesses at the few requests that matter, the boldest guess first. Delta debugging needs many steps one after the
+ * other, which real time cannot afford. Guesses can all be tried at once.
  */
 export const guessRequests = ({
   addsClients,
@@ -233,8 +233,8 @@ export const fixStaleReads: Pass = firstOf((script, { usesSeqKv }) =>
 const guessedSeeds = 15
 
 /**
- * Guesses that the failure depends on the choices of seq-kv, which change with every request that is removed. So it tries a few
- * updates of the suspects' key, without faults, and with stale reads or under other seeds.
+ * Guesses that the failure depends on the choices of seq-kv, which change with every request that is removed. So it
+ * tries a few updates of the suspects' key, without faults, and with stale reads or under other seeds.
  */
 export const guessStaleReads: Pass = firstOf((script, best) => {
   const [, related = script.requests] = suspectsOf(best)
@@ -322,7 +322,9 @@ const removePinned: Pass = sequence(
   untilUnchanged(sequence(removeRequests, removeUnusedFates, deltaDebug("fates")))
 )
 
-/** Removes requests from a run whose failure depends on its timing, with that pinned. Gives up if many fates are needed. */
+/**
+ * Removes requests from a run whose failure depends on its timing, with that pinned. Gives up if many fates are needed.
+ */
 const withPinned = (pin: Pass): Pass =>
   ifManyRequests(function* (best) {
     const { script } = best
@@ -340,8 +342,8 @@ const pinnings = (script: Script, timing: Timing.Timing): ReadonlyArray<Script> 
 export const pinTiming: Pass = withPinned(firstOf((script, { timing }) => pinnings(script, timing)))
 
 /**
- * Pins and stretches the timing of a run in real time, to remove requests that only shift others by some milliseconds. Only the
- * last candidate keeps the delays of messages that timers have caused.
+ * Pins and stretches the timing of a run in real time, to remove requests that only shift others by some milliseconds.
+ * Only the last candidate keeps the delays of messages that timers have caused.
  */
 export const stretchTiming: Pass = withPinned(
   firstOf((script, { timing }) => [...stretchings(script, timing), ...pinnings(script, timing)])
@@ -407,7 +409,10 @@ export const closeAllGaps = (limitsMs: ReadonlyArray<number>): Pass =>
     }))
   )
 
-/** Shortens the idle time at the start, which every run in real time must sit through. Nodes may need some for an election. */
+/**
+ * Shortens the idle time at the start, which every run in real time must sit through. Nodes may need some for an
+ * election.
+ */
 export const shortenLead: Pass = firstOf((script) =>
   [100, 5000]
     .filter((leadMs) => leadMs + 1000 < (Edits.gapsOf(script)[0] ?? 0))

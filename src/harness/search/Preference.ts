@@ -28,11 +28,11 @@ export const earliest: Preference = {
 }
 
 /**
- * For real time: prefers the most frequent failure, then a confirmed run, then the one with the fewest requests. Nodes that did
- * not start come last, because that cannot be shrunk.
+ * For real time: prefers the most frequent failure, then a confirmed run, then the one with the fewest requests. Nodes
+ * that did not start come last, because that cannot be shrunk.
  *
- * The first failure to show is often a rare race, which hardly shrinks: a crash ends its run at once, while a lost value takes half
- * a minute. So the small runs are waited for, unless there is nothing to shrink.
+ * The first failure to show is often a rare race, which hardly shrinks: a crash ends its run at once, while a lost
+ * value takes half a minute. So the small runs are waited for, unless there is nothing to shrink.
  */
 export const mostFrequent: Preference = {
   isAwaited: (index, failures) =>

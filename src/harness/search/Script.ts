@@ -1,6 +1,8 @@
 /**
- * A run as JSON that a person can read and edit: its workload, nodes, requests, faults, and the fates of single messages.
- * Any run in virtual time can be recorded as a script, and the script then gives the same run.
+ * A script describes a run as JSON that a person can read and edit. It has the run's workload, nodes, requests and
+ * faults. It also has `fates`, which are faults that hit a single message.
+ *
+ * Any run in virtual time can be recorded as a script. Replaying that script gives the same run again.
  *
  * @module
  * @since 0.3.0
@@ -25,13 +27,19 @@ import * as NodeNames from "../world/nodes/NodeNames.ts"
 const Cause = Schema.Union([Schema.Finite, Schema.String])
 
 const Request = Schema.Struct({
-  /** Names the request in the messages that it causes. Default: its node and time, as in `n0@1500`. */
+  /** The `cause` of the messages that this request leads to. Default: its node and time, as in `n0@1500`. */
   id: Schema.optionalKey(Cause),
   at: Schema.Finite,
   node: Schema.String,
-  /** Which of the node's clients makes it, from 0. It waits while that client is busy. Default: a temporary client. */
+  /**
+   * Which of the node's clients sends the request, counting from 0. The request waits while that client is busy.
+   * Default: a temporary client.
+   */
   client: Schema.optionalKey(Schema.Int),
-  /** The body. Default, for a client of a workload whose requests depend on replies: generated from the seed and `id`. */
+  /**
+   * The body of the request. You may leave it out if the workload's requests depend on earlier replies, as in `kafka`.
+   * The body is then generated from the seed and `id`.
+   */
   request: Schema.optionalKey(
     Schema.StructWithRest(Schema.Struct({ type: Schema.String }), [Schema.Record(Schema.String, Schema.Unknown)])
   )
@@ -58,8 +66,8 @@ const MessageFate = Schema.Struct({
 const settings = Struct.map(Struct.omit(Scenario.Scenario.fields, ["node_count", "nemesis"]), Schema.optionalKey)
 
 /**
- * The schema of a script. Times are in ms since the start of the workload. Settings are those of a `Scenario`, with the same
- * defaults, except that `rate` is 0.
+ * The schema of a script. Times are in ms since the start of the workload. A script may also have the settings of a
+ * `Scenario`. Their defaults are the same as there, except that `rate` is 0, so clients send only the listed requests.
  *
  * @category schemas
  * @since 0.3.0
@@ -67,14 +75,14 @@ const settings = Struct.map(Struct.omit(Scenario.Scenario.fields, ["node_count",
 export const Script = Schema.Struct({
   /** The name of the workload. */
   workload: Schema.String,
-  /** The models that transactions must satisfy. Default: as the workload says. */
+  /** The consistency models that transactions must satisfy. Default: the workload's own models. */
   consistency_models: Schema.optionalKey(Schema.Array(Schema.Literals(Models.names))),
   nodes: Schema.Array(Schema.String).check(
     Schema.isMinLength(1),
     Schema.isMaxLength(Scenario.ranges.node_count.maximum)
   ),
   ...settings,
-  /** Kinds of fault to inject at random, in addition to `faults`. A recorded script has none. */
+  /** Kinds of fault to inject at random, in addition to `faults`. Default: none, as in a recorded script. */
   nemesis: Schema.optionalKey(Schema.Array(Schema.Literals([...Faults.kinds, "kill"]))),
   requests: Schema.Array(Request).pipe(Schema.withDecodingDefaultKey(Effect.succeed([]))),
   faults: Schema.Array(TimedFault).pipe(Schema.withDecodingDefaultKey(Effect.succeed([]))),
@@ -82,7 +90,7 @@ export const Script = Schema.Struct({
 })
 
 /**
- * A script.
+ * A decoded script: the description of one run.
  *
  * @category models
  * @since 0.3.0
@@ -92,7 +100,7 @@ export interface Script extends Schema.Schema.Type<typeof Script> {}
 const decodeJson = Schema.decodeUnknownEffect(Script, { onExcessProperty: "error" })
 
 /**
- * Reads the text of a script. The error names the first field that is wrong or unknown.
+ * Parses the JSON text of a script. If the script is invalid, the error names the first field that is wrong or unknown.
  *
  * @category conversions
  * @since 0.3.0
@@ -122,7 +130,8 @@ export const format = ({ fates, faults, requests, ...rest }: Script): string => 
 const defaults = { ...Scenario.defaults, rate: 0 }
 
 /**
- * The scenario that runs a script. Pass the script's `nodes` with it, unless they are n0, n1, …
+ * Converts a script to the scenario that runs it. A scenario has only the number of nodes, not their names. So unless
+ * the names are n0, n1, …, also pass the script's `nodes` to the simulation.
  *
  * @category conversions
  * @since 0.3.0
@@ -148,7 +157,8 @@ export const toScenario = <Kind extends Faults.Kind = never>(
 const isKind = Schema.is(Schema.Literals([...Faults.kinds, "kill"]))
 
 /**
- * The script of a scenario as it is: what the scenario draws at random, the script does too.
+ * Converts a scenario to a script, without running it. If the scenario chooses requests or faults at random, the script
+ * does so too, from the same seed. To get a script that lists them, use {@link fromReport}.
  *
  * @category conversions
  * @since 0.3.0
@@ -182,11 +192,11 @@ export const fromScenario = (
 
 const isModel = Schema.is(Schema.Literals(Models.names))
 
-/** Settings that only say how faults are drawn. */
+/** Settings that only control the random choice of faults. A recorded script lists its faults, and needs none. */
 const nemesisSettings = ["nemesis_interval", "loss_rate", "duplicate_rate", "reorder_jitter", "clock_offset"] as const
 
 /**
- * Records a run: the script lists the requests and faults that the run drew at random.
+ * Records a finished run as a script. The script lists each request and fault that the run chose at random.
  *
  * @category conversions
  * @since 0.3.0

@@ -1,8 +1,8 @@
 /**
- * Searches for a run in which nodes fail a workload, and shrinks it to a small script.
+ * Searches for a run in which nodes fail a workload, and shrinks that run to a small script that repeats the failure.
  *
- * Each seed draws its own cluster size, load, latency and subset of the allowed faults. All runs are simulated in this thread,
- * and the same options always give the same result.
+ * For each run, the search chooses a cluster size, a load, a latency and some of the allowed faults at random. All runs
+ * are simulated in the calling thread, and the same options always give the same result.
  *
  * @module
  * @since 0.3.0
@@ -35,6 +35,7 @@ export type { FullTally, Tally } from "./Exploration.ts"
 export interface Subject<A, E, R, Op extends Operation> {
   /** The components and handlers of a node, the same layers as for `Node.run`. */
   readonly parts: Layer.Layer<A, E, R>
+  /** The requests that clients make, and the checker that judges the replies. */
   readonly workload: Workload<Op>
 }
 
@@ -49,24 +50,26 @@ export interface Options<A, E, R, Op extends Operation> extends Subject<A, E, R,
   readonly nemesis?: ReadonlyArray<Scenario.FaultKind>
   /** How many runs to try. Default: 100. */
   readonly runs?: number
-  /** The seed of the first run. Default: 1. */
+  /** The seed of the first run. Each further run takes the next integer. Default: 1. */
   readonly seed?: number
-  /** Settings that all runs share instead of drawing them, such as `{ node_count: 3 }`. Default: none. */
+  /** Settings that are the same in all runs, and not chosen at random, such as `{ node_count: 3 }`. Default: none. */
   readonly fixed?: Partial<Omit<typeof Scenario.Scenario.Type, "nemesis" | "seed">>
-  /** The limit on the runs that shrinking takes. Default: 1,000. */
+  /** The limit on the number of runs that are made to shrink a failing run. Default: 1,000. */
   readonly shrinkRuns?: number
 }
 
 /**
- * The nodes fail a run. The message describes it and contains its script, so a failing test prints both.
+ * The error for a run in which the nodes fail. Its message describes the run and contains the script of the run, so a
+ * failing test prints both.
  *
  * @category errors
  * @since 0.3.0
  */
 export class Counterexample extends Data.TaggedError("Counterexample")<{
   readonly message: string
-  /** The kind of the run's first finding, such as `lost`. */
+  /** The kind of the finding that failed the run, such as `lost`. */
   readonly kind: string
+  /** The failing run. Give it to {@link replay} to repeat the failure. */
   readonly script: Script.Script
 }> {}
 
@@ -85,8 +88,12 @@ const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, 
   })
 
 /**
- * Searches for a failing run. Succeeds with what it has tried if no run went wrong, and otherwise fails with the shrunk run. A run
- * whose failure stays in doubt is not shrunk.
+ * Searches for a run in which the nodes fail.
+ *
+ * - If all runs pass, it succeeds with a tally of the runs, requests and faults that it has tried.
+ * - If a run fails, it shrinks that run, and fails with a {@link Counterexample} that has the shrunk run.
+ * - If a run has a suspected failure that a lack of time may explain, and no replay confirms or rules out that failure,
+ *   it also fails with a `Counterexample`. The message says that the failure is unconfirmed, and the run is not shrunk.
  *
  * @example
  * ```ts
@@ -140,7 +147,8 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
 })
 
 /**
- * Runs a script, and fails if the nodes do. With the script of a {@link Counterexample}, this is its regression test.
+ * Runs a script, and fails with a {@link Counterexample} if the nodes fail that run. To write a regression test for a
+ * failure that {@link search} has found, call this function with the script of its `Counterexample`.
  *
  * @category running
  * @since 0.3.0
@@ -151,7 +159,7 @@ export const replay = Effect.fnUntraced(function* <A, E, R, Op extends Operation
   yield* Validation.validate(options.script, options.workload)
   const trial = trialOf(options)
   const first = yield* trial(options.script)
-  // The script's own `convergence_timeout` allows this.
+  // The final reads became right within the script's own `convergence_timeout`, so the script passes.
   if (first.lateness?._tag === "CaughtUp") return
   const { failure } = yield* Lateness.settle(trial, options.script, first)
   if (failure === undefined) return

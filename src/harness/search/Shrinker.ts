@@ -35,8 +35,8 @@ export interface State {
 }
 
 /**
- * Why shrinking ended: no pass made the run smaller, the budget was spent, the user interrupted it, the nodes are not deterministic,
- * a node does not start, or correct nodes might fail a run with fewer requests in the same way.
+ * Why shrinking ended: no pass made the run smaller, the budget was spent, the user interrupted it, the nodes are not
+ * deterministic, a node does not start, or correct nodes might fail a run with fewer requests in the same way.
  */
 export type Ending = "done" | "budget" | "interrupted" | "not-deterministic" | "cannot-run" | "depends-on-size"
 
@@ -193,7 +193,8 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   accepted.push(start)
   const effort = { width: Math.max(1, realTimeJobs - confirmations), confirmations }
   const descent = descend({ ...common, start, attempt: attemptAs(shortenWaits), effort })
-  // Nodes that fail before the first request or fault leave nothing to remove, and each run may have to wait for a timeout of `init`.
+  // Nodes that fail before the first request or fault leave nothing to remove, and each run may have to wait for a
+  // timeout of `init`.
   const isEmpty = [start.script.requests, start.script.faults].every(({ length }) => length === 0)
   const done = isEmpty ? start : yield* within(budget.timeMs, descent)
   const confirmingRuns = isEmpty ? 2 : maxConfirmingRuns

@@ -1,8 +1,9 @@
 /**
- * Swarm testing (Groce et al., 2012): each seed draws its own size, load, network and subset of the faults. Faults mask each
- * other, and most bugs need a short run that is dense in one of them, so varied runs find more than equal ones.
+ * Swarm testing (Groce et al., 2012): each seed draws its own size, load, network and subset of the faults. Faults mask
+ * each other, and most bugs need a short run that is dense in one of them, so varied runs find more than equal ones.
  *
- * The first runs are small, and later ones may be larger: most bugs show in a small run, which is cheap to make and to shrink.
+ * The first runs are small, and later ones may be larger: most bugs show in a small run, which is cheap to make and to
+ * shrink.
  */
 import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
@@ -47,7 +48,8 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
       const seconds = logUniform(random, 1, 30)
       return { time_limit: 1000 * seconds, rate: Math.ceil(logUniform(random, 10, 300) / seconds) }
     }
-    // For a late message, or a late copy, that lands between other requests. Its delay spans several of them, but no timeout.
+    // For a late message, or a late copy, that lands between other requests. Its delay spans several of them, but no
+    // timeout.
     case "overlap":
       return {
         time_limit: 4000,
@@ -90,7 +92,8 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         random_names: true,
         ...pick(random, [{}, {}, { failure_timeout: 60_000 }])
       }
-    // For a service: one fault that lasts, so that a backlog builds up, or the other nodes meet a second fault without these.
+    // For a service: one fault that lasts, so that a backlog builds up, or the other nodes meet a second fault without
+    // these.
     case "sick":
       return {
         time_limit: 40_000,
@@ -148,9 +151,9 @@ const spreadOver = (
 })
 
 /**
- * Splits the cluster into a bare majority and the rest, again and again, after a calm in which a leader may be elected. Whatever the
- * protocol, the leader ends up in the majority. So each minority is taken from the majority before it, and most likely has the
- * leader in it, with just too few followers.
+ * Splits the cluster into a bare majority and the rest, again and again, after a calm in which a leader may be elected.
+ * Whatever the protocol, the leader ends up in the majority. So each minority is taken from the majority before it, and
+ * most likely has the leader in it, with just too few followers.
  */
 const drawSplits = (
   random: Random.Random,
@@ -173,7 +176,10 @@ const drawSplits = (
 /** Faults that drop nothing, so that they may last for a whole run without keeping the nodes from making progress. */
 const lossless: ReadonlyArray<Faults.Kind> = ["duplicate", "reorder"]
 
-/** Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no late copy. */
+/**
+ * Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no
+ * late copy.
+ */
 const families: ReadonlyArray<ReadonlyArray<Faults.Kind>> = [["partition", "one-way", "loss"], lossless]
 
 const drawKinds = <Kind extends Faults.Kind>(
@@ -267,7 +273,10 @@ const baselineSize = { rate: 15, time_limit: 10_000 }
 export const hasFewRequests = ({ rate, time_limit }: typeof baselineSize): boolean =>
   rate * time_limit < baselineSize.rate * baselineSize.time_limit
 
-/** The first run has no faults, and Maelstrom's own verdict: every type of request must succeed, unless it is fixed too small. */
+/**
+ * The first run has no faults, and Maelstrom's own verdict: every type of request must succeed, unless it is fixed too
+ * small.
+ */
 const baselineSettings = (fixed: Settings) => {
   const given = { node_count: Math.min(3, fixed.concurrency ?? 3), ...baselineSize, ...fixed }
   const allow_inconclusive = given.time_limit < baselineSize.time_limit || hasFewRequests(given)
@@ -315,7 +324,8 @@ export const draw = <Kind extends Faults.Kind>(
   }
   // A backoff that has doubled throughout the workload may take as long again.
   const patienceMs = Math.max(minPatienceMs, settings.time_limit)
-  // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they may be late.
+  // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they may
+  // be late.
   const mayBeLate = !isLikeTest && !(index === 0 && fixed.rate !== undefined)
   const scenario = {
     liveness_timeout: patienceMs,

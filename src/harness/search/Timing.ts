@@ -1,8 +1,9 @@
 /**
  * Pins the timing of a run: the same arrival times, on a network without latency.
  *
- * With latency, a message waits behind others in its receiver's inbox, so a failure may depend on requests that have nothing to do
- * with it. A late message blocks nothing. So once every delay is a fate, requests can be removed independently.
+ * With latency, a message waits behind others in its receiver's inbox, so a failure may depend on requests that have
+ * nothing to do with it. A late message blocks nothing. So once every delay is a fate, requests can be removed
+ * independently.
  */
 import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
@@ -111,8 +112,8 @@ const spreadOut = (moments: ReadonlyArray<number>, marginMs: number): ((moment: 
 }
 
 /**
- * Pins the requests of a script with the messages that they caused, and leaves a margin between any two arrivals. These then keep
- * their order in real time, even if they were only a millisecond apart.
+ * Pins the requests of a script with the messages that they caused, and leaves a margin between any two arrivals. These
+ * then keep their order in real time, even if they were only a millisecond apart.
  */
 export const pinAndStretch = (script: Script, timing: Timing, marginMs: number): Script => {
   const pinned = pin(script, timing)

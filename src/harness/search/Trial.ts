@@ -29,15 +29,23 @@ export interface Failure {
   readonly category: Category | undefined
   /** If that is the failure of a process: how it failed. */
   readonly cause?: NodeFailure["cause"] | undefined
-  /** The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked. */
+  /**
+   * The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked.
+   */
   readonly exception: string | undefined
-  /** Whether a node was ignored after it wrote to a name that nobody has. That explains most of what follows. Default: false. */
+  /**
+   * Whether a node was ignored after it wrote to a name that nobody has. That explains most of what follows. Default:
+   * false.
+   */
   readonly hasSilence?: boolean
   /** How often the run has that kind of finding. */
   readonly count: number
   /** Whether correct nodes might have shown it too, for lack of time. Default: false. */
   readonly isDoubtful?: boolean
-  /** That finding with its likely causes and requests, and then the other findings and warnings that `test` shows, as lines. */
+  /**
+   * That finding with its likely causes and requests, and then the other findings and warnings that `test` shows, as
+   * lines.
+   */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
   /** When the workload began, in ms since the start of the run. */
@@ -64,8 +72,8 @@ export interface Failure {
 }
 
 /**
- * Why a failure may be mere lateness: the final reads were right when they were repeated, or the run could not wait for that.
- * The final polls of kafka cannot be repeated, and the limit on messages may end a run while it waits.
+ * Why a failure may be mere lateness: the final reads were right when they were repeated, or the run could not wait for
+ * that. The final polls of kafka cannot be repeated, and the limit on messages may end a run while it waits.
  */
 export type Lateness = { readonly _tag: "CaughtUp"; readonly afterMs: number } | { readonly _tag: "NotAwaited" }
 
@@ -81,7 +89,9 @@ export interface Outcome {
   readonly lateness: Lateness | undefined
   /** The kind of each fault that was injected. */
   readonly faults: ReadonlyArray<string>
-  /** For a run that passes: what `test` would warn of, as lines by kind of finding. A failure has that in its evidence. */
+  /**
+   * For a run that passes: what `test` would warn of, as lines by kind of finding. A failure has that in its evidence.
+   */
   readonly warnings?: ReadonlyMap<string, ReadonlyArray<string>>
   /** For a run that passes: the kinds in `faults` that had no effect. */
   readonly ineffectiveFaults?: ReadonlyArray<IneffectiveFaults.IneffectiveFault>
@@ -211,7 +221,10 @@ const warningsOf = (history: History, findings: ReadonlyArray<Finding>): Readonl
   return new Map(all.map((one) => [one.finding.kind, EvidenceText.format([one], { isBrief: true }).slice(1)]))
 }
 
-/** Summarizes a run. If it has not ended, only findings of the `judged` categories count, and all but safety stay in doubt. */
+/**
+ * Summarizes a run. If it has not ended, only findings of the `judged` categories count, and all but safety stay in
+ * doubt.
+ */
 export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>): Outcome => {
   const { history, scenario, verdict } = report
   const { faults, nodes, operations, recovery } = history

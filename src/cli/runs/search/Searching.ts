@@ -56,8 +56,9 @@ export const search = Effect.fnUntraced(function* <E, R>(
       ? { preference: Preference.earliest, maxBudgetShare }
       : {
           preference: Preference.mostFrequent,
-          // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept the clients
-          // from making enough, and a replay would fail for the same reason. Such a run is drawn from its seed again.
+          // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept
+          // the clients from making enough, and a replay would fail for the same reason. Such a run is drawn from its
+          // seed again.
           recheck: ({ failure, index }) =>
             guard.recheck(dependsOnSize(failure) ? scriptOf(index) : failure.script, failure)
         }),
