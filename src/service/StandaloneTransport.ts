@@ -1,5 +1,6 @@
 /**
- * The transport of a cluster of one: it receives and sends nothing. The node is reached through its own services.
+ * The transport for a single node without NATS: it receives and sends nothing. A program uses such a node through the
+ * node's Effect services, such as `Gossip` and `ReplicatedMap`.
  *
  * @module
  * @since 0.3.0
@@ -26,8 +27,8 @@ const link: Link = {
 }
 
 /**
- * The name of a standalone node that is given none. It is fixed, because the journal's folder is named after the node, and a container's host
- * name changes.
+ * The default name of a standalone node. It is a constant rather than the host name, because the journal's folder is
+ * named after the node, and a container's host name changes.
  *
  * @category constants
  * @since 0.3.0
@@ -35,7 +36,7 @@ const link: Link = {
 export const defaultName = "standalone"
 
 /**
- * Runs the named node as a cluster of one, until it is interrupted.
+ * A transport for the node named `node`, as the only member of its cluster. The node runs until it is interrupted.
  *
  * @category layers
  * @since 0.3.0

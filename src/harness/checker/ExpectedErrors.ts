@@ -1,6 +1,6 @@
 /**
- * The errors that are answers: a missing key, a failed compare-and-set, a conflict. They show that a node works, although
- * Maelstrom counts their requests as failed.
+ * The errors that are answers: a missing key, a failed compare-and-set, a conflict. They show that a node works,
+ * although Maelstrom counts their requests as failed.
  */
 import * as Arr from "effect/Array"
 import { ErrorCode } from "../../node/protocol/Message.ts"
@@ -20,8 +20,8 @@ const firstCustomCode = 1000
 /** What a workload says about errors. */
 export interface Policy {
   /**
-   * Whether every node must serve every request, because none has a precondition or needs a leader. Then no error is an answer.
-   * Default: false.
+   * Whether every node must serve every request, because no request has a precondition or needs a leader. If false, an
+   * error such as "key does not exist" counts as a sign that the node works. If true, no error does. Default: false.
    *
    * @since 0.5.0
    */

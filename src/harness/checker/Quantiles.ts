@@ -23,7 +23,8 @@ const quantile = (sorted: ReadonlyArray<number>, share: number): number =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
 
 /**
- * Quantile p is the element at min(n − 1, ⌊n · p⌋) of the sorted list; null if there are no numbers.
+ * Computes the quantiles of n numbers, or returns null if there are none. Quantile p is the element at index
+ * min(n − 1, ⌊n · p⌋) of the sorted list.
  *
  * @category math
  * @since 0.1.0

@@ -37,7 +37,7 @@ export interface Circumstances {
   /** The fraction of requests that must succeed, 0 to 1. */
   readonly availability: number
   /**
-   * The kinds of fault that the nemesis injected. The verdict names those that had no effect. Default: none.
+   * The kinds of fault that the nemesis injected. The verdict lists the kinds that had no effect. Default: none.
    *
    * @since 0.3.0
    */
@@ -49,7 +49,8 @@ export interface Circumstances {
    */
   readonly service_faults?: boolean
   /**
-   * Whether a run passes if it only has too few successful requests to be judged. Default: false.
+   * Whether a run passes if its only problem is that too few requests succeeded for the checker to judge it. Default:
+   * false.
    *
    * @since 0.3.0
    */
@@ -106,7 +107,7 @@ export interface BroadcastReport<Scenario extends Circumstances = Circumstances>
 }
 
 /**
- * Whether a run was one of the broadcast workload.
+ * Whether a report is a {@link BroadcastReport}, which describes how values propagated.
  *
  * @category guards
  * @since 0.1.0

@@ -37,11 +37,11 @@ export type { IneffectiveFault } from "./IneffectiveFaults.ts"
  * @since 0.1.0
  */
 export interface Judgement {
-  /** Whether the history satisfies the workload's rules; unknown if it holds too little to decide. */
+  /** Whether the history satisfies the workload's rules; `"unknown"` if it has too few results to decide. */
   readonly valid: boolean | "unknown"
   /**
-   * Whether the final request to every node succeeded and its reply lacks nothing; true if the workload has no final
-   * requests.
+   * Whether the nodes have converged: the final request to every node succeeded, and no reply lacks an update. True if
+   * the workload has no final requests.
    */
   readonly complete: boolean
   /** What was wrong, one sentence each: which value, which node, what to look at. */
@@ -84,7 +84,7 @@ export interface Checker<Op extends Operation, Judged extends Judgement> extends
  */
 export interface Traffic {
   readonly msg_count: number
-  /** The size of their lines, including line feeds. */
+  /** The total size of the messages as lines of JSON, including line feeds. */
   readonly bytes: number
   /** Messages per client request, including the final requests. */
   readonly msgs_per_op: number
@@ -103,7 +103,8 @@ export interface Latencies {
 }
 
 /**
- * A deduplicated defect. It may have occurred many times, for different messages and on different nodes.
+ * A defect (a bug in the program under test) that stands for all of its repetitions. It may have occurred many times,
+ * for different messages and on different nodes.
  *
  * @category models
  * @since 0.1.0
@@ -121,8 +122,9 @@ export interface DistinctDefect extends Defect {
  */
 export interface General {
   /**
-   * Whether the checker passed, no defect occurred, no node failed, and enough requests succeeded: at least one of each
-   * type, as Maelstrom requires, and the scenario's `availability`.
+   * Whether the checker passed, no defect occurred, no node failed, and enough requests succeeded. Enough means at
+   * least one request of each type, as Maelstrom requires, and at least the fraction that the scenario's `availability`
+   * demands.
    */
   readonly valid: boolean | "unknown"
   /**
@@ -131,14 +133,16 @@ export interface General {
    */
   readonly problems: ReadonlyArray<string>
   /**
-   * The first failures of each kind, most fundamental first, and then the warnings. {@link judge} provides it.
+   * The first failures of each kind, most fundamental first, and then the warnings. {@link judge} always sets this
+   * field.
    *
    * @since 0.3.0
    */
   readonly findings?: ReadonlyArray<Finding>
   /**
    * Why the run failed: the distinct kinds of its failing findings, sorted. It is empty if and only if the run is valid
-   * and complete. Two runs fail for the same reason if their signatures share a kind. {@link judge} provides it.
+   * and complete. Two runs fail for the same reason if their signatures share a kind. {@link judge} always sets this
+   * field.
    *
    * @since 0.3.0
    */
@@ -156,19 +160,22 @@ export interface General {
   readonly defects: ReadonlyArray<DistinctDefect>
   /** The node failures that aborted the run, which is then neither valid nor complete. Absent if there were none. */
   readonly failures?: ReadonlyArray<Failure>
-  /** The log tails of nodes that failed, whose output was no longer read, or that let a request time out. */
+  /**
+   * The last log lines of each node that failed, was ignored after it wrote to an unknown destination, or let a request
+   * time out.
+   */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
   /** The number of requests that clients made. */
   readonly ops: number
   /** The share of requests that succeeded; 1 if there were none. */
   readonly availability: number
   /**
-   * How long requests took. {@link judge} provides it.
+   * How long requests took. {@link judge} always sets this field.
    *
    * @since 0.3.0
    */
   readonly latencies?: Latencies
-  /** `servers` counts the messages among nodes and services, `clients` those from and to clients. */
+  /** `servers` counts the messages among nodes and services. `clients` counts the messages from and to clients. */
   readonly net: { readonly all: Traffic; readonly clients: Traffic; readonly servers: Traffic }
   /** Messages among nodes and services in the quiet period: from 3 s after the last update until the final requests. */
   readonly quiet: { readonly server_messages: number }
@@ -187,7 +194,7 @@ export type Verdict<Judged extends Judgement = Judgement> = Judged & General
 /** How soon after the last update a cluster should stop sending messages. */
 const quietAfterMs = 3000
 
-/** All that a 64-bit float holds of a percentage. */
+/** The most decimals of a percentage that a 64-bit float can hold. */
 const maxDecimals = 14
 
 const traffic = (transmissions: ReadonlyArray<Transmission>, ops: number): Traffic => {
@@ -214,8 +221,8 @@ const distinctPercents = (low: number, high: number, decimals = 1): ReadonlyArra
 }
 
 /**
- * Reports too low an availability: one problem if the fraction of successful requests is below `demanded`, otherwise
- * none.
+ * Checks the availability. Returns one problem if the fraction of successful requests is below `demanded`, and
+ * otherwise an empty list.
  *
  * @category validation
  * @since 0.1.0
@@ -254,8 +261,9 @@ const formatSilences = ({ operations, silences = [] }: History): ReadonlyArray<s
   silences.map((silence) => formatSilence(operations, silence))
 
 /**
- * The workload-independent problems, except defects: nodes that failed or whose output was no longer read, and requests
- * that did not succeed.
+ * Lists the problems that do not depend on the workload, except defects: nodes that failed, nodes that were ignored
+ * after they wrote to an unknown destination, and requests that did not succeed. `demanded` is the fraction of requests
+ * that must succeed.
  *
  * @category validation
  * @since 0.2.0

@@ -30,9 +30,13 @@ export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedR
  */
 export const faults = Faults.basicKinds
 /**
- * All kinds of fault: {@link faults}; `restore`, which needs disks; `join`, `leave`, `hang`, `split`, `disconnect`, `flap`,
- * `low-payload`, `stall`, `failover`, `slow`, `die` and `scale-down`, which need `publish`; `low-memory`, which limits the map of `simulate`;
- * and `stutter`.
+ * All kinds of fault:
+ *
+ * - the kinds in {@link faults}, and `stutter`;
+ * - `restore`, which needs disks;
+ * - `join`, `leave`, `hang`, `split`, `disconnect`, `flap`, `low-payload`, `stall`, `failover`, `slow`, `die` and
+ *   `scale-down`, which need the setting `publish`;
+ * - `low-memory`, which lowers the memory limit of the replicated map in `simulate`.
  *
  * @category constants
  * @since 0.3.0
@@ -127,14 +131,18 @@ export const Scenario = Schema.Struct({
   /** The number of nodes. */
   node_count: numbers.node_count,
   /**
-   * Whether each node's name has a random suffix, as that of a pod has. Default: false, and they are n0, n1, …
+   * Whether each node's name has a random suffix, like the name of a Kubernetes pod. Default: false, so the names are
+   * n0, n1, …
    *
    * @since 0.5.0
    */
   random_names: Schema.optionalKey(Schema.Boolean),
   /** Client requests per second, over all clients. With 0, clients make only scripted and final requests. */
   rate: Range.schema(Range.number(0, ranges.rate.maximum)),
-  /** How many clients there are, dealt to the nodes in turn. Default: as many for each node as `client_requests` need, at least one. */
+  /**
+   * The total number of clients. They are assigned to the nodes round-robin. Default: one client per node, or as many
+   * per node as `client_requests` need.
+   */
   concurrency: Schema.optionalKey(Range.schema(Range.integer(1, maxClients))),
   /** The duration of the workload. */
   time_limit: numbers.time_limit,
@@ -143,12 +151,15 @@ export const Scenario = Schema.Struct({
   latency_dist: Schema.Literals(latencyDistributions),
   /**
    * The send delay from CPU contention: the mean time slice that a node needs on the shared machine to send. Nodes are
-   * scheduled one at a time, so simultaneous sends are spread out. With the ideal network, each node has its own
-   * machine. Default: 0.
+   * scheduled one at a time, so simultaneous sends are spread out. If `network` is `ideal`, each node has its own
+   * machine, so there is no such delay. Default: 0.
    */
   scatter: Schema.optionalKey(numbers.scatter),
   topology: Schema.Literals(topologies),
-  /** The kinds of fault that the nemesis starts and heals at random. As in Maelstrom, duplicates count once. */
+  /**
+   * The kinds of fault that the nemesis starts and heals at random. As in Maelstrom, a kind that is listed twice counts
+   * once.
+   */
   nemesis: Schema.Array(Schema.Literals(allFaults)),
   /** The mean duration of a fault, and of the gap before the next one. */
   nemesis_interval: numbers.nemesis_interval,
@@ -165,59 +176,71 @@ export const Scenario = Schema.Struct({
    */
   service_faults: Schema.Boolean,
   /**
-   * Fixes the random choices of `seq-kv`: during the workload and the first final reads, it answers from the oldest state that it
-   * may. Nodes that poll still catch up in the quiet period. Default: false, and the state is drawn at random, as in Maelstrom.
+   * Makes the service `seq-kv` as stale as it may be: during the workload and the first round of final reads, it
+   * answers from the oldest state that is allowed. Nodes that poll still catch up in the quiet period. Default: false,
+   * so `seq-kv` chooses a state at random, as in Maelstrom.
    *
    * @since 0.5.0
    */
   stale_reads: Schema.optionalKey(Schema.Boolean),
   /**
-   * Connects the nodes through a simulated NATS broker: they find each other by heartbeats, and can publish to all.
-   * Faults apply to each copy of a publish separately, so it may reach only some nodes. Default: false.
+   * Connects the nodes through a simulated NATS broker: they find each other by heartbeats, and can publish a message
+   * to all nodes. Faults apply to each copy of a published message separately, so the message may reach only some
+   * nodes. Default: false.
    */
   publish: Schema.optionalKey(Schema.Boolean),
   /**
-   * With `publish`: for how long a node may be silent before its peers give it up. Default: 4,500, as in `serve`.
+   * With `publish`: how long the peers of a node wait for a message from it before they declare it dead. Default:
+   * 4,500, as in `serve`.
    *
    * @since 0.6.0
    */
   failure_timeout: Schema.optionalKey(Range.schema(FailureTimeout.range)),
-  /** The maximum lateness of a node's timers. Each fires late by a uniform time from 0 to this. */
+  /** The maximum lateness of a node's timers. Each timer fires late by a uniformly random time up to this. */
   timer_lateness: numbers.timer_lateness,
-  /** The maximum constant clock skew. Each node's clock is ahead or behind by a uniform time up to this. */
+  /** The maximum constant clock skew. Each node's clock is ahead or behind by a uniformly random time up to this. */
   clock_skew: numbers.clock_skew,
   /** The maximum offset, ahead or behind, that the fault `clock` injects. */
   clock_offset: numbers.clock_offset,
   /**
-   * The maximum duration of an fsync. Each takes a uniform time from 0 to this. Nodes have disks if the scenario has a
-   * crash, restore or leave fault. Default: 0.
+   * The maximum duration of an fsync. Each fsync takes a uniformly random time up to this. By default, nodes have disks
+   * only if the scenario has a crash, restore or leave fault. Default: 0.
    */
   sync_time: Schema.optionalKey(numbers.sync_time),
-  /** Whether nodes have simulated disks, unless the options of the simulation say so. Default: if a fault needs them. */
+  /**
+   * Whether nodes have simulated disks. The simulation's own option `disks` overrides this. Default: true if the
+   * scenario has a crash, restore or leave fault.
+   */
   disks: Schema.optionalKey(Schema.Boolean),
   /** The random seed of the run. */
   seed: numbers.seed,
-  /** For each node, the number that its randomness is derived from, so that it survives renumbering. Default: 0, 1, … */
+  /**
+   * For each node, the number from which its randomness is derived. With it, a node keeps its randomness when other
+   * nodes are removed from the scenario. Default: the node's index, 0, 1, …
+   */
   node_seeds: Schema.optionalKey(Schema.Array(Schema.Int)),
-  /** Whether a node may reply to a client that has timed out, without being silenced. Default: as the workload says. */
+  /**
+   * If true, a node may reply to a client that has timed out. Otherwise the workload's `takesLateAnswers` decides;
+   * where such a reply is not allowed, all later output of the node is ignored. Default: false.
+   */
   allow_late_replies: Schema.optionalKey(Schema.Boolean),
   /**
-   * Whether a run passes if it only has too few successful requests to be judged, as a correct node's may if it is small
-   * or full of faults. Default: false, as in Maelstrom.
+   * Whether a run passes if its only problem is that too few requests succeeded for the checker to judge it. That can
+   * happen to correct nodes if the run is short or has many faults. Default: false, as in Maelstrom.
    */
   allow_inconclusive: Schema.optionalKey(Schema.Boolean),
   /** Aborts the run when the nodes have sent this many messages. Default: no limit. */
   max_messages: Schema.optionalKey(Range.schema(Range.integer(1, 1e9))),
   /**
-   * If the final reads are wrong, repeats them for as long as they improve, and gives up after this long without progress.
-   * Default: the first final reads count, as in Maelstrom.
+   * If this is set and the final reads are wrong, clients repeat the reads while the results improve. They give up
+   * after this long without progress. Default: the final reads are made only once, as in Maelstrom.
    *
    * @since 0.4.0
    */
   convergence_timeout: Schema.optionalKey(Range.schema(time)),
   /**
-   * At the end of the run, every node must answer each type of request again. The run fails as `stuck` after this long without
-   * progress. Default: that is not checked, as in Maelstrom.
+   * If this is set, every node must answer each type of request once more at the end of the run. The run fails as
+   * `stuck` after this long without progress. Default: there is no such check, as in Maelstrom.
    *
    * @since 0.4.0
    */
@@ -264,13 +287,15 @@ export interface Scenario extends Schema.Schema.Type<typeof Scenario> {
   /** Scripted requests, in addition to those of the workload. Default: none. */
   readonly requests?: ReadonlyArray<TimedRequest>
   /**
-   * Scripted requests of the workload's own clients. The quiet period begins when the last has been sent. Default: none.
+   * Scripted requests of the workload's own clients. The quiet period does not begin before the last of them has been
+   * sent. Default: none.
    *
    * @since 0.3.0
    */
   readonly client_requests?: ReadonlyArray<ClientRequest>
   /**
-   * The fates of single messages. They apply until `time_limit`, so that the quiet period is undisturbed. Default: none.
+   * Faults of single messages: each loses, delays or duplicates one message. They apply until `time_limit`, so that the
+   * quiet period is undisturbed. Default: none.
    *
    * @since 0.3.0
    */
@@ -340,7 +365,7 @@ export const neighbours: (
 
 /**
  * Derives an independent random number generator for one part of a run, so that a change in one part does not affect
- * what the others draw.
+ * the random numbers of the other parts.
  *
  * @category constructors
  * @since 0.1.0

@@ -98,9 +98,9 @@ export type Operation<Request extends Tagged = Tagged, Reply extends Tagged = Ta
   Outcome<Reply>
 
 /**
- * The delivery status of a message. It can be dropped by a partition or a broker, by message loss, because its receiver has
- * crashed, or because its destination does not exist (`nobody`). If it was delivered to a paused node, `read` is when
- * that node resumed.
+ * The delivery status of a message. A message can be dropped by a partition or a broker, by message loss, because its
+ * receiver has crashed, or because its destination does not exist (`nobody`). If a message was delivered to a paused
+ * node, `read` is when that node resumed.
  *
  * @category models
  * @since 0.1.0
@@ -124,13 +124,15 @@ export interface Transmission {
   /** The `type` of its body. */
   readonly type: string
   /**
-   * Between servers: the id of the request that caused it, or `init`, `final` or `timer`.
+   * For a message among nodes and services: the id of the client's request that caused it, or `init`, `final` or
+   * `timer`.
    *
    * @since 0.3.0
    */
   readonly cause?: Cause
   /**
-   * Between servers: its number among the messages with this cause, link and type, from 1. A duplicate has the same.
+   * For a message among nodes and services: its number among the messages with the same `cause`, `src`, `dest` and
+   * `type`, from 1. A duplicate has the number of its original.
    *
    * @since 0.3.0
    */
@@ -175,20 +177,26 @@ export const ClockError = Data.taggedEnum<ClockError>()
  * - `Loss`, `Duplicate`: each message between nodes is lost, or delivered twice, with probability `share`.
  * - `Reorder`: each message between nodes gets an extra delay of up to `jitter` ms, so later ones can overtake it.
  * - `Pause`: the `nodes` are frozen until the fault ends.
- * - `Crash`: the `nodes` are killed, and restart with what their disks held. With `slow_replay`, they restart at once, and replay
- *   their journals until the fault ends.
- * - `Amnesia`: the same, but they restart without state. With `disks`, they are executables whose files stay.
- * - `Restore`: the same, but they restart with their disks as these were `age` ms before the fault.
+ * - `Crash`: the `nodes` are killed, and restart with what their disks held. With `slow_replay`, they restart at once,
+ *   and replay their journals until the fault ends.
+ * - `Amnesia`: the `nodes` are killed, and restart without state. With `disks`, the nodes are executables, and keep the
+ *   files that they wrote.
+ * - `Restore`: the `nodes` are killed, and restart from backups of their disks, taken `age` ms before the fault.
  * - `Leave`: the `nodes` shut down gracefully and stop being members. They come back with their disks.
- * - `Join`: the `nodes` leave for good, and new ones with these names and empty disks join when the fault ends.
- * - `Hang`: the broker of the `nodes` is frozen. Their connections look alive until they give up, after about 4 s.
- * - `Split`: the broker's servers lose their routes, so that only nodes in the same one of the `groups` hear each other.
- * - `Disconnect`: the links of the `nodes` to the broker are down.
- * - `Flap`: these links break for `down` ms, and do so again whenever they have carried `bytes` to the node.
- * - `Stall`: the routes between the `groups` hold all messages, and deliver them when the fault ends.
- * - `Failover`: the server of the `nodes` stalls, and they move to another `after` some ms. What it held arrives when the fault ends.
- * - `Slow`: the `nodes` take `each` ms over a message from the broker, and the others queue up.
- * - `Stutter`: the `nodes` are frozen for `pause` ms, then `run` for some ms, and so on.
+ * - `Join`: the `nodes` leave permanently. When the fault ends, new nodes join with the same names and empty disks.
+ * - `Hang`: the NATS server of the `nodes` is frozen. Their connections look alive until the nodes give up on them,
+ *   after about 4 s.
+ * - `Split`: the NATS servers lose the routes between them, so that nodes in different `groups` cannot reach each
+ *   other.
+ * - `Disconnect`: the connections of the `nodes` to the broker (the simulated NATS servers) are down.
+ * - `Flap`: the connections of the `nodes` to the broker break for `down` ms. A connection breaks again whenever it has
+ *   carried `bytes` bytes to its node.
+ * - `Stall`: the routes between the NATS servers of the `groups` hold all messages, and deliver them when the fault
+ *   ends.
+ * - `Failover`: the NATS server of the `nodes` stalls, and `after` ms later the nodes move to another NATS server. The
+ *   messages that the stalled NATS server held arrive when the fault ends.
+ * - `Slow`: the `nodes` take `each` ms to process a message from the broker, so further messages queue up.
+ * - `Stutter`: the `nodes` are frozen for `pause` ms, then run for `run` ms, and so on.
  * - `Die`, `ScaleDown`: the `nodes` are killed, or shut down gracefully, and never return.
  * - `LowPayload`: the broker carries no message of more than `bytes` from or to the `nodes`.
  * - `LowMemory`: the maps of the `nodes` may take only `bytes` of the heap.
@@ -238,8 +246,8 @@ export interface Defect {
 }
 
 /**
- * A node sent a message to an unknown destination, such as a client that had timed out. From then on, Maelstrom ignores
- * all output of that node.
+ * Records that a node sent a message to an unknown destination, such as a client that had timed out. From then on,
+ * Maelstrom ignores all output of that node.
  *
  * @category models
  * @since 0.2.0
@@ -271,14 +279,14 @@ export interface Failure {
   /** Whether the node ran at all: its process started, and did not exit before the workload began. */
   readonly hasRun: boolean
   /**
-   * How its process failed: it could not be spawned, did not answer a setup request in time, exited, was ended by a signal, or broke
-   * the protocol. Absent if the harness gave up on the node for another reason.
+   * How its process failed: it could not be spawned, did not answer a setup request in time, exited, was ended by a
+   * signal, or broke the protocol. Absent if the harness gave up on the node for another reason.
    *
    * @since 0.4.0
    */
   readonly cause?: FailureCause
   /**
-   * Whether virtual time cannot run the node, which may well be correct. Default: false.
+   * True if the node failed because virtual time cannot run it. The node itself may be correct. Default: false.
    *
    * @since 0.4.0
    */
@@ -294,14 +302,18 @@ export interface Failure {
 export interface Recovery {
   /** When the quiet period ended. */
   readonly since: number
-  /** How long after that the final reads became right; undefined if they were right at once, or never. */
+  /** How long after `since` the final reads became right; undefined if they were right at once, or never were. */
   readonly lateMs: number | undefined
-  /** The last attempts of the probes that were never answered. Probes are not among the operations of the history. */
+  /**
+   * The last attempt of each probe that was never answered. A probe is a request that checks, after the final reads,
+   * that a node still answers. Probes are not among the operations of the history.
+   */
   readonly hanging: ReadonlyArray<Operation>
 }
 
 /**
- * From this time on, a node had this readiness, for as long as its process ran.
+ * A change in whether a node is ready for requests. It holds from `at` until the node's next change, or until the
+ * node's process ends.
  *
  * @category models
  * @since 0.6.0
@@ -310,7 +322,7 @@ export interface ReadinessChange {
   readonly node: NodeId
   readonly at: number
   readonly isReady: boolean
-  /** Why it was not current; undefined if it was. */
+  /** Why the node was not up to date (`current`); undefined if it was up to date. */
   readonly reason: string | undefined
 }
 
@@ -341,25 +353,27 @@ export interface History<Op extends Operation = Operation> {
   /** The last lines of each node's stderr. Absent if the nodes have no logs. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
   /**
-   * The first crash in the stderr of each node that has one, such as a panic of one thread: its error, root cause and place.
+   * For each node whose stderr reports a crash, such as a panic of one thread: the error, root cause and location of
+   * the first crash.
    *
    * @since 0.5.0
    */
   readonly crashes?: Readonly<Record<NodeId, string>>
   /**
-   * The faults, requests and fates that replay the run. Absent if its workload never began, or no driver recorded it.
+   * The faults, requests and per-message faults (`fates`) that replay the run. Absent if the workload never began, or
+   * if no driver recorded them.
    *
    * @since 0.3.0
    */
   readonly inputs?: Inputs
   /**
-   * Absent if the run did not wait for its cluster to recover.
+   * How the cluster recovered after the workload. Absent if the run did not wait for that.
    *
    * @since 0.4.0
    */
   readonly recovery?: Recovery
   /**
-   * In order of time. Absent unless the nodes were on a broker.
+   * The changes in the nodes' readiness, in order of time. Absent unless the nodes used a simulated NATS broker.
    *
    * @since 0.6.0
    */

@@ -1,6 +1,6 @@
 /**
- * The inputs of a run as data: faults, requests, and the fates of single messages. A scenario may list them, and a
- * history records those that were drawn at random, so that any run can be replayed as a script.
+ * The inputs of a run as data: faults, requests, and faults of single messages (`fates`). A scenario may list them, and
+ * a history records the inputs that were chosen at random, so that any run can be replayed as a script.
  *
  * Times are in ms since the start of the workload.
  */
@@ -40,20 +40,25 @@ export interface TimedRequest {
  * @since 0.3.0
  */
 export interface ClientRequest {
-  /** Names the request in the messages that it causes. Default: its node and time, as in `n0@1500`. */
+  /**
+   * The id that the messages caused by this request have as their `cause`. Default: its node and time, as in `n0@1500`.
+   */
   readonly id?: Cause
   /** In ms since the start of the workload. */
   readonly at: number
   readonly node: NodeId
   /** Which of the node's clients makes it, from 0. */
   readonly client: number
-  /** Its body, as it is sent. Default, if the workload's requests depend on replies: the workload generates it from the seed and `id`. */
+  /**
+   * Its body, as it is sent. It may be left out if the workload's requests depend on replies: the workload then
+   * generates the body from the seed and `id`.
+   */
   readonly request?: WireBody
 }
 
 /**
- * What made a server send a message: the id of a request, `init`, `final` for a final request, or `timer`. A message
- * inherits the cause of the one that its sender received at the same moment.
+ * What made a node or a service send a message: the id of a request, `init`, `final` for a final request, or `timer`. A
+ * message inherits the cause of the message that its sender received at the same moment.
  *
  * @category models
  * @since 0.3.0
@@ -61,7 +66,7 @@ export interface ClientRequest {
 export type Cause = number | string
 
 /**
- * The name of a message between servers. It stays the same when unrelated requests are removed from the run.
+ * The name of a message among nodes and services. It stays the same when unrelated requests are removed from the run.
  *
  * @category models
  * @since 0.3.0
@@ -71,13 +76,13 @@ export interface MessageName {
   readonly src: NodeId
   readonly dest: NodeId
   readonly type: string
-  /** Its number among the messages with this cause, link and type, from 1. Default: 1. */
+  /** Its number among the messages with the same `cause`, `src`, `dest` and `type`, from 1. Default: 1. */
   readonly nth?: number
 }
 
 /**
- * The fate of a single message: it is `lost`, it is `late`, or it arrives `twice`. One message may have several: `lost` and
- * `late` apply to the original, and `twice` adds a copy.
+ * A fault of a single message: it is `lost`, it is `late`, or it arrives `twice`. One message may have several such
+ * faults: `lost` and `late` apply to the original, and `twice` adds a copy.
  *
  * @category models
  * @since 0.3.0
@@ -103,7 +108,7 @@ export interface Inputs {
   readonly faults: ReadonlyArray<TimedFault>
   /** The requests of the workload's clients as they were sent, without the final ones. */
   readonly requests: ReadonlyArray<ClientRequest>
-  /** The fates that a script or the faults `loss`, `duplicate` and `reorder` gave to messages. */
+  /** The faults of single messages, caused by a script or by the faults `loss`, `duplicate` and `reorder`. */
   readonly fates: ReadonlyArray<MessageFate>
 }
 

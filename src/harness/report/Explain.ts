@@ -1,6 +1,6 @@
 /**
  * The value trace: why some nodes have a value and others do not, node by node. Nodes with the same trace share a line,
- * so that those that differ stand out.
+ * so that the nodes that differ stand out.
  *
  * @module
  * @since 0.1.0
@@ -12,7 +12,7 @@ import { formatTrace } from "./recording/ValueTrace.ts"
 
 /**
  * Traces a value through the cluster, in sentences: first the nodes that learned it, in the order in which they did;
- * then those that did not. If the value was lost to amnesia, the last sentence says so.
+ * then the nodes that did not. If the value was lost to amnesia, the last sentence says so.
  *
  * @category formatting
  * @since 0.1.0

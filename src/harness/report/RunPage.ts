@@ -10,7 +10,7 @@ import { page as html } from "./page/Page.ts"
 import { pageData } from "./page/PageData.ts"
 
 /**
- * Renders the HTML report of a run. It shows `command` as the way to reproduce the run, unless that is empty.
+ * Renders the HTML report of a run. If `command` is not empty, the report shows it as the way to reproduce the run.
  *
  * @category formatting
  * @since 0.2.0

@@ -38,14 +38,15 @@ export interface Options {
   /** Whether the report shows the messages behind the first failures, and warnings. Default: false. */
   readonly evidence?: boolean
   /**
-   * Whether advice names a setting by its flag or by its field in a scenario. Default: by its flag if `flags` is set.
+   * Whether advice names a setting by its flag or by its field in a scenario. Default: by its flag if `flags` is true,
+   * and otherwise by its field.
    *
    * @since 0.3.0
    */
   readonly settingNames?: "flags" | "fields"
 }
 
-/** Advice is written with flags. A caller of the library has the fields of a scenario in their place. */
+/** Advice is written with flags. For a caller of the library, this replaces them with the fields of a scenario. */
 const formatAdvice = (advice: string, { flags = false, settingNames = flags ? "flags" : "fields" }: Options): string =>
   settingNames === "flags" ? advice : advice.replaceAll(/--([a-z-]+)/g, (_, flag: string) => flag.replaceAll("-", "_"))
 

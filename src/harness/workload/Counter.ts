@@ -2,9 +2,9 @@
  * Maelstrom's counter workloads, `g-counter` (grow-only) and `pn-counter`: clients add numbers, and at the end every
  * node must show the sum.
  *
- * An addition without a reply is indeterminate ("in doubt"): it may or may not have taken effect. So a final read is
- * correct if it shows the sum of all acknowledged additions plus any subset of the indeterminate ones. Maelstrom lets
- * nodes disagree on that subset; here a run is complete only if all show the same sum.
+ * An addition without a reply is indeterminate: it may or may not have taken effect. So a final read is correct if it
+ * shows the sum of all acknowledged additions plus any subset of the indeterminate ones. Maelstrom lets nodes disagree
+ * on that subset; here a run is complete only if all show the same sum.
  *
  * @module
  * @since 0.1.0

@@ -28,8 +28,8 @@ export const EchoOk = Message.body("echo_ok", { echo: Value })
 const payloadCount = 128
 
 /**
- * Maelstrom's `echo`: valid if every reply equals its request, unknown if there is no reply. A definite error counts as
- * a wrong reply. Timeouts and indefinite errors are ignored.
+ * Maelstrom's `echo`: valid if every reply equals its request, unknown if there is no reply. A definite error, whose
+ * code says that the request had no effect, counts as a wrong reply. Timeouts and other errors are ignored.
  *
  * @category workloads
  * @since 0.1.0

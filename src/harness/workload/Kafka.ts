@@ -3,8 +3,8 @@
  * offsets.
  *
  * A client polls only the keys that it has assigned itself. On assignment it fetches their committed offsets, but like
- * Maelstrom's it ignores them, and polls a new key from offset 0. Now and then a client crashes, and a new one without
- * state replaces it. At the end every client reads all logs from the beginning.
+ * Maelstrom's client it ignores them, and polls a new key from offset 0. Now and then a client crashes, and a new
+ * client without state replaces it. At the end every client reads all logs from the beginning.
  *
  * @module
  * @since 0.2.0
@@ -267,8 +267,8 @@ const last = (
 }
 
 /**
- * Maelstrom's `kafka`: valid if no acknowledged message is lost, and every client is shown the messages of each log in one order
- * and without gaps.
+ * Maelstrom's `kafka`: valid if no acknowledged message is lost, and every client is shown the messages of each log in
+ * one order and without gaps.
  *
  * @category workloads
  * @since 0.2.0

@@ -1,9 +1,10 @@
 /**
  * Maelstrom's `lin-kv` workload: registers with read, write and compare-and-set.
  *
- * Clients form groups, each of which works on one key. Half of a group only reads; with too few clients for that, each
- * one reads half of the time. After many clients have been replaced, the group moves to a new key, because
- * indeterminate operations make the linearizability search expensive.
+ * Clients form groups, each of which works on one key. Half of the clients of a group only read. If there are fewer
+ * than two clients per node, every client instead reads half of the time. A client whose operation is indeterminate is
+ * replaced by a new client. After many such replacements, the group moves to a new key, because indeterminate
+ * operations make the linearizability search expensive.
  *
  * @module
  * @since 0.2.0

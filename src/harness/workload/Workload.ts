@@ -2,8 +2,9 @@
  * A workload: the requests that clients generate, the meaning of the replies, and the checker for the history.
  *
  * A workload is a value. It reads no clock and does no I/O, so the same workload runs in the simulator and on real
- * processes. The driver decides which client sends each request, and drives the clients through a {@link Session}.
- * Every driver spaces requests the same way: at intervals uniform in 0..2/rate.
+ * processes. The driver, which executes the run, decides which client sends each request, and drives the clients
+ * through a {@link Session}. Every driver spaces requests the same way: each interval is uniformly random, from 0 to
+ * 2/rate seconds.
  *
  * @module
  * @since 0.1.0
@@ -76,8 +77,8 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
   Judged
 > {
   /**
-   * An infinite generator of requests that depends only on `random`. If requests depend on replies, it yields those of
-   * a client that gets none.
+   * An infinite generator of requests that depends only on `random`. If requests depend on replies, it yields the
+   * requests of a client that never gets a reply.
    */
   readonly requests: (random: Random.Random) => Iterator<Asked<Op>, never>
   /** The final request of every client; undefined if there is none, or if it depends on replies. */
@@ -85,24 +86,26 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
   /** Whether clients send every node a `topology` message before they start. */
   readonly topology: boolean
   /**
-   * Prepares a given request, as for a script. {@link make} provides it. Throws if the workload has no such request.
+   * Prepares a given request, such as a request from a script. {@link make} always sets this field. Throws if the
+   * workload has no such request.
    */
   readonly ask?: (request: Op["request"]) => Asked<Op>
   /**
    * Starts a stateful generator, for requests that depend on replies. If present, it replaces `requests` and `final`.
    */
   readonly converse?: (run: Run, random: Random.Random) => Conversation<Op>
-  /** Whether clients send final requests. {@link make} provides it. */
+  /** Whether clients send final requests. {@link make} always sets this field. */
   readonly asksLast?: boolean
   /**
-   * Whether a node may reply to a client that has timed out. Default: false, and the output of a node that does is no
-   * longer read.
+   * Whether a node may reply to a client that has timed out. Default: false, so after such a reply all further output
+   * of the node is ignored, as in Maelstrom.
    */
   readonly takesLateAnswers?: boolean
   /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
   readonly timeout?: (latency: number) => number
   /**
-   * The size of Jepsen's client pools, which decides whose turn it is in runs of executables. Default: all clients are one pool.
+   * The number of clients in a pool. In runs of executables, clients are scheduled as in Jepsen: each request goes to a
+   * random pool, and then to an idle client of that pool. Default: all clients form one pool.
    *
    * @since 0.3.0
    */
@@ -110,7 +113,7 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
   /** Decodes a saved operation, or fails with the reason. */
   readonly restore?: (saved: Saved) => Result.Result<Op, string>
   /**
-   * Simpler requests that the shrinker tries in the place of this one. Default: none.
+   * Returns simpler requests to try in place of `request` when a failing run is shrunk. Default: none.
    *
    * @since 0.3.0
    */
@@ -131,8 +134,8 @@ export interface Run {
 
 /**
  * A stateful generator, for requests that depend on earlier replies. All clients share one state. The functions are
- * pure except for what they draw from `random`: `next` maps a state and a turn to a request, and `learn` updates the
- * state with a completed operation.
+ * pure except for their use of `random`: `next` maps a state and a turn (a client and a time) to a request, and `learn`
+ * updates the state with a completed operation.
  *
  * @category models
  * @since 0.2.0
@@ -155,8 +158,9 @@ export interface Learning<State, Op extends Operation> {
   readonly goOn?: (state: State, turn: Turn, more: Message.WireBody) => State
   /**
    * Adapts a recorded request to a replay, in which other requests may be missing and replies may differ. It is called
-   * instead of `next`, so `last` must not depend on what `next` adds to the state. Default: a script has no bodies, and
-   * `next` generates each request again, which is always sound but shrinks less well.
+   * instead of `next`, so `last` must not depend on what `next` adds to the state. Default: a script does not record
+   * the bodies of requests, and `next` generates each request again. That is always correct, but failing runs shrink
+   * less well.
    *
    * @since 0.3.0
    */
@@ -278,7 +282,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
  * `in_reply_to` and `msg_id`.
  *
  * `follow` may return a follow-up request, made with another call's `ask`, which the client sends right after the
- * reply. It belongs to the same operation and determines its outcome.
+ * reply. The follow-up belongs to the same operation, which succeeds only if the follow-up does.
  *
  * @category constructors
  * @since 0.1.0
@@ -389,8 +393,8 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
   /** Every RPC that clients make. */
   readonly calls: { readonly [Index in keyof Ops]: Call<Ops[Index]> }
   /**
-   * An infinite generator of requests, or a stateful generator if requests depend on replies. Draw only from `random`,
-   * so that a seed always gives the same requests.
+   * An infinite generator of requests, or a stateful generator if requests depend on replies. Use no source of
+   * randomness other than `random`, so that a seed always gives the same requests.
    */
   readonly requests: ((random: Random.Random) => Iterator<Ops[number]["request"], never>) | Learning<State, Ops[number]>
   /** The final request of every client. Default: none. */
@@ -398,27 +402,28 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
   /** Whether clients send every node a `topology` message before they start. Default: false. */
   readonly topology?: boolean
   /**
-   * Whether a node may reply to a client that has timed out. Default: false, and the output of a node that does is no
-   * longer read.
+   * Whether a node may reply to a client that has timed out. Default: false, so after such a reply all further output
+   * of the node is ignored, as in Maelstrom.
    */
   readonly takesLateAnswers?: boolean
   /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
   readonly timeout?: (latency: number) => number
   /**
-   * The size of Jepsen's client pools, which decides whose turn it is in runs of executables. Default: all clients are one pool.
+   * The number of clients in a pool. In runs of executables, clients are scheduled as in Jepsen: each request goes to a
+   * random pool, and then to an idle client of that pool. Default: all clients form one pool.
    *
    * @since 0.3.0
    */
   readonly poolSize?: (run: Run) => number
   /**
-   * Simpler requests that the shrinker tries in the place of this one. Default: none.
+   * Returns simpler requests to try in place of `request` when a failing run is shrunk. Default: none.
    *
    * @since 0.3.0
    */
   readonly simplify?: (request: Ops[number]["request"]) => ReadonlyArray<Ops[number]["request"]>
   /**
-   * Whether every node must serve every request, because none has a precondition or needs a leader. Then no error is an answer.
-   * Default: false.
+   * Whether every node must serve every request, because no request has a precondition or needs a leader. If false, an
+   * error such as "key does not exist" counts as a sign that the node works. If true, no error does. Default: false.
    *
    * @since 0.5.0
    */
@@ -525,7 +530,8 @@ export interface Arrival<Op extends Operation> {
 }
 
 /**
- * An infinite generator of arrivals, at intervals uniform in 0..2/rate. `rate` is in requests per second.
+ * An infinite generator of arrivals. `rate` is in requests per second, and each interval is uniformly random, from 0 to
+ * 2/rate seconds.
  *
  * @category running
  * @since 0.1.0
@@ -543,8 +549,8 @@ export const arrivals = function* <Op extends Operation>(
 }
 
 /**
- * Starts a session of a workload. Requests are due at intervals uniform in 0..2/rate, where `rate` is in requests per
- * second.
+ * Starts a session of a workload. `rate` is in requests per second, and each interval between requests is uniformly
+ * random, from 0 to 2/rate seconds.
  *
  * @category running
  * @since 0.2.0

@@ -1,10 +1,10 @@
 /**
- * Propagation: how each value spread through the cluster. Which node learned it, when, from whom and over how many
- * hops.
+ * Propagation: how each value spread through the cluster, that is, which nodes learned it, when, from whom and over how
+ * many hops.
  *
- * It is derived from the messages alone. A message between nodes carries the values in its `messages` or `message`
- * field, whatever its type, so this also works for programs with other protocols. A node that got the value from a
- * client has hop 0.
+ * Propagation is derived from the messages alone. A message between nodes carries the values in its `messages` or
+ * `message` field, whatever its type, so this also works for programs with other protocols. A node that got the value
+ * from a client has hop 0.
  *
  * @module
  * @since 0.1.0
@@ -58,14 +58,14 @@ export interface Course {
  * @since 0.1.0
  */
 export interface Courses {
-  /** By the key of the value. */
+  /** The propagation of each value, indexed by `Value.key(value)`. */
   readonly byKey: ReadonlyMap<string, Course>
   /** How many messages between nodes carried any value, delivered or not. */
   readonly carriers: number
 }
 
 /**
- * A carrying message: one that brings values to a node.
+ * A message that carries values to a node.
  *
  * @category models
  * @since 0.1.0
@@ -75,7 +75,7 @@ export interface Carriage {
   /** When the node could learn its values, in ms since the start; infinite if the message was dropped or refused. */
   readonly arrived: number
   readonly fromClient: boolean
-  /** The values with their keys. */
+  /** The values. Each `id` is `Value.key(value)`. */
   readonly values: ReadonlyArray<{ readonly id: string; readonly value: Value }>
 }
 

@@ -21,7 +21,10 @@ import { descriptorOf } from "../../faults/Fault.ts"
  * @since 0.1.0
  */
 export interface Spread {
-  /** The time from the first node to the last, over the values that reached every node; null if there are none. */
+  /**
+   * How long a value took from the first node that had it to the last. Only values that reached every node count; null
+   * if there are none.
+   */
   readonly times: Quantiles | null
   /** How many values never reached every node. They are not included in `times`. */
   readonly partial_count: number

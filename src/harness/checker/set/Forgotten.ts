@@ -1,9 +1,10 @@
 /**
- * Values lost to amnesia, which no program could have saved: every node that had them lost its state before any other
- * node learned them.
+ * Values lost to amnesia, the fault that restarts a node without its state. No program could have saved such a value:
+ * every node that had it lost its state before any other node learned it.
  *
- * They are derived from the messages and the faults alone. A node that restarts with empty state has lost every value
- * that it received before, and one that restarts from a backup those that it received since.
+ * These values are derived from the messages and the faults alone. A node that restarts with empty state has lost every
+ * value that it received before. A node that restarts from a backup has lost the values that it received after the
+ * backup was taken.
  *
  * @module
  * @since 0.1.0
@@ -27,7 +28,7 @@ export interface Holder {
   readonly node: NodeId
   /** When it first received the value. */
   readonly learned: number
-  /** When it crashed and forgot the value for good. */
+  /** When it crashed and lost the value for the last time. */
   readonly forgot: number
 }
 
@@ -46,7 +47,10 @@ export interface Forgotten {
 /** A backup may lack what arrived this long before it was taken, because that was not synced yet. */
 const unsyncedMs = 1000
 
-/** For each node, the faults in which it lost state, each with the time since when. All in ms since the start. */
+/**
+ * For each node, the faults in which it lost state. It lost what it received after `since`. Times in ms since the
+ * start.
+ */
 const stateLosses = ({ faults }: History) => {
   const losses = faults.flatMap(({ fault, from, to }) => {
     const { lostMs = 0, nodes } = descriptorOf(fault)
@@ -77,7 +81,8 @@ const deliveryTimes = (
 }
 
 /**
- * Finds the incomplete values that are missing on every node because all their holders lost their state.
+ * Finds the values that are missing on every node because each node that had them lost its state. `incomplete` is the
+ * set checker's list of values that some final read does not show exactly once.
  *
  * @category searching
  * @since 0.1.0
@@ -88,7 +93,10 @@ export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): R
   const byNode = stateLosses(history)
   if (missing.length === 0 || Object.keys(byNode).length === 0) return []
   const deliveries = deliveryTimes(history, new Set(missing.map(({ value }) => key(value))))
-  /** When a node lost what it had received at time `at`; infinite if it never did. One that shuts down receives until it has. */
+  /**
+   * When a node lost what it had received at time `at`; infinite if it never did. A node that is shutting down still
+   * receives messages, so messages that arrive during the fault count too.
+   */
   const forgottenAt = (node: NodeId, at: number): number =>
     Math.min(
       ...(byNode[node] ?? [])
@@ -107,7 +115,8 @@ export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): R
 }
 
 /**
- * The incomplete values that amnesia does not explain: a correct program would have kept them.
+ * Returns the values of `incomplete` that are not in `forgotten`. Amnesia does not explain their absence, so a correct
+ * program would have kept them.
  *
  * @category filtering
  * @since 0.1.0

@@ -2,12 +2,15 @@
  * The grow-only set checker: Jepsen's `set-full`, plus stricter rules where that is lenient.
  *
  * A value is known once its addition is acknowledged or a read that shows it completes, whichever is earlier. Among the
- * successful reads, compare the invocation times of the last one that shows the value and the last one that misses it.
- * If the one that shows it is later, the value is stable. If the one that misses it is later, and began after the value
- * was known, the value is lost. Otherwise it was never read.
+ * successful reads, the checker takes the last read that shows the value and the last read that misses it, and compares
+ * when they began:
  *
- * Maelstrom calls a run valid if no value is lost, even if some nodes lack values. Here a run is also complete if the
- * final read of every node shows every known value exactly once.
+ * - If the read that shows the value began later, the value is **stable**.
+ * - If the read that misses the value began later, and began after the value was known, the value is **lost**.
+ * - Otherwise the value counts as **never read**.
+ *
+ * Maelstrom calls a run valid if no value is lost, even if some nodes lack values. So this checker adds a second
+ * result: a run is complete if the final read of every node shows every known value exactly once.
  *
  * @module
  * @since 0.1.0
@@ -67,8 +70,9 @@ export interface SetFigures {
 }
 
 /**
- * The set checker's result: valid if no value is lost, unknown if no value is stable either; complete if the final read
- * of every node succeeded and shows every known value exactly once.
+ * The set checker's result. `valid` is false if a value is lost. Otherwise it is true if some value is stable, and
+ * `"unknown"` if none is. `complete` is true if the final read of every node succeeded and shows every known value
+ * exactly once.
  *
  * @category models
  * @since 0.1.0

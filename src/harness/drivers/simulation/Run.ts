@@ -43,8 +43,8 @@ export interface Options<A, E, R, Op extends Operation> {
   /** The node names; there must be `scenario.node_count` of them. Default: n0, n1, … */
   readonly nodes?: ReadonlyArray<NodeId>
   /**
-   * What the `topology` message contains: the full topology, as in Maelstrom, or only the receiver's own neighbours.
-   * With thousands of nodes, the full topology takes gigabytes. Default: "whole".
+   * What the `topology` message contains: the full topology, as in Maelstrom (`"whole"`), or only the receiver's own
+   * neighbours (`"own"`). With thousands of nodes, the full topology takes gigabytes. Default: "whole".
    */
   readonly topology?: "whole" | "own"
   readonly workload: Workload.Workload<Op>

@@ -34,8 +34,8 @@ export interface Options<A, E, R> {
   /** The node names; there must be `scenario.node_count` of them. Default: n0, n1, … */
   readonly nodes?: ReadonlyArray<Message.NodeId>
   /**
-   * What the `topology` message contains: the full topology, as in Maelstrom, or only the receiver's own neighbours.
-   * With thousands of nodes, the full topology takes gigabytes. Default: "whole".
+   * What the `topology` message contains: the full topology, as in Maelstrom (`"whole"`), or only the receiver's own
+   * neighbours (`"own"`). With thousands of nodes, the full topology takes gigabytes. Default: "whole".
    *
    * @since 0.2.0
    */
@@ -133,7 +133,12 @@ const assessedBroadcast = Effect.fnUntraced(function* <A, E, R>(options: Options
  * import * as Effect from "effect/Effect"
  * import { Gossip, Scenario, Simulation } from "maelstrom-gossip"
  *
- * const scenario: Scenario.Scenario = { ...Scenario.defaults, latency: 50, nemesis: ["partition"], nemesis_interval: 3000 }
+ * const scenario: Scenario.Scenario = {
+ *   ...Scenario.defaults,
+ *   latency: 50,
+ *   nemesis: ["partition"],
+ *   nemesis_interval: 3000
+ * }
  *
  * const program = Effect.gen(function* () {
  *   const { spread, verdict } = yield* Simulation.simulate({ scenario, parts: Gossip.Gossip.layer })

@@ -1,9 +1,10 @@
 /**
  * A cluster under test: several nodes and the network between them.
  *
- * The nodes are real, on an in-memory transport. Time is the test's `TestClock`, and one seed gives one run. A test can
- * drop, delay and hold messages, partition the network, and crash nodes. The test itself acts as a client, whose
- * requests and replies have no latency. Rules apply only to messages among nodes and services.
+ * The nodes are real, on an in-memory transport. Time is the test's `TestClock`, and the same seed always gives the
+ * same run. A test can drop, delay and hold messages, partition the network, and crash nodes. The test itself acts as a
+ * client, whose requests and replies have no latency. The rules that drop or delay messages apply only to messages
+ * among nodes and services.
  *
  * Messages are delivered one at a time, each after the previous one has been fully handled. The cluster is
  * **quiescent** when nothing more can happen until time advances.
@@ -108,7 +109,8 @@ export interface Options<R = never> {
 }
 
 /**
- * A running cluster, and the operations of a test on it. Naming a node that is not in the cluster is a defect.
+ * A running cluster, and the operations of a test on it. An operation dies with a defect if it is given the name of a
+ * node that is not in the cluster.
  *
  * @example
  * ```ts
@@ -143,8 +145,8 @@ export class TestCluster extends Context.Service<
     readonly nodes: ReadonlyArray<NodeId>
     /**
      * Sends a request, waits until the cluster is quiescent, and returns the body of the reply. Fails if there is no
-     * reply by then. It does not wait for real input, such as a slow promise. With a schema, the reply is decoded;
-     * without one, it is returned as is, even an `error`.
+     * reply by then. It does not wait for work outside the test's clock, such as a slow promise. With a schema, the
+     * reply is decoded; without one, it is returned as is, even an `error`.
      */
     readonly ask: {
       (node: NodeId, request: RawBody): Effect.Effect<RawBody, NoReply>
@@ -170,15 +172,15 @@ export class TestCluster extends Context.Service<
     /** Sends a request, and waits until the cluster is quiescent. The reply can be awaited later, or ignored. */
     readonly request: (node: NodeId, request: RawBody) => Effect.Effect<Pending>
     /**
-     * Takes the messages that nodes and `others` have sent since the last call, in order, including replies to the
-     * test.
+     * Takes the messages that nodes and services (see the option `others`) have sent since the last call, in order,
+     * including replies to the test.
      */
     readonly sent: Effect.Effect<ReadonlyArray<Envelope>>
     /** Reads a metric of a node. Each node has its own metrics, which are reset on restart. */
     readonly metric: <Value, Shown>(node: NodeId, metric: Metric.Metric<Value, Shown>) => Effect.Effect<Shown>
     /**
      * Takes the exceptions that nodes have thrown since the last call. Each error names the location, and has the
-     * thrown value as its `cause`. A defect that is never taken fails the test when the cluster closes.
+     * thrown value as its `cause`. An exception that the test has not taken fails the test when the cluster closes.
      */
     readonly defects: Effect.Effect<ReadonlyArray<Error>>
     /** The messages that have been neither delivered nor lost, in send order. */
@@ -197,8 +199,8 @@ export class TestCluster extends Context.Service<
     readonly delay: (matches: Predicate<Envelope>, by: Duration.Input, options?: RuleOptions) => Effect.Effect<Rule>
     /**
      * Partitions the network, replacing any previous partition. Messages between groups are dropped, including those in
-     * flight; the returned rule lists them in `met`. Nodes in no group form one more group, and no node can be in two.
-     * A group may include services; a service in no group stays reachable for all.
+     * flight; the returned rule lists them in `met`. The nodes that are in no group form one more group. No node may be
+     * in two groups. A group may include services; a service in no group stays reachable for all.
      */
     readonly partition: (groups: ReadonlyArray<ReadonlyArray<NodeId>>) => Effect.Effect<Rule>
     /** Heals the partition. */

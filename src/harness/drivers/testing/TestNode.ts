@@ -1,8 +1,8 @@
 /**
- * A node under test: the real loop on an in-memory transport, with seeded randomness.
+ * A node under test: the real event loop of `Node.run` on an in-memory transport, with seeded randomness.
  *
  * Messages are given as objects or as raw lines, and pass through `Wire` in both directions, so a test sees what a peer
- * would see. One seed gives the same output byte for byte. Time is the test's `TestClock`.
+ * would see. The same seed gives the same output byte for byte. Time is the test's `TestClock`.
  *
  * @module
  * @since 0.1.0
@@ -107,7 +107,7 @@ export class TestNode extends Context.Service<
     readonly sent: Effect.Effect<ReadonlyArray<Envelope>>
     /**
      * Takes the exceptions that the node has thrown since the last call. Each error names the location, and has the
-     * thrown value as its `cause`. A defect that is never taken fails the test when the node closes.
+     * thrown value as its `cause`. An exception that the test has not taken fails the test when the node closes.
      */
     readonly defects: Effect.Effect<ReadonlyArray<Error>>
   }

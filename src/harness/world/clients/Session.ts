@@ -41,7 +41,7 @@ export interface Asked<Op extends Operation> {
    */
   readonly acceptsLateReply?: boolean
   /**
-   * For a final request: how many ms after it the client makes its next one at the earliest. Default: 200.
+   * For a final request: the minimum time in ms from this request to the client's next request. Default: 200.
    *
    * @since 0.5.0
    */
@@ -62,7 +62,7 @@ export interface Turn {
   /** In ms since the start of the run. */
   readonly now: number
   /**
-   * For a final request: the nodes that are asked, because no fault has taken them away for good. Default: all.
+   * For a final request: the nodes to ask, which are the nodes that no fault has stopped permanently. Default: all.
    *
    * @since 0.5.0
    */
@@ -83,8 +83,8 @@ export interface Conversation<Op extends Operation> {
   /** Called with every operation as soon as it completes. */
   readonly learn: (operation: Op) => void
   /**
-   * Prepares a recorded request for a replay, in which the replies may differ. Default: a script leaves the bodies of
-   * requests to `next`.
+   * Prepares a recorded request for a replay, in which the replies may differ. Default: a script does not record the
+   * bodies of requests, and `next` generates each request again.
    *
    * @since 0.3.0
    */
