@@ -2,8 +2,8 @@
 /**
  * The entry point of the executable. It loads only the bundle that its arguments need.
  *
- * A cluster starts many nodes, and each needs only a part of the code. So the build makes three bundles: the plain node, `serve`, and the
- * other commands. They are CommonJS, because Node 20 takes longer to load ES modules.
+ * A cluster starts many nodes, and each needs only a part of the code. So the build makes three bundles: the plain
+ * node, `serve`, and the other commands. They are CommonJS, because Node 20 takes longer to load ES modules.
  */
 import * as Module from "node:module"
 import { join } from "node:path"

@@ -1,5 +1,6 @@
 /**
- * What every command line goes through: the root command, which starts a node, the normalization of arguments, and usage errors.
+ * What every command line goes through: the root command, which starts a node, the normalization of arguments, and
+ * usage errors.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as Effect from "effect/Effect"
@@ -61,7 +62,10 @@ const formatParseError = (error: CliError.CliError): string => {
   return `${what}; did you mean ${Words.list(error.suggestions, "or")}?`
 }
 
-/** Whether the arguments are those of Maelstrom's `serve`, which has only these flags. Ours has none at all in a container. */
+/**
+ * Whether the arguments are those of Maelstrom's `serve`, which has only these flags. Ours has none at all in a
+ * container.
+ */
 const isMaelstromServe = ([name, ...flags]: ReadonlyArray<string>): boolean =>
   name === "serve" &&
   flags.some((arg) => arg.startsWith("-")) &&

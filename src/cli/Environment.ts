@@ -1,6 +1,6 @@
 /**
- * Variables and flags as people have them: with a line end, with quotes, or misspelt. Such a value does what was meant, or a message names
- * the cause.
+ * Variables and flags as people have them: with a line end, with quotes, or misspelt. Such a value does what was meant,
+ * or a message names the cause.
  */
 import * as ConfigProvider from "effect/ConfigProvider"
 import * as Config from "effect/Config"
@@ -11,7 +11,10 @@ const prefix = "MAELSTROM_GOSSIP_"
 
 const variableOf = (flag: string): string => prefix + flag.toUpperCase().replaceAll("-", "_")
 
-/** All variables that any command reads. It is a list, because the plain node does not load the commands; a test holds it against their help. */
+/**
+ * All variables that any command reads. It is a list, because the plain node does not load the commands; a test holds
+ * it against their help.
+ */
 export const variables: ReadonlyArray<string> = `
   attendance cluster data durability failure-timeout fanout hosts http-host http-port http-token-file log-format log-level max-memory-mb
   meeting-ms message-bytes message-values metrics-host metrics-port node peers profile refuse-configure repair-interval-ms rounds standalone
@@ -58,7 +61,10 @@ export const warnOfStrays = Effect.fnUntraced(function* (args: ReadonlyArray<str
   }
 })
 
-/** What to add to an error if any other flag has stray characters, which a terminal does not show. It never quotes a value. */
+/**
+ * What to add to an error if any other flag has stray characters, which a terminal does not show. It never quotes a
+ * value.
+ */
 export const hintOf = (args: ReadonlyArray<string>): string =>
   flagsOf(args)
     .flatMap(([name, value = ""]) => {

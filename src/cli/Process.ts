@@ -205,13 +205,13 @@ const runMain = Runtime.makeRunMain(({ fiber, teardown }) => {
     // oxlint-disable-next-line no-restricted-globals -- `NodeRuntime.runMain` does not listen to SIGHUP
     process.on(signal, () => fiber.interruptUnsafe(fiber.id))
   }
-  // oxlint-disable-next-line no-restricted-globals -- an open standard input or an unread log would keep the process alive
+  // oxlint-disable-next-line no-restricted-globals -- open stdin or an unread log would keep the process alive
   fiber.addObserver((exit) => teardown(exit, (code) => process.exit(process.exitCode ?? code)))
 })
 
 /**
- * Ignores SIGHUP from now on, unless a standard stream is a terminal. That is how `nohup` leaves a process. It also makes the process
- * ignore the signal, but Node undoes that when it starts.
+ * Ignores SIGHUP from now on, unless a standard stream is a terminal. That is how `nohup` leaves a process. It also
+ * makes the process ignore the signal, but Node undoes that when it starts.
  */
 export const outliveTerminal = (): void => {
   if ([0, 1, 2].some((fd) => isatty(fd))) return

@@ -1,5 +1,6 @@
 /**
- * The timing of heartbeats that go to all nodes, as version 0.3.0 has fixed it. Its nodes expect it of the membership and of announcements.
+ * The timing of heartbeats that go to all nodes, as version 0.3.0 has fixed it. Its nodes expect it of the membership
+ * and of announcements.
  */
 
 /** One a second, or fewer in a large cluster. */

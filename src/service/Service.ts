@@ -1,6 +1,6 @@
 /**
- * A node of the service, put together: the set and the map, on NATS or standalone, with or without a journal. Both `serve` and `join` run
- * this one, and add their way in as further parts.
+ * A node of the service, put together: the set and the map, on NATS or standalone, with or without a journal. Both
+ * `serve` and `join` run this one, and add their way in as further parts.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -18,7 +18,10 @@ import * as StandaloneTransport from "./StandaloneTransport.ts"
 
 /** What a node of the service is started with. */
 export interface Options {
-  /** Undefined: a cluster of one. By default the node waits for a server only if it has no journal, and so nothing to serve. */
+  /**
+   * Undefined: a cluster of one. By default the node waits for a server only if it has no journal, and so nothing to
+   * serve.
+   */
   readonly nats: Omit<NatsTransport.Options, "node"> | undefined
   /** Undefined: the host name, or `standalone`. */
   readonly node: string | undefined

@@ -1,5 +1,6 @@
 /**
- * `serve`: runs a node of a cluster on NATS, or a standalone node. In the executable it is a bundle of its own, the only one with the HTTP server.
+ * `serve`: runs a node of a cluster on NATS, or a standalone node. In the executable it is a bundle of its own, the
+ * only one with the HTTP server.
  */
 import { hostname } from "node:os"
 import * as Effect from "effect/Effect"

@@ -94,7 +94,10 @@ export const nemesis = <const Kind extends string>(
   }
 }
 
-/** Evaluates a ratio such as `1/2`, and leaves other text alone. Maelstrom reads some numbers as Clojure, which has them. */
+/**
+ * Evaluates a ratio such as `1/2`, and leaves other text alone. Maelstrom reads some numbers as Clojure, which has
+ * them.
+ */
 const evaluateRatio = (text: string): string =>
   text.replace(/^(\d+)\/(\d+)$/, (_, dividend, divisor) => String(Number(dividend) / Number(divisor)))
 

@@ -1,6 +1,6 @@
 /**
- * Advice for a `--bin` that cannot run as it is given. As in Maelstrom, it is the path of one executable: it is not split into
- * words or looked up in `PATH`, and the nodes run in another folder.
+ * Advice for a `--bin` that cannot run as it is given. As in Maelstrom, it is the path of one executable: it is not
+ * split into words or looked up in `PATH`, and the nodes run in another folder.
  */
 import { delimiter, extname } from "node:path"
 import * as Config from "effect/Config"
@@ -106,7 +106,9 @@ const mentionsLockstep = (path: string) =>
     Effect.orElseSucceed(() => false)
   )
 
-/** A hint for nodes that failed before their first request, if the command line may be the reason; otherwise undefined. */
+/**
+ * A hint for nodes that failed before their first request, if the command line may be the reason; otherwise undefined.
+ */
 export const adviseOnStart = Effect.fnUntraced(function* (program: {
   readonly bin: string
   readonly args: ReadonlyArray<string>

@@ -1,6 +1,6 @@
 /**
- * Advice for a `--bin` that is a build tool, as in `cargo run`. Such a tool looks for its project in the working directory,
- * but the nodes run in an empty folder. And every node would build the project again.
+ * Advice for a `--bin` that is a build tool, as in `cargo run`. Such a tool looks for its project in the working
+ * directory, but the nodes run in an empty folder. And every node would build the project again.
  */
 import { execFile } from "node:child_process"
 import { basename, join, relative } from "node:path"
@@ -60,7 +60,10 @@ const advice: ReadonlyArray<readonly [tools: RegExp, advice: string]> = [
   [/^(?:make|mix|cabal|stack|dune|swift|zig)$/, "build the program first, and pass its executable as --bin"]
 ]
 
-/** What to do instead of running this command, if its program is a build tool; otherwise undefined. `args` are for the node. */
+/**
+ * What to do instead of running this command, if its program is a build tool; otherwise undefined. `args` are for the
+ * node.
+ */
 export const advise = Effect.fnUntraced(function* (
   program: string,
   words: ReadonlyArray<string>,

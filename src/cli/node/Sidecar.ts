@@ -30,7 +30,10 @@ export const readToken = Effect.fnUntraced(function* (file: string) {
   return yield* refusal(`${reason}; "openssl rand -hex 32" makes a token`)
 })
 
-/** The address to listen on. One of IPv6 may be in brackets. An unset shell variable expands to "", which Node takes for all addresses. */
+/**
+ * The address to listen on. One of IPv6 may be in brackets. An unset shell variable expands to "", which Node takes for
+ * all addresses.
+ */
 export const addressOf = (flag: string, given = defaultHost): Effect.Effect<string, Process.UsageError> => {
   const host = given.replace(/^\[(.*)\]$/, "$1")
   return host === ""

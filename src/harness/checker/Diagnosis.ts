@@ -59,8 +59,8 @@ export const ofChecker = (history: History, result: Result): ReadonlyArray<Findi
 const symptomKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
 
 /**
- * All findings of a run. Those that fail it come first, and causes come before their likely consequences. `unmetAvailability` is
- * the availability that was demanded, if the run falls short of it.
+ * All findings of a run. Those that fail it come first, and causes come before their likely consequences.
+ * `unmetAvailability` is the availability that was demanded, if the run falls short of it.
  */
 export const ofRun = (
   history: History,

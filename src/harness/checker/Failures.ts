@@ -67,7 +67,10 @@ export const findNeverSucceeded = (history: Exchanges): ReadonlyArray<Finding.Fi
     )
   )
 
-/** A clause that says so if the demanded availability would be met, were expected errors counted as answers; otherwise empty. */
+/**
+ * A clause that says so if the demanded availability would be met, were expected errors counted as answers; otherwise
+ * empty.
+ */
 export const expectedErrorsClause = (history: Exchanges, demanded: number): string => {
   const { operations } = history
   const { size } = ExpectedErrors.find(history)
@@ -92,7 +95,10 @@ export const findUnavailable = (history: Exchanges, demanded: number): ReadonlyA
 /** The kind of finding for a cluster that does not answer again after its faults. */
 export const stuck = "stuck"
 
-/** Reports the first probe that hangs, with the request of the workload since which its node has answered none of that type. */
+/**
+ * Reports the first probe that hangs, with the request of the workload since which its node has answered none of that
+ * type.
+ */
 export const findStuck = (history: History): ReadonlyArray<Finding.Finding> => {
   const { operations, recovery } = history
   const [probe] = recovery?.hanging ?? []

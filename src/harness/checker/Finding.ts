@@ -18,7 +18,8 @@ export type OperationRef = Pick<Operation, "client" | "node" | "f" | "invoked" |
 /**
  * What a finding says about the nodes, and so whether more time could have prevented it.
  *
- * - `safety`: something happened that never may, such as a duplicate id, or a sum above all additions. No delay explains it.
+ * - `safety`: something happened that never may, such as a duplicate id, or a sum above all additions. No delay
+ *   explains it.
  * - `convergence`: the final reads lack an update.
  * - `liveness`: a node does not answer at the end of the run, although the faults are over.
  * - `availability`: too many requests failed, or a process did not start in time or was killed.

@@ -27,7 +27,9 @@ const counterLag = ({ counter: { last_reads, possible } }: CounterJudgement, nod
   return unread * unreadLag + sum(last_reads.map(({ value }) => distanceOf(value) + weight * (highest - value)))
 }
 
-/** The lag of a cluster of this size; undefined if the checker has nothing against its final reads. Lags have no unit. */
+/**
+ * The lag of a cluster of this size; undefined if the checker has nothing against its final reads. Lags have no unit.
+ */
 export const lagOf = (judgement: Judgement, nodeCount: number): number | undefined => {
   if (judgement.valid !== false && judgement.complete) return undefined
   if (isOfSet(judgement)) return sum(judgement.set.incomplete.map(({ nodes }) => nodes.length))

@@ -90,7 +90,10 @@ export interface Progress {
 
 /** A run. Nothing happens in it before `init`. */
 export interface Driver<Op extends Operation, E> extends Pick<World.World<Op>, "inflict" | "delivered" | "history"> {
-  /** Makes this request now, from a temporary client. Its id has the time `atMs` since the start of the workload. Default: now. */
+  /**
+   * Makes this request now, from a temporary client. Its id has the time `atMs` since the start of the workload.
+   * Default: now.
+   */
   readonly ask: (node: NodeId, asked: Workload.Asked<Op>, atMs?: number) => void
   /** Starts the nodes, and calls `onReady` when the workload can begin. */
   readonly init: (onReady: () => void) => void

@@ -1,9 +1,9 @@
 /**
  * The end of a run, after its quiet period.
  *
- * Maelstrom makes the final requests once. That blames a node that is only slow, and misses one that hangs. So a scenario may
- * ask for two more phases: with `convergence_timeout`, the final reads are repeated while they improve; with
- * `liveness_timeout`, {@link Probes} follow them.
+ * Maelstrom makes the final requests once. That blames a node that is only slow, and misses one that hangs. So a
+ * scenario may ask for two more phases: with `convergence_timeout`, the final reads are repeated while they improve;
+ * with `liveness_timeout`, {@link Probes} follow them.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../node/protocol/Message.ts"

@@ -28,9 +28,9 @@ export interface Probe<Op extends Operation> {
 const minDraws = 50
 
 /**
- * Chooses the probes. Each node gets a new request of each type. It also gets the last request of each type that it left
- * unanswered, in case only one key is stuck. A node may answer at once for a value that it already knows, so each attempt
- * has another new request, from beyond the draws that the workload has made.
+ * Chooses the probes. Each node gets a new request of each type. It also gets the last request of each type that it
+ * left unanswered, in case only one key is stuck. A node may answer at once for a value that it already knows, so each
+ * attempt has another new request, from beyond the draws that the workload has made.
  */
 export const choose = <Op extends Operation>(
   workload: Workload<Op>,
@@ -74,7 +74,10 @@ const isAnswered = <Op extends Operation>(policy: ExpectedErrors.Policy, { opera
 const isRefused = <Op extends Operation>({ reply }: Attempt<Op>): boolean =>
   reply?.["code"] === ErrorCode.temporarilyUnavailable
 
-/** The timeout of the first attempts. It doubles with each round that has a timeout, so that a slow node is not taken for a stuck one. */
+/**
+ * The timeout of the first attempts. It doubles with each round that has a timeout, so that a slow node is not taken
+ * for a stuck one.
+ */
 const firstTimeoutMs = 1000
 
 /** The least time from one round of attempts to the next. */
@@ -87,7 +90,9 @@ export interface Options<Op extends Operation> {
   readonly ask: (node: NodeId, asked: AskedWithin<Op>) => void
   /** How long to go on without progress. */
   readonly timeoutMs: number
-  /** When a node last answered a request that had timed out. It is then working off a backlog, which is progress too. */
+  /**
+   * When a node last answered a request that had timed out. It is then working off a backlog, which is progress too.
+   */
   readonly lastLateReplyAt: () => number
   /** The reply that the client of an attempt got after its timeout, if any. */
   readonly lateReplyTo: (client: NodeId) => RawBody | undefined
@@ -134,7 +139,10 @@ export const run = <Op extends Operation>(
     return { probe, asked, reply, operation: asked.conclude({ client, completed, final, invoked, node }, reply) }
   }
 
-  /** Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of request. */
+  /**
+   * Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of
+   * request.
+   */
   const isLeftToLeader = (attempt: Attempt<Op>): boolean =>
     isRefused(attempt) &&
     workload.mustSucceed !== true &&
@@ -181,8 +189,8 @@ export const run = <Op extends Operation>(
 }
 
 /**
- * Whether probes that hang show that the cluster got stuck: it has answered before, or it has lost a message. Otherwise it may
- * never work at this size, like many a Raft on a single node.
+ * Whether probes that hang show that the cluster got stuck: it has answered before, or it has lost a message. Otherwise
+ * it may never work at this size, like many a Raft on a single node.
  */
 export const showsStuck = (policy: ExpectedErrors.Policy, history: History, { answeredCount }: Result): boolean => {
   const isBetweenServers = betweenServers(history)

@@ -1,5 +1,6 @@
 /**
- * The report of a run that has not ended. A search looks at it before it stops a run, so that it passes over no failure.
+ * The report of a run that has not ended. A search looks at it before it stops a run, so that it passes over no
+ * failure.
  */
 import * as Context from "effect/Context"
 import { constVoid } from "effect/Function"
@@ -15,16 +16,24 @@ import type { Told } from "./Scenario.ts"
 /** A run so far. */
 export interface Snapshot {
   readonly report: Report.Report<Told>
-  /** The categories of finding that mean something by now. Before the final reads, for example, no value counts as lost. */
+  /**
+   * The categories of finding that mean something by now. Before the final reads, for example, no value counts as lost.
+   */
   readonly judged: ReadonlyArray<Category>
 }
 
-/** Is called as a run starts, with the function that takes its snapshots. It is a service, so that no backend need pass it on. */
+/**
+ * Is called as a run starts, with the function that takes its snapshots. It is a service, so that no backend need pass
+ * it on.
+ */
 export const Watcher = Context.Reference<(take: () => Snapshot) => void>("maelstrom-gossip/drivers/Watcher", {
   defaultValue: () => constVoid
 })
 
-/** Adds the requests that are in flight, as if they timed out now. Without them, a read could show a value that nobody wrote. */
+/**
+ * Adds the requests that are in flight, as if they timed out now. Without them, a read could show a value that nobody
+ * wrote.
+ */
 export const withPending = <Op extends Operation>(
   workload: Workload<Op>,
   history: History<Op>,

@@ -9,7 +9,10 @@ import { undoAll } from "./Injector.ts"
 
 export const Crash = Schema.TaggedStruct("Crash", {
   nodes: Schema.Array(Schema.String),
-  /** Whether the nodes restart at once, and replay their journals until the fault ends. Default: false, and they are down until then. */
+  /**
+   * Whether the nodes restart at once, and replay their journals until the fault ends. Default: false, and they are
+   * down until then.
+   */
   slow_replay: Schema.optionalKey(Schema.Boolean)
 })
 export type Crash = TypeOf<typeof Crash>

@@ -1,5 +1,6 @@
 /**
- * Die: nodes are killed, and their names never return, as with pods whose names are generated. The end of the fault changes nothing.
+ * Die: nodes are killed, and their names never return, as with pods whose names are generated. The end of the fault
+ * changes nothing.
  */
 import { constVoid } from "effect/Function"
 import * as Schema from "effect/Schema"

@@ -1,5 +1,6 @@
 /**
- * Disconnect: the links of some nodes to their broker break, and they know it at once. If it hits all nodes, the broker has died.
+ * Disconnect: the links of some nodes to their broker break, and they know it at once. If it hits all nodes, the broker
+ * has died.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"

@@ -1,6 +1,7 @@
 /**
- * Failover: the server of some nodes stalls, and they move to another one. When the fault ends, the old server delivers what they had sent
- * to it. So these messages arrive after later ones, and perhaps after their sender's process has been replaced.
+ * Failover: the server of some nodes stalls, and they move to another one. When the fault ends, the old server delivers
+ * what they had sent to it. So these messages arrive after later ones, and perhaps after their sender's process has
+ * been replaced.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"

@@ -2,8 +2,8 @@
  * The fault injector: the primitives that faults are built from. Each can be undone, and they may overlap:
  *
  * - Partitions, including one-way ones, combine: a message is dropped if any of them cuts its link.
- * - Of two overlapping losses, duplications, reorderings or limits, or errors of one clock, the later one applies. When it ends,
- *   the earlier one starts again.
+ * - Of two overlapping losses, duplications, reorderings or limits, or errors of one clock, the later one applies. When
+ *   it ends, the earlier one starts again.
  * - A node that is paused or crashed twice continues when both faults have ended. It loses its state if either was
  *   amnesia or a join. Otherwise, of two backups it gets the older.
  */

@@ -1,7 +1,8 @@
 /**
  * Join: new nodes with empty disks become members when the fault ends.
  *
- * A run has a fixed pool of names. So the nodes that have these names leave when the fault begins, gracefully and for good.
+ * A run has a fixed pool of names. So the nodes that have these names leave when the fault begins, gracefully and for
+ * good.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"

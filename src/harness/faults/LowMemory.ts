@@ -1,5 +1,6 @@
 /**
- * Low memory: the maps of some or all nodes have a smaller limit, as `--max-memory-mb` sets it. They keep what they hold, but have no room for more.
+ * Low memory: the maps of some or all nodes have a smaller limit, as `--max-memory-mb` sets it. They keep what they
+ * hold, but have no room for more.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"

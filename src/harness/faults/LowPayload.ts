@@ -1,5 +1,6 @@
 /**
- * Low payload: the broker of some nodes has a smaller `max_payload`. They are told so. Larger messages from or to them are dropped.
+ * Low payload: the broker of some nodes has a smaller `max_payload`. They are told so. Larger messages from or to them
+ * are dropped.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"

@@ -1,5 +1,6 @@
 /**
- * Restore: nodes are killed, and restart from an old backup of their disks. A backup has what was synced when it was taken.
+ * Restore: nodes are killed, and restart from an old backup of their disks. A backup has what was synced when it was
+ * taken.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"

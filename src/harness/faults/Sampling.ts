@@ -46,7 +46,10 @@ export const sampleNodes = (random: Random.Random, allNodes: ReadonlyArray<NodeI
 export const sampleTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
   sampleNodes(random, nodes, 1 / 3)[0]
 
-/** Picks the nodes that a fault of the broker hits: all of them, as with a single server, or else the targets of a process fault. */
+/**
+ * Picks the nodes that a fault of the broker hits: all of them, as with a single server, or else the targets of a
+ * process fault.
+ */
 export const sampleAllOrTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
   randomInt(random, 2) === 0 ? nodes : sampleTargets(random, nodes)
 

@@ -1,6 +1,6 @@
 /**
- * Slow: nodes take long over each message from the broker, as under a tight CPU limit, so that a backlog builds up. They still answer their
- * clients at once, from what they have handled so far.
+ * Slow: nodes take long over each message from the broker, as under a tight CPU limit, so that a backlog builds up.
+ * They still answer their clients at once, from what they have handled so far.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"

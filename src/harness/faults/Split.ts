@@ -1,7 +1,9 @@
 /**
- * Split: the servers of the broker lose their routes to each other. Each still answers pings, and serves its own group of nodes.
+ * Split: the servers of the broker lose their routes to each other. Each still answers pings, and serves its own group
+ * of nodes.
  *
- * Unlike in a partition, a server knows whom it reaches. It tells a node that is alone with it that a request has no responders.
+ * Unlike in a partition, a server knows whom it reaches. It tells a node that is alone with it that a request has no
+ * responders.
  */
 import * as Schema from "effect/Schema"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"

@@ -1,5 +1,6 @@
 /**
- * Stall: the routes between the broker's servers carry nothing, but stay connected. When the fault ends they deliver all that they have held.
+ * Stall: the routes between the broker's servers carry nothing, but stay connected. When the fault ends they deliver
+ * all that they have held.
  */
 import * as Schema from "effect/Schema"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"

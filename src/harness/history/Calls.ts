@@ -1,8 +1,8 @@
 /**
  * Pairs replies with their requests. Checkers, evidence and the page all ask here, so they agree on what is a reply.
  *
- * That a message has `in_reply_to` says nothing: serde, Jackson, .NET and Python print an unset one as null, and Go, Java
- * and C# print an unset integer as 0. A message is a reply only if its sender has read a request with that id.
+ * That a message has `in_reply_to` says nothing: serde, Jackson, .NET and Python print an unset one as null, and Go,
+ * Java and C# print an unset integer as 0. A message is a reply only if its sender has read a request with that id.
  */
 import { sealNumbers, unseal } from "../../node/protocol/Literals.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -34,7 +34,9 @@ export const replay = (
   }
 }
 
-/** An id as text, with all its digits; undefined if it is missing or null. Gson prints 1 as 1.0, which is the same id. */
+/**
+ * An id as text, with all its digits; undefined if it is missing or null. Gson prints 1 as 1.0, which is the same id.
+ */
 const printId = (id: unknown): string | undefined =>
   id === undefined || id === null ? undefined : unseal(JSON.stringify(id)).replace(/\.0$/, "")
 

@@ -6,7 +6,10 @@
 
 type Lines = ReadonlyArray<string>
 
-/** How a runtime begins to report an error that nothing caught. Often only a thread or a task has ended, and the process lives. */
+/**
+ * How a runtime begins to report an error that nothing caught. Often only a thread or a task has ended, and the process
+ * lives.
+ */
 export const uncaught =
   /thread '[^'\n]{0,200}'(?: \(\d+\))? (?:panicked at|has overflowed)|^(?:panic: |fatal error: |Exception in thread |Unhandled exception\. |#<Thread:)|Task exception was never retrieved|Exception in callback |The application panicked \(crashed\)/m
 
@@ -26,8 +29,8 @@ const format = (error: string, root: string | undefined, place: string | undefin
   `${error}${root === undefined || root === error ? "" : `, caused by ${root}`}${place === undefined ? "" : ` (${place})`}`
 
 /**
- * Joins the lines of a Rust error. Those of anyhow and eyre are an indented chain that ends with the root cause. Other threads
- * may log right behind it.
+ * Joins the lines of a Rust error. Those of anyhow and eyre are an indented chain that ends with the root cause. Other
+ * threads may log right behind it.
  */
 const joinRust = (lines: Lines): string =>
   takeUntil(lines, (line) => !/^(?: |Caused by:$)/.test(line))

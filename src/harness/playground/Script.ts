@@ -67,8 +67,8 @@ const parseLine = (
 }
 
 /**
- * Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. A node that joins
- * is absent until then: since it last left, or else from the start.
+ * Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. A node that
+ * joins is absent until then: since it last left, or else from the start.
  */
 export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scenario, lines: ReadonlyArray<string>) {
   const actions: Array<Action> = []

@@ -66,7 +66,10 @@ const maxNodesWithFullTopology = 1000
 /** The longest chain of fsyncs and timers that a node waits for: that of opening its journal. */
 const maxWaitsInARow = 10
 
-/** The map workload, with time limits that allow for the network, disks and timers of a scenario, and for the size of its nodes' pages. */
+/**
+ * The map workload, with time limits that allow for the network, disks and timers of a scenario, and for the size of
+ * its nodes' pages.
+ */
 export const mapWorkload = (
   { failure_timeout, latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario,
   { profile = "default", settings }: Parts.Options

@@ -242,7 +242,9 @@ class Reader {
 /** The keywords that name micro-operations. They stand where no data does. */
 const microOperations = new Set(["r", "w", "append", "send", "poll"])
 
-/** Makes a check, for one history, that no two values that differ in EDN become the same string, as `:a` and `"a"` do. */
+/**
+ * Makes a check, for one history, that no two values that differ in EDN become the same string, as `:a` and `"a"` do.
+ */
 export const makeTextCheck = (): CheckText => {
   const kinds = new Map<string, string>()
   return (kind, text) => {

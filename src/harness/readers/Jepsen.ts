@@ -77,7 +77,9 @@ const formatError = (error: unknown): string => {
   return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line || "no reason is recorded"
 }
 
-/** A thread keeps its node. After an `:info` it continues as a new process, whose number is higher by the concurrency. */
+/**
+ * A thread keeps its node. After an `:info` it continues as a new process, whose number is higher by the concurrency.
+ */
 const nodeOf = ({ node, process }: Event, cluster: Cluster | undefined): string | undefined => {
   if (Predicate.isString(node)) return node
   if (cluster === undefined || !Predicate.isNumber(process)) return undefined

@@ -77,8 +77,8 @@ export const parseJson = (text: string, readNumber: ReadNumber): unknown => {
 }
 
 /**
- * Makes a reader for the times of one history. Times beyond 2^53, such as ns since 1970, are counted from the first one,
- * so that they keep their order.
+ * Makes a reader for the times of one history. Times beyond 2^53, such as ns since 1970, are counted from the first
+ * one, so that they keep their order.
  */
 export const makeTimeReader = (): ((time: number | string) => number) => {
   let origin: bigint | undefined

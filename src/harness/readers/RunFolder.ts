@@ -97,8 +97,8 @@ const parseResults = (text: string): Result.Result<Run, string> => {
 }
 
 /**
- * The consistency models of a run of transactions from before 0.3.0, whose `results.json` lacks them. Its page shows the
- * command, which omits defaults.
+ * The consistency models of a run of transactions from before 0.3.0, whose `results.json` lacks them. Its page shows
+ * the command, which omits defaults.
  */
 const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<string> | undefined => {
   const [command, subcommand] = /<pre>[^<]*? (simulate|test) --[^<]*<\/pre>/.exec(html) ?? []
@@ -123,8 +123,8 @@ const toFraction = (availability: unknown): number => {
 }
 
 /**
- * Finds the options in `jepsen.log`; undefined if it has none. The map of options holds objects that are not EDN, so only
- * single entries are parsed. Those of its top level begin a line.
+ * Finds the options in `jepsen.log`; undefined if it has none. The map of options holds objects that are not EDN, so
+ * only single entries are parsed. Those of its top level begin a line.
  */
 const parseLog = (log: string): Run | undefined => {
   const start = log.indexOf("Running test:")

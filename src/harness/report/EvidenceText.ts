@@ -28,8 +28,8 @@ const formatSteps = (steps: ReadonlyArray<EvidenceStep>): ReadonlyArray<string> 
 }
 
 /**
- * Formats the evidence for some findings as lines, with an empty line before each. The brief form has no messages, and has the
- * notes right after their finding.
+ * Formats the evidence for some findings as lines, with an empty line before each. The brief form has no messages, and
+ * has the notes right after their finding.
  */
 export const format = (all: ReadonlyArray<Evidence>, { isBrief = false } = {}): ReadonlyArray<string> =>
   all.flatMap(({ finding, notes, omitted, requests, steps }, index) => {

@@ -50,8 +50,8 @@ export interface Figure {
 }
 
 /**
- * All figures over several runs. A figure is missing if no run has it, such as the latency of stable values when there were
- * none.
+ * All figures over several runs. A figure is missing if no run has it, such as the latency of stable values when there
+ * were none.
  */
 export type Summary = { readonly [Path in FigurePath]?: Figure }
 

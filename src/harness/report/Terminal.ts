@@ -6,7 +6,10 @@ import { printable } from "./PlainText.ts"
 /** The maximum line length, so that a terminal does not wrap the output itself. */
 export const terminalWidth = 80
 
-/** Where a line may be broken: not between a number and its unit, not before a separating `·`, and not in `(--flag value)`. */
+/**
+ * Where a line may be broken: not between a number and its unit, not before a separating `·`, and not in
+ * `(--flag value)`.
+ */
 const betweenWords = / (?!(?:ms|s|[kMG]?B|%)(?:\W|$)|·|(?<=--[a-z-]+ )\w+(?:\)| --))/
 
 /** Escapes the control characters of a text, line feeds included, so that it stays one line of plain text. */

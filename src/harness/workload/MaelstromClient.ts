@@ -7,8 +7,8 @@ import type { Operation } from "../history/History.ts"
 import type { Call } from "./Workload.ts"
 
 /**
- * A list that may be `null` if it is empty, as Go prints a nil slice. Clojure treats `nil` as an empty sequence, but not
- * as an empty map.
+ * A list that may be `null` if it is empty, as Go prints a nil slice. Clojure treats `nil` as an empty sequence, but
+ * not as an empty map.
  */
 export const nullAsEmpty = <A>(
   list: Schema.Codec<ReadonlyArray<A>, unknown>
@@ -23,7 +23,10 @@ export const nullAsEmpty = <A>(
     )
   )
 
-/** Marks a query whose timeout Jepsen records as `fail`. It does not replace the client then, so a late reply is harmless. */
+/**
+ * Marks a query whose timeout Jepsen records as `fail`. It does not replace the client then, so a late reply is
+ * harmless.
+ */
 export const withLateReplies = <Op extends Operation>(call: Call<Op>): Call<Op> => ({
   ...call,
   ask: (body) => {

@@ -1,13 +1,16 @@
 /**
- * The workload of the replicated map: clients write, read, list and watch three families of keys. Every value is unique.
+ * The workload of the replicated map: clients write, read, list and watch three families of keys. Every value is
+ * unique.
  *
- * - `shared/`: a few keys at a time, with removals and times to live. Each gives way to a new one after some writes. If they were written for
- *   ever, the next write would cover up one that was lost.
- * - `flag/`: many keys that are only ever overwritten. Nothing excuses their absence, and they make a pull take many pages.
+ * - `shared/`: a few keys at a time, with removals and times to live. Each gives way to a new one after some writes. If
+ *   they were written for ever, the next write would cover up one that was lost.
+ * - `flag/`: many keys that are only ever overwritten. Nothing excuses their absence, and they make a pull take many
+ *   pages.
  * - `service/`: keys that nodes announce and withdraw, and one for each node that it keeps.
  *
- * In the end all nodes are asked for their status, are read key by key, and list all keys, which is all that is asked about the flags. Recovery
- * and expiry take their time, so each read is repeated until all nodes are current and agree. Last, their status is watched while they are idle.
+ * In the end all nodes are asked for their status, are read key by key, and list all keys, which is all that is asked
+ * about the flags. Recovery and expiry take their time, so each read is repeated until all nodes are current and agree.
+ * Last, their status is watched while they are idle.
  */
 import * as Equal from "effect/Equal"
 import * as HashMap from "effect/HashMap"
@@ -48,10 +51,16 @@ const largeValueChars = 2500
 /** A node announces its own key again after this long, in case its process has been replaced. */
 const reannounceMs = 12_000
 
-/** Each client watches both. The changes of all keys come thick and fast, so only a quieter prefix tells when each of them happened. */
+/**
+ * Each client watches both. The changes of all keys come thick and fast, so only a quieter prefix tells when each of
+ * them happened.
+ */
 const watchedPrefixes = ["", "service/"]
 
-/** For how long keys are read again in the end, besides the failure timeout and the time of pulls. It is longer than the longest backoff of any profile. */
+/**
+ * For how long keys are read again in the end, besides the failure timeout and the time of pulls. It is longer than the
+ * longest backoff of any profile.
+ */
 const settleTimeoutMs = 120_000
 
 /** The time between two final requests for a node's status. */
@@ -107,7 +116,8 @@ const announcedKey = (slot: number, random: Random.Random): string =>
   `service/${slot - (slot % 2) + randomInt(random, 2)}`
 
 /**
- * A run is valid only if a request of each type succeeds. In a short one, faults may hit all of a rare type, so it is made once more in the end.
+ * A run is valid only if a request of each type succeeds. In a short one, faults may hit all of a rare type, so it is
+ * made once more in the end.
  */
 const probes: ReadonlyArray<Request> = [
   { type: "map_put", key: "probe", value: "put" },
@@ -237,7 +247,10 @@ const last = (state: State, turn: Workload.Turn): readonly [Request | undefined,
   return [probe, { ...state, unproven, final }]
 }
 
-/** Equal at nodes that agree; undefined if the answer is about to change. A script may set a time to live that is too long to wait for. */
+/**
+ * Equal at nodes that agree; undefined if the answer is about to change. A script may set a time to live that is too
+ * long to wait for.
+ */
 const stableFingerprintOf = (
   read: Get | List | Status,
   nodes: ReadonlyArray<NodeId> | undefined
@@ -279,7 +292,9 @@ const learnVersions = (versions: State["versions"], operation: MapOperation): St
     : versions
 }
 
-/** A watcher goes on where its last reply ended. Any list gives a cursor to the watchers of its client that have none. */
+/**
+ * A watcher goes on where its last reply ended. Any list gives a cursor to the watchers of its client that have none.
+ */
 const learnCursors = (cursors: State["cursors"], operation: MapOperation): State["cursors"] => {
   if (operation.ending !== "ok") return cursors
   const { client } = operation

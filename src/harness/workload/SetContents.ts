@@ -6,8 +6,8 @@ import { areValues, maxDepth, type Value } from "../../node/protocol/Value.ts"
 import { nullAsEmpty } from "./MaelstromClient.ts"
 
 /**
- * Accepts `null` and the same input as `Values`, but without copying it. Every read of a long run lists all values, and the
- * history shares those lists.
+ * Accepts `null` and the same input as `Values`, but without copying it. Every read of a long run lists all values, and
+ * the history shares those lists.
  */
 export const SetContents = nullAsEmpty(
   Schema.Unknown.pipe(

@@ -16,7 +16,9 @@ export interface Failure {
   readonly message: string
 }
 
-/** The cluster was reached, but has not done what was asked. The message says which nodes were asked, and what to do. */
+/**
+ * The cluster was reached, but has not done what was asked. The message says which nodes were asked, and what to do.
+ */
 export class ClientError extends Data.TaggedError("ClientError")<{ readonly message: string }> {}
 
 /** The reply to `gossip_status`. */
@@ -30,7 +32,9 @@ export interface Status
   readonly map?: { readonly keys: number }
 }
 
-/** Reads a node's own verdict on its readiness. A node of 0.3.0 calls it `current`, and earlier ones are always ready. */
+/**
+ * Reads a node's own verdict on its readiness. A node of 0.3.0 calls it `current`, and earlier ones are always ready.
+ */
 export const reportsReady = ({ current, ready }: Pick<Status, "current" | "ready">): boolean => ready ?? current ?? true
 
 /** The statuses of the nodes that were asked. */
@@ -140,7 +144,9 @@ export const withWindow = <A, E>(put: (write: Write) => Effect.Effect<A, E>): ty
   return (write) => window.withPermits(Math.min(windowBytes, JSON.stringify(write.value).length))(put(write))
 }
 
-/** Makes the function that is told whether each answer is current, and warns whenever that ends. Older nodes do not say. */
+/**
+ * Makes the function that is told whether each answer is current, and warns whenever that ends. Older nodes do not say.
+ */
 export const makeStaleWarning = () => {
   let wasCurrent = true
   return (node: string, { current, reason }: { readonly current?: boolean; readonly reason?: string }) =>

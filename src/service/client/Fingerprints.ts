@@ -1,8 +1,8 @@
 /**
  * A mutable set of values that keeps only a 64-bit fingerprint of each: 11 to 21 bytes a value, however large it is.
  *
- * Among a million values, two share a fingerprint with a probability of 3 in 100 million. The salt keeps anybody from making such a
- * pair on purpose.
+ * Among a million values, two share a fingerprint with a probability of 3 in 100 million. The salt keeps anybody from
+ * making such a pair on purpose.
  */
 import { createHash } from "node:crypto"
 import { key, type Value } from "../../node/protocol/Value.ts"

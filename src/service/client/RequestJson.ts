@@ -23,10 +23,16 @@ const withExponents =
         )
       : json
 
-/** Rewrites an unsafe integer in exponent form if `read` prints that float with the same digits. Any other stays, and is refused. */
+/**
+ * Rewrites an unsafe integer in exponent form if `read` prints that float with the same digits. Any other stays, and is
+ * refused.
+ */
 export const fromUser = withExponents(() => true)
 
-/** Keeps the output of `JSON.stringify` from showing a float as an integer that it is not. {@link fromUser} takes the result back. */
+/**
+ * Keeps the output of `JSON.stringify` from showing a float as an integer that it is not. {@link fromUser} takes the
+ * result back.
+ */
 export const forUser = withExponents((literal) => !isExact(literal))
 
 /** A value as the field of a request. */

@@ -32,7 +32,9 @@ export class Shown {
     return true
   }
 
-  /** Records that a range has no keys but these, and returns the changes. A missing key has expired if its time is up. */
+  /**
+   * Records that a range has no keys but these, and returns the changes. A missing key has expired if its time is up.
+   */
   retain({ after, last }: KeyRange, keys: ReadonlySet<string>, nowMs: number): ReadonlyArray<Change> {
     const changes: Array<Change> = []
     for (const key of this.#versions.keys(after)) {

@@ -78,8 +78,9 @@ export const make = Effect.fnUntraced(function* (
     )
 
   /**
-   * Some file systems report a full disk only at the fsync. The kernel then forgets the unsynced bytes, so a second fsync would prove
-   * nothing, and they are written again. They are this commit and at most a sync marker, so nothing acknowledged is cut off.
+   * Some file systems report a full disk only at the fsync. The kernel then forgets the unsynced bytes, so a second
+   * fsync would prove nothing, and they are written again. They are this commit and at most a sync marker, so nothing
+   * acknowledged is cut off.
    */
   const appendAndSync = (bytes: Uint8Array) => {
     const syncedSize = file.syncedSize()

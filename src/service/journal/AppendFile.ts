@@ -42,8 +42,8 @@ export interface AppendFile {
   readonly truncate: (size: number) => Effect.Effect<void, PlatformError>
   readonly sync: Effect.Effect<void, PlatformError>
   /**
-   * Fails unless the path still names this file, and no other process has changed its size. Writes to a file that was removed still succeed,
-   * but no later process finds them. Must not run during an `append`.
+   * Fails unless the path still names this file, and no other process has changed its size. Writes to a file that was
+   * removed still succeed, but no later process finds them. Must not run during an `append`.
    */
   readonly verify: (path: string) => Effect.Effect<void, IoError>
   /** Closes the file before its scope does. */

@@ -13,7 +13,10 @@ export const folderMode = 0o700
 /** The mode of the files in it. */
 export const fileMode = 0o600
 
-/** Some systems cannot fsync a folder, and refuse in various ways. Only these errors, and a full disk, are real failures. */
+/**
+ * Some systems cannot fsync a folder, and refuse in various ways. Only these errors, and a full disk, are real
+ * failures.
+ */
 const diskErrors = new Set<unknown>(["EIO", "EMFILE", "ENFILE"])
 
 /** Fsyncs a folder, which makes the creation and renaming of its files durable. */
@@ -35,7 +38,10 @@ export const syncAncestors = Effect.fnUntraced(function* (folder: string) {
   for (let child = folder; dirname(child) !== child; child = dirname(child)) yield* sync(dirname(child))
 })
 
-/** Makes a folder and its missing parents, without fsync. Node's recursive `mkdir` never returns in /proc, where nothing can be made. */
+/**
+ * Makes a folder and its missing parents, without fsync. Node's recursive `mkdir` never returns in /proc, where nothing
+ * can be made.
+ */
 export const make: (
   folder: string,
   options?: { readonly mode?: number }

@@ -36,8 +36,8 @@ export const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: s
 })
 
 /**
- * Locks a folder. The lock is a file, and a draft that a crash has left may hold the room for it. Removing a draft is safe even without
- * the lock: at worst, the compaction of the folder's holder fails.
+ * Locks a folder. The lock is a file, and a draft that a crash has left may hold the room for it. Removing a draft is
+ * safe even without the lock: at worst, the compaction of the folder's holder fails.
  */
 export const lock = Effect.fnUntraced(function* (hold: Lock, { draftPath, folder }: Target) {
   const fs = yield* FileSystem.FileSystem

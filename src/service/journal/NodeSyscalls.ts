@@ -1,8 +1,9 @@
 /**
  * The system calls of a group commit, straight from `node:fs`.
  *
- * `FileSystem` has no fdatasync or statfs, and hands every call to the thread pool, which costs more processor time than the call. Appending and
- * `stat` only touch the kernel's caches, so here they are synchronous; only the fdatasync waits in the pool.
+ * `FileSystem` has no fdatasync or statfs, and hands every call to the thread pool, which costs more processor time
+ * than the call. Appending and `stat` only touch the kernel's caches, so here they are synchronous; only the fdatasync
+ * waits in the pool.
  */
 import { fdatasync, statfsSync, statSync, writeSync } from "node:fs"
 import * as Effect from "effect/Effect"

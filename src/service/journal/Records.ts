@@ -1,8 +1,8 @@
 /**
  * The journal's file format, version 1. docs/JOURNAL.md specifies it.
  *
- * The first line is the header. Every other line is a record (a checksum and a JSON object) or a sync marker (an empty line), which says
- * that everything before it has reached the disk.
+ * The first line is the header. Every other line is a record (a checksum and a JSON object) or a sync marker (an empty
+ * line), which says that everything before it has reached the disk.
  */
 import * as Predicate from "effect/Predicate"
 import type { Entry } from "../../node/runtime/persistence/Journal.ts"
@@ -38,7 +38,10 @@ const crc32 = (bytes: Uint8Array, from: number, to: number): number => {
 const checksumByte = (crc: number, index: number): number =>
   index === 8 ? 0x20 : "0123456789abcdef".charCodeAt((crc >>> (28 - 4 * index)) & 0xf)
 
-/** Makes a line of each JSON text. All are encoded at once, and the checksums filled in afterwards: a buffer for each line is slow. */
+/**
+ * Makes a line of each JSON text. All are encoded at once, and the checksums filled in afterwards: a buffer for each
+ * line is slow.
+ */
 export const frame = (texts: ReadonlyArray<string>): Uint8Array => {
   const bytes = encoder.encode(texts.map((json) => `00000000 ${json}\n`).join(""))
   for (let start = 0; start < bytes.length;) {
@@ -98,15 +101,19 @@ export const decodeHeader = (line: Uint8Array): number | undefined => {
   return isHeader && "version" in record && Predicate.isNumber(record.version) ? record.version : undefined
 }
 
-/** The set of the records that describe the journal itself. Version 0.2.0 skips them like those of any component that it lacks. */
+/**
+ * The set of the records that describe the journal itself. Version 0.2.0 skips them like those of any component that it
+ * lacks.
+ */
 export const metadataSet = "$journal"
 
 /** Says which cluster the journal belongs to. */
 export const clusterRecord = (name: string): Entry => ({ set: metadataSet, kind: "cluster", at: 0, name })
 
 /**
- * Says that everything before the previous checkpoint has reached the disk, and during which boot of the machine records were
- * acknowledged without fsync. A writer that never pauses for an fsync can rarely write a sync marker, and writes these instead.
+ * Says that everything before the previous checkpoint has reached the disk, and during which boot of the machine
+ * records were acknowledged without fsync. A writer that never pauses for an fsync can rarely write a sync marker, and
+ * writes these instead.
  */
 export const checkpointRecord = (boot: string): Entry => ({ set: metadataSet, kind: "checkpoint", at: 0, boot })
 

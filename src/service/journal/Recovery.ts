@@ -1,6 +1,6 @@
 /**
- * Opens a journal in whatever state its last process has left it: creates it, or replays it and cuts off a torn write. A journal that is
- * refused is not changed.
+ * Opens a journal in whatever state its last process has left it: creates it, or replays it and cuts off a torn write.
+ * A journal that is refused is not changed.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -80,7 +80,8 @@ const requireTorn = Effect.fnUntraced(function* (
   metadata: Metadata,
   from: number
 ) {
-  // Without any sync marker, a hole may be of any age. Without a reboot since the last checkpoint, there was no power cut.
+  // Without any sync marker, a hole may be of any age. Without a reboot since the last checkpoint, there was no power
+  // cut.
   const isSameBoot = target.bootId !== "" && target.bootId === metadata.bootId
   const provesDamage = TornWrite.damageDetector(metadata.markedBytes > 0 && !isSameBoot)
   for (let offset = from; offset < file.size();) {
@@ -112,7 +113,10 @@ const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folde
   )
 }, Effect.scoped)
 
-/** Hands each record of a component to `apply`, oldest first, and repairs a torn write. `apply` throws if it cannot use a record. */
+/**
+ * Hands each record of a component to `apply`, oldest first, and repairs a torn write. `apply` throws if it cannot use
+ * a record.
+ */
 const replay = Effect.fnUntraced(function* (
   file: AppendFile.AppendFile,
   target: Target,
@@ -182,7 +186,10 @@ const replay = Effect.fnUntraced(function* (
   return metadata
 })
 
-/** Sets the mode of a path that is open to others. Only its owner may, so a failure is a warning: the journal works all the same. */
+/**
+ * Sets the mode of a path that is open to others. Only its owner may, so a failure is a warning: the journal works all
+ * the same.
+ */
 const restrictMode = Effect.fnUntraced(
   function* (path: string, mode: number) {
     const fs = yield* FileSystem.FileSystem
@@ -192,7 +199,10 @@ const restrictMode = Effect.fnUntraced(
     Effect.catch(effect, (error) => Effect.logWarning(`${path} stays open to other users (${reasonOf(error)})`))
 )
 
-/** Opens the journal in a folder that is locked, until the scope closes. All that was replayed is on disk when it returns. */
+/**
+ * Opens the journal in a folder that is locked, until the scope closes. All that was replayed is on disk when it
+ * returns.
+ */
 export const open = Effect.fnUntraced(function* (target: Target, apply: (record: Entry, bytes: number) => void) {
   const { bootId, cluster, draftPath, fastPath, folder, path, syncsEachCommit } = target
   const fs = yield* FileSystem.FileSystem

@@ -1,9 +1,10 @@
 /**
  * Distinguishes a torn write from corruption.
  *
- * A crash leaves traces of three kinds, and only in what was not yet synced: the file ends within a line; sectors that never reached the
- * disk read as zeros; or the file ends in stale blocks of another file. Everything else is damage, such as a changed byte in a complete
- * line, even in the last one. In doubt it is damage, because refusing to start loses nothing.
+ * A crash leaves traces of three kinds, and only in what was not yet synced: the file ends within a line; sectors that
+ * never reached the disk read as zeros; or the file ends in stale blocks of another file. Everything else is damage,
+ * such as a changed byte in a complete line, even in the last one. In doubt it is damage, because refusing to start
+ * loses nothing.
  */
 import type { Line } from "./Reader.ts"
 import * as Records from "./Records.ts"
@@ -11,7 +12,10 @@ import * as Records from "./Records.ts"
 /** The smallest unit that a disk writes or loses as a whole. */
 export const sectorBytes = 512
 
-/** Whether a line has a hole: zeros up to the end of a sector, from the start of a sector or of a write. JSON has no zero byte. */
+/**
+ * Whether a line has a hole: zeros up to the end of a sector, from the start of a sector or of a write. JSON has no
+ * zero byte.
+ */
 const hasHole = ({ bytes, offset }: Line): boolean => {
   const start = bytes.indexOf(0)
   if (start === -1) return false
@@ -26,8 +30,9 @@ const decoder = new TextDecoder()
 const resemblesRecord = ({ bytes }: Line): boolean => /^[\da-f]{8} \{|"(?:set|kind)":/.test(decoder.decode(bytes))
 
 /**
- * Makes a function that is given the lines from the first bad one to the end of the file, in order, and says whether a line proves damage.
- * `mayHaveHoles` says whether intact records may follow a hole, as after a power cut during writes that the disk had reordered.
+ * Makes a function that is given the lines from the first bad one to the end of the file, in order, and says whether a
+ * line proves damage. `mayHaveHoles` says whether intact records may follow a hole, as after a power cut during writes
+ * that the disk had reordered.
  */
 export const damageDetector = (mayHaveHoles: boolean): ((line: Line) => boolean) => {
   let recordsMayFollow = mayHaveHoles
@@ -44,7 +49,10 @@ export const damageDetector = (mayHaveHoles: boolean): ((line: Line) => boolean)
   }
 }
 
-/** The intact record that a torn line begins with, if all that it lacks is its line feed. It may have been acknowledged, so it stays. */
+/**
+ * The intact record that a torn line begins with, if all that it lacks is its line feed. It may have been acknowledged,
+ * so it stays.
+ */
 export const salvage = ({ bytes }: Line): Uint8Array | undefined => {
   const end = bytes.includes(0) ? bytes.indexOf(0) : bytes.length
   return [bytes.subarray(0, end), bytes.subarray(0, end - 1)].find(Records.isIntact)

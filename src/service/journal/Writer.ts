@@ -34,7 +34,10 @@ export interface Platform {
   readonly fastPath?: FastPath
   /** The free space on the disk of a folder. Default: unknown. */
   readonly freeBytes?: (folder: string) => number
-  /** How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default: never. */
+  /**
+   * How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default:
+   * never.
+   */
   readonly tickMs?: number
 }
 

@@ -1,8 +1,8 @@
 /**
  * Announcements that last as long as their scopes.
  *
- * A node announces one value for a key, but several callers may hold it, as while a service restarts. The latest shows. When that one
- * lets go, the one before is announced again, so the key stays for as long as any of them holds it.
+ * A node announces one value for a key, but several callers may hold it, as while a service restarts. The latest shows.
+ * When that one lets go, the one before is announced again, so the key stays for as long as any of them holds it.
  */
 import * as Effect from "effect/Effect"
 import type * as Scope from "effect/Scope"

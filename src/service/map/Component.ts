@@ -1,8 +1,8 @@
 /**
  * The replicated map as a component: one pure step on one state.
  *
- * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or publishing, meetings, repair
- * and acknowledgements from there, and adds what its deltas mean.
+ * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or
+ * publishing, meetings, repair and acknowledgements from there, and adds what its deltas mean.
  */
 import type { Configure } from "../../node/gossip/Messages.ts"
 import { mapName } from "../../node/api/Replicas.ts"

@@ -1,5 +1,6 @@
 /**
- * The messages of the map: those of clients, those of the gossip protocol in an envelope of the map's own, and announcements.
+ * The messages of the map: those of clients, those of the gossip protocol in an envelope of the map's own, and
+ * announcements.
  */
 import * as Schema from "effect/Schema"
 import { RefusalKind } from "../../node/gossip/Admission.ts"
@@ -40,7 +41,10 @@ const MapValue = Value.check(
   )
 )
 
-/** Versions that the client has seen, perhaps at other nodes. The write replaces them, as it does those that this node holds. */
+/**
+ * Versions that the client has seen, perhaps at other nodes. The write replaces them, as it does those that this node
+ * holds.
+ */
 const replaces = Schema.optionalKey(Schema.Array(Schema.String).check(Schema.isMaxLength(limits.replaces)))
 
 /** A key with one of its values. */
@@ -169,7 +173,10 @@ export const WatchOk = Message.body("map_watch_ok", {
 /** The same as a node sends it: the stored texts of the values go into it as they are. */
 const PrintedWatchOk = Schema.Struct({ ...WatchOk.fields, changes: Schema.instanceOf(Printed) })
 
-/** The keys that a process announces: after a change, and when a peer has asked. Without `entries` it is the heartbeat of a lease. */
+/**
+ * The keys that a process announces: after a change, and when a peer has asked. Without `entries` it is the heartbeat
+ * of a lease.
+ */
 export const Announced = Message.body("gossip_announced", {
   process: Schema.String.check(Schema.isMaxLength(32)),
   /** Grows with every change. */

@@ -1,5 +1,6 @@
 /**
- * Reads the map of this node as it is stored, for those in this process who copy or print it. It shows nothing before it is on disk.
+ * Reads the map of this node as it is stored, for those in this process who copy or print it. It shows nothing before
+ * it is on disk.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"

@@ -35,7 +35,10 @@ class Page<A extends { readonly key: string }> {
     this.#maxElementBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state.gossip) }) - reservedBytes
   }
 
-  /** Adds an element, or only its key if no message can carry it. Returns false if the page is full; an empty one never is. */
+  /**
+   * Adds an element, or only its key if no message can carry it. Returns false if the page is full; an empty one never
+   * is.
+   */
   add(element: A, elementBytes = Admission.wireBytesOf(this.#state.gossip, printCompact(element))): boolean {
     // The key may be repeated as the page's `next`.
     const keyBytes = byteLength(JSON.stringify(element.key))
@@ -180,7 +183,10 @@ export const onWatch = (
   return [update(state, { pendingPolls: [...state.pendingPolls, watcher] }), []]
 }
 
-/** Whether a poll ends whatever its prefix: the node is shutting down, or `current`, which its client has last heard, is no longer true. */
+/**
+ * Whether a poll ends whatever its prefix: the node is shutting down, or `current`, which its client has last heard, is
+ * no longer true.
+ */
 const endsAll = (state: State, current: boolean): boolean =>
   current !== isCurrent(state) || state.gossip.delivery.drain !== undefined
 

@@ -1,6 +1,6 @@
 /**
- * The map in the journal. Each record has deltas, and the uptime at which they were written: a countdown goes on from the last of these, so a
- * restart does not renew it. Announced keys, masks and the writer's id are not stored.
+ * The map in the journal. Each record has deltas, and the uptime at which they were written: a countdown goes on from
+ * the last of these, so a restart does not renew it. Announced keys, masks and the writer's id are not stored.
  */
 import * as Schema from "effect/Schema"
 import type { JournalRecord, Persistence } from "../../node/runtime/parts/Component.ts"

@@ -1,6 +1,6 @@
 /**
- * The state of the map at one node: that of the gossip protocol, whose replica is a Table, and what only the map needs. Times are in ms of
- * `Env.now`.
+ * The state of the map at one node: that of the gossip protocol, whose replica is a Table, and what only the map needs.
+ * Times are in ms of `Env.now`.
  */
 import type { MapState } from "../../node/api/Replicas.ts"
 import * as Gossip from "../../node/gossip/State.ts"
@@ -115,7 +115,10 @@ export const initial = (gossip: Gossip.State): State => ({
   idlePolls: IdlePolls.make([], 0)
 })
 
-/** A state with some fields replaced. It is copied field by field (see `Gossip.update`), which saves up to a tenth of the time of a put. */
+/**
+ * A state with some fields replaced. It is copied field by field (see `Gossip.update`), which saves up to a tenth of
+ * the time of a put.
+ */
 export const update = (state: State, changes: Partial<State>): State => {
   const {
     announcements,

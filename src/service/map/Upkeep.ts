@@ -13,7 +13,10 @@ import { batchSize } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { lift, type State, type Step, tableOf, timeOf, withTable, update } from "./State.ts"
 
-/** While there are countdowns, the uptime goes into the journal at this interval. A restart renews them by no more than that. */
+/**
+ * While there are countdowns, the uptime goes into the journal at this interval. A restart renews them by no more than
+ * that.
+ */
 const checkpointIntervalMs = 1000
 
 /** Every node hides what has expired. In each such span of the meeting clock, one host removes it for all. */

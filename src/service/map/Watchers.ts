@@ -1,6 +1,6 @@
 /**
- * The watchers in this process. One fiber follows the node, and wakes only those whose prefix has changed. So a write costs the watchers of
- * other prefixes nothing.
+ * The watchers in this process. One fiber follows the node, and wakes only those whose prefix has changed. So a write
+ * costs the watchers of other prefixes nothing.
  */
 import * as Effect from "effect/Effect"
 import * as FiberHandle from "effect/FiberHandle"
@@ -33,7 +33,10 @@ export interface Synced {
   readonly current: boolean
 }
 
-/** The same with `synced`. A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
+/**
+ * The same with `synced`. A watcher hears that its node is no longer current before the changes that this brings, and
+ * that it is current again after them.
+ */
 export function* eventsOf(advance: Advance, prefix: string): Iterable<Change | Synced | undefined> {
   const { from, to } = advance
   const synced: Synced | undefined = from?.current === to.current ? undefined : { type: "synced", current: to.current }
@@ -44,14 +47,17 @@ export function* eventsOf(advance: Advance, prefix: string): Iterable<Change | S
 }
 
 interface Watcher {
-  /** The view before the first change that it has not taken; undefined while there is none, so that it keeps no old table alive. */
+  /**
+   * The view before the first change that it has not taken; undefined while there is none, so that it keeps no old
+   * table alive.
+   */
   behindSince: View | undefined
   readonly wakeUp: Latch.Latch
 }
 
 /**
- * Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. A view is
- * emitted once `fsynced` is done.
+ * Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have
+ * changed. A view is emitted once `fsynced` is done.
  */
 export const make = Effect.fnUntraced(function* (
   getView: () => View,

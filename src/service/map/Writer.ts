@@ -1,8 +1,9 @@
 /**
  * The writer id of a process, which keeps the ids of its versions apart from all others.
  *
- * A machine that is set back to a snapshot with its memory would count on from an old number, and use ids twice. Such a return looks like a
- * gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer, with an id from `Env.entropy`.
+ * A machine that is set back to a snapshot with its memory would count on from an old number, and use ids twice. Such a
+ * return looks like a gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer,
+ * with an id from `Env.entropy`.
  */
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
@@ -14,7 +15,10 @@ const tickIntervalMs = 500
 /** A longer time between two steps, or a larger jump of the wall clock, is a gap. */
 const maxGapMs = 1000
 
-/** Retires the writer id if there has been a gap since the last step. Nodes without a link run in tests, and keep theirs. */
+/**
+ * Retires the writer id if there has been a gap since the last step. Nodes without a link run in tests, and keep
+ * theirs.
+ */
 export const checkForGap = (state: State, { link, now, wall = now }: Env): State => {
   const { gossip, lastStep } = state
   if (link === undefined) return state
@@ -34,7 +38,10 @@ export const checkForGap = (state: State, { link, now, wall = now }: Env): State
 export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
   nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
 
-/** The dot of the next write. If a client has named that as replaced already, the write would be lost, so the process becomes another writer. */
+/**
+ * The dot of the next write. If a client has named that as replaced already, the write would be lost, so the process
+ * becomes another writer.
+ */
 export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, { random, entropy = random }: Env): Dot => {
   const { nextDot } = state
   const isFree =

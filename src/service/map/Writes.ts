@@ -1,6 +1,6 @@
 /**
- * `map_put`, `map_remove` and `map_remove_prefix`. A write removes every version of its key that the node holds, in the same delta that has its own. Nothing else
- * destroys a version but expiry, so a put survives a concurrent remove.
+ * `map_put`, `map_remove` and `map_remove_prefix`. A write removes every version of its key that the node holds, in the
+ * same delta that has its own. Nothing else destroys a version but expiry, so a put survives a concurrent remove.
  */
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
@@ -24,7 +24,10 @@ export const refuse = (state: State, refusal: Admission.Refusal): Step => [
   [reply({ type: "error", ...refusal }), ...Admission.notesOn(refusal)]
 ]
 
-/** The stamp of a new version of a key. It is above all that the node has for the key, so that the node shows its own write, whatever its clock says. */
+/**
+ * The stamp of a new version of a key. It is above all that the node has for the key, so that the node shows its own
+ * write, whatever its clock says.
+ */
 export const nextStamp = (state: State, key: string): number => {
   const slot = tableOf(state).keys.slots.get(key)
   return Math.max(state.gossip.clock.timeMs, (slot?.versions[0]?.at ?? 0) + 1, (slot?.mask?.at ?? 0) + 1)
@@ -50,7 +53,10 @@ const refuseVersion = (state: State, text: string): Step =>
 const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone"> =>
   dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Deltas.encodeRange) }
 
-/** What replacing these dots adds to the heap. Each that this node has never heard of leaves a range; the key's versions are freed. */
+/**
+ * What replacing these dots adds to the heap. Each that this node has never heard of leaves a range; the key's versions
+ * are freed.
+ */
 const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
   const table = tableOf(state)
   const unknown = replaced.filter((dot) => table.dots.find(dot) === undefined)
@@ -68,7 +74,10 @@ const commit = (before: State, after: State, delta: Deltas.Delta, addedBytes: nu
 /** What a message needs besides a value and its key, which a page of a list has twice. */
 const reservedBytes = 1024
 
-/** The one rule for size. Whatever it accepts fits into a delta, and into the replies to `map_get`, `map_list` and `map_watch`. */
+/**
+ * The one rule for size. Whatever it accepts fits into a delta, and into the replies to `map_get`, `map_list` and
+ * `map_watch`.
+ */
 export const checkValueSize = ({ gossip }: State, key: string, packed: Packed.Packed): Admission.Refusal | undefined =>
   Admission.checkSize(gossip, packed, maxSharedBytes(gossip) - reservedBytes - 2 * byteLength(JSON.stringify(key)))
 

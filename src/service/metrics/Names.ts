@@ -21,7 +21,9 @@ const names: Readonly<Record<string, string>> = {
 
 type Registered = Metric.MetricRegistry extends Map<string, infer One> ? One : never
 
-/** A view of a registry with the exported names. Prometheus wants a suffix for counters; collectors add it themselves. */
+/**
+ * A view of a registry with the exported names. Prometheus wants a suffix for counters; collectors add it themselves.
+ */
 export class Renamed extends Map<string, Registered> {
   readonly #metrics: Metric.MetricRegistry
   readonly #counterSuffix: string

@@ -1,6 +1,7 @@
 /**
- * OpenTelemetry's environment variables, read as its specification says: an empty value counts as unset, enums are case-insensitive,
- * and an invalid value is ignored with a warning. Nothing here can fail. Quotes around a value, which an env file may keep, are dropped.
+ * OpenTelemetry's environment variables, read as its specification says: an empty value counts as unset, enums are
+ * case-insensitive, and an invalid value is ignored with a warning. Nothing here can fail. Quotes around a value, which
+ * an env file may keep, are dropped.
  *
  * https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
  */

@@ -1,8 +1,8 @@
 /**
  * The metrics of the set and the map.
  *
- * Most are read from the node's state at each scrape. The others are derived from how a step has changed it, so that the steps themselves
- * need not count.
+ * Most are read from the node's state at each scrape. The others are derived from how a step has changed it, so that
+ * the steps themselves need not count.
  */
 import type * as Context from "effect/Context"
 import * as Clock from "effect/Clock"

@@ -1,5 +1,6 @@
 /**
- * The counter checker: every final read must show the sum of the acknowledged additions, plus any subset of the indeterminate ones.
+ * The counter checker: every final read must show the sum of the acknowledged additions, plus any subset of the
+ * indeterminate ones.
  */
 import * as Arr from "effect/Array"
 import type * as Message from "../../../node/protocol/Message.ts"
@@ -60,8 +61,8 @@ interface FinalRead extends LastRead {
 }
 
 /**
- * Reports each distinct sum that is not possible, with the first read that shows it. A node that lags shows the sum of some of the
- * additions. A sum beyond all those is no matter of time, and comes first.
+ * Reports each distinct sum that is not possible, with the first read that shows it. A node that lags shows the sum of
+ * some of the additions. A sum beyond all those is no matter of time, and comes first.
  */
 const findWrongSums = (
   wrong: ReadonlyArray<FinalRead>,

@@ -1,8 +1,8 @@
 /**
  * Tells final polls that did not get to the end of the logs from messages that are gone.
  *
- * Jepsen calls every acknowledged message that no poll shows `unseen`, and so does the verdict. But a poll that timed out proves
- * only that its node is slow, so the finding is then about that poll.
+ * Jepsen calls every acknowledged message that no poll shows `unseen`, and so does the verdict. But a poll that timed
+ * out proves only that its node is slow, so the finding is then about that poll.
  */
 import { number, plural } from "../../../node/text/Words.ts"
 import type { Operation } from "../../history/History.ts"
@@ -29,8 +29,9 @@ const progressOf = ({ reply, request }: Poll): number =>
   )
 
 /**
- * The final poll that best shows why clients may not have come to the end: the first that did not succeed, or else the slowest.
- * Undefined if there was none, or if a node has answered one with nothing new, and so has said that it has no more.
+ * The final poll that best shows why clients may not have come to the end: the first that did not succeed, or else the
+ * slowest. Undefined if there was none, or if a node has answered one with nothing new, and so has said that it has no
+ * more.
  */
 export const findObstacle = (operations: ReadonlyArray<LogOperation>): Poll | undefined => {
   const polls = operations.filter((one) => one.f === "poll").filter(({ final }) => final)

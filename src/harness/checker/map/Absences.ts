@@ -1,7 +1,9 @@
 /**
- * Checks that a key does not go missing at a process that has shown it. An old value is stale, but a missing key is a lie.
+ * Checks that a key does not go missing at a process that has shown it. An old value is stale, but a missing key is a
+ * lie.
  *
- * A key may be absent once all that the process has shown of it can have been removed or have expired, or while a removal masks it.
+ * A key may be absent once all that the process has shown of it can have been removed or have expired, or while a
+ * removal masks it.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Anomaly } from "../Anomaly.ts"
@@ -81,7 +83,10 @@ class Reader {
     if (holdsNothing || !this.#mayBeMasked(read)) this.#reportVanished(witness, read, "shows no value")
   }
 
-  /** `fallback` is the put of the key that can have ended first. Some put was shown, or a watcher would not be told that it went. */
+  /**
+   * `fallback` is the put of the key that can have ended first. Some put was shown, or a watcher would not be told that
+   * it went.
+   */
   onEvent({ previous, sinceMs, source, type, watch }: Event, fallback: Put | undefined): void {
     if (type === "put") return source?.f === "map_put" ? this.onShown(source, watch) : undefined
     if (this.#removals.some(({ invoked }) => invoked <= watch.completed)) return
@@ -103,7 +108,10 @@ class Reader {
     return this.#context.endOf(put) - roundingMs <= completed
   }
 
-  /** Whether a mask can hide the key. A removal may arrive at any time after it was made, so its mask begins when it is first needed. */
+  /**
+   * Whether a mask can hide the key. A removal may arrive at any time after it was made, so its mask begins when it is
+   * first needed.
+   */
   #mayBeMasked({ completed, invoked, node }: Read): boolean {
     const { disturbances } = this.#context
     const lastsMs = maxMaskMs + disturbances.delayMs

@@ -1,5 +1,6 @@
 /**
- * Checks announced keys: they are there while their process lives and can be reached, and they go with it. All times are in ms since the start.
+ * Checks announced keys: they are there while their process lives and can be reached, and they go with it. All times
+ * are in ms since the start.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -21,7 +22,10 @@ import { detectionMs, healMs, heartbeatIntervalMs, missedHeartbeats, watcherCoun
 import { firstIndexWhere } from "./Periods.ts"
 import { boundMs } from "./Staleness.ts"
 
-/** Without a broker there is no membership. A node then holds a lease on the keys of each peer, and checks it at this interval. */
+/**
+ * Without a broker there is no membership. A node then holds a lease on the keys of each peer, and checks it at this
+ * interval.
+ */
 const checkIntervalMs = 250
 
 /** What the check needs besides the history of a key. */
@@ -71,8 +75,8 @@ const lifetimesOf = (
 }
 
 /**
- * Whether a reader should have learned of a change at the owner: at once if no message was lost since, or else within `recoveryMs`. On a
- * broker, what was lost comes back with the views of the membership.
+ * Whether a reader should have learned of a change at the owner: at once if no message was lost since, or else within
+ * `recoveryMs`. On a broker, what was lost comes back with the views of the membership.
  */
 const isOverdue = (
   { read }: Observation,
@@ -92,7 +96,9 @@ const isOverdue = (
   return ageMs > 2 * disturbances.delayMs && isCalm(change.fromMs - rejoinMs)
 }
 
-/** For how long a node may show the announcements of a peer that has fallen silent, with the default failure timeout. */
+/**
+ * For how long a node may show the announcements of a peer that has fallen silent, with the default failure timeout.
+ */
 const timeoutMs = ({ disturbances: { delayMs, hasBroker }, nodeCount }: Context): number =>
   (hasBroker ? detectionMs : missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs) + 3 * delayMs
 
@@ -132,8 +138,8 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
     isKilled ? processEndMs : Math.max(disturbances.drainEnd(owner, processEndMs), read.invoked - recoveryMs)
   )
   const isOwnerSilent = isKilled || !wasPaused(owner, silentSinceMs)
-  // A reader that does not watch the owner hears of its silence from the watchers, and a partition or loss may keep that from it.
-  // Then its view has to heal first.
+  // A reader that does not watch the owner hears of its silence from the watchers, and a partition or loss may keep
+  // that from it. Then its view has to heal first.
   const mayHaveMissedSuspicion =
     disturbances.hasBroker &&
     context.nodeCount > watcherCount + 1 &&
@@ -211,7 +217,10 @@ const findAllVanished = (
     const lifetime = lifetimes.get(announce)
     return lifetime === undefined ? [] : findVanished(read, shownMs, lifetime, context)
   }
-  /** For each node, the announcements that it has shown and not been seen without, each with the last read that has shown it. */
+  /**
+   * For each node, the announcements that it has shown and not been seen without, each with the last read that has
+   * shown it.
+   */
   const shownAt = new Map<NodeId, Map<Announce, Read>>()
   const byReads = observations.flatMap((observation) => {
     const { announcements, read } = observation

@@ -1,6 +1,7 @@
 /**
- * Checks that one sick node takes no other out of service: while the broker works, the nodes without a fault are never all unready for
- * longer than {@link maxOutageMs}, if one of them has been ready before. All times are in ms since the start.
+ * Checks that one sick node takes no other out of service: while the broker works, the nodes without a fault are never
+ * all unready for longer than {@link maxOutageMs}, if one of them has been ready before. All times are in ms since the
+ * start.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"

@@ -1,5 +1,6 @@
 /**
- * Which write can have replaced which: Lamport's happens-before relation over the messages of a run, whatever they carry.
+ * Which write can have replaced which: Lamport's happens-before relation over the messages of a run, whatever they
+ * carry.
  *
  * It takes vector clocks whose entries are real times, and so time in proportion to messages times nodes.
  */
@@ -8,13 +9,15 @@ import type { History, Operation, Transmission } from "../../history/History.ts"
 import { isWrite, type KeyHistory, type Put, type Write } from "./KeyHistory.ts"
 
 /**
- * When a node may have read a message; infinite if it did not. A message also counts as dropped if a crash seems to have lost its records, so
- * these are included.
+ * When a node may have read a message; infinite if it did not. A message also counts as dropped if a crash seems to
+ * have lost its records, so these are included.
  */
 const arrivalMs = ({ fate }: Transmission): number =>
   fate._tag === "Delivered" || (fate._tag === "Dropped" && fate.why === "crash") ? fate.at : Infinity
 
-/** Makes a function for the latest time at which an operation's node can have read its request, in ms since the start. */
+/**
+ * Makes a function for the latest time at which an operation's node can have read its request, in ms since the start.
+ */
 export const deadlines = ({ operations, transmissions }: History): ((operation: Operation) => number) => {
   // A client is retired after a timeout, so that request is its last message.
   const inDoubt = new Set(operations.flatMap(({ client, ending }) => (ending === "info" ? [client] : [])))
@@ -93,7 +96,10 @@ export const seenByMessages = (
     node === write.node ? write.invoked : (clocks.get(write)?.[indexOf.get(node) ?? 0] ?? Infinity)
 }
 
-/** Makes a function that returns the puts of a key that a write names or can have seen. It returns those that it has seen only once. */
+/**
+ * Makes a function that returns the puts of a key that a write names or can have seen. It returns those that it has
+ * seen only once.
+ */
 const makeTaker = (
   { byVersion, updates }: KeyHistory,
   seenUntil: SeenUntil
@@ -119,7 +125,10 @@ const makeTaker = (
   }
 }
 
-/** For each put of a key, the first write that names it, or that can have been made at a node that had it. Nothing else may destroy it. */
+/**
+ * For each put of a key, the first write that names it, or that can have been made at a node that had it. Nothing else
+ * may destroy it.
+ */
 export const firstReplacements = (history: KeyHistory, seenUntil: SeenUntil): ReadonlyMap<Put, Write> => {
   const take = makeTaker(history, seenUntil)
   const replacements = new Map<Put, Write>()
@@ -130,10 +139,12 @@ export const firstReplacements = (history: KeyHistory, seenUntil: SeenUntil): Re
 }
 
 /**
- * For each put of a key, the earliest time at which it can have ended without a successor, in ms since the start; absent if it cannot.
+ * For each put of a key, the earliest time at which it can have ended without a successor, in ms since the start;
+ * absent if it cannot.
  *
- * That is when it expires, or a removal is made that can have seen it, or a put that can have replaced it ends in this way. It is also when
- * such a put is lost with its node's state, at `lostAt`: the news that it has replaced something may have survived it.
+ * That is when it expires, or a removal is made that can have seen it, or a put that can have replaced it ends in this
+ * way. It is also when such a put is lost with its node's state, at `lostAt`: the news that it has replaced something
+ * may have survived it.
  */
 export const earliestEnds = (
   history: KeyHistory,

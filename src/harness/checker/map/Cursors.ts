@@ -1,5 +1,6 @@
 /**
- * Follows watchers from cursor to cursor. A reply does not say when its changes happened, but the reply that gave its cursor sets a bound.
+ * Follows watchers from cursor to cursor. A reply does not say when its changes happened, but the reply that gave its
+ * cursor sets a bound.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"

@@ -1,5 +1,6 @@
 /**
- * What the faults and the network of a run excuse: lost state, stopped countdowns and late news. All times are in ms since the start.
+ * What the faults and the network of a run excuse: lost state, stopped countdowns and late news. All times are in ms
+ * since the start.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -125,7 +126,8 @@ export class Disturbances {
   #index(faults: ReadonlyArray<FaultPeriod>): NodeFaults {
     const outages = faults.flatMap(outageOf)
     const holds = new Periods(withTag(faults, "Hang", "Slow"))
-    // A process opens its journal only when the broker has answered its name check. Until then, another one may be counting.
+    // A process opens its journal only when the broker has answered its name check. Until then, another one may be
+    // counting.
     const answeredMs = (askedMs: number): number => {
       const untilMs = holds.overlapping(askedMs, askedMs + this.#startMs).at(-1)?.to ?? askedMs
       return untilMs > askedMs ? answeredMs(untilMs) : askedMs
@@ -171,7 +173,10 @@ export class Disturbances {
     return outages.weight(fromMs, toMs) + pauses.weight(fromMs - this.delayMs, toMs)
   }
 
-  /** When the process that a node has at this time is told to end; infinite if it never is. At a restart, that is the old one. */
+  /**
+   * When the process that a node has at this time is told to end; infinite if it never is. At a restart, that is the
+   * old one.
+   */
   processEnd(node: NodeId, atMs: number): number {
     return this.#of(node).outages.nextStart(atMs)
   }
@@ -238,7 +243,10 @@ export class Disturbances {
     return isLinked && !this.wasCut(fromMs, toMs) && !this.#limits.overlaps(fromMs, toMs)
   }
 
-  /** Whether a node had peers besides a dead one in an interval, and nothing went wrong but that death and the node's own slowness or pauses. */
+  /**
+   * Whether a node had peers besides a dead one in an interval, and nothing went wrong but that death and the node's
+   * own slowness or pauses.
+   */
   wereOthersCalm(dead: NodeId, node: NodeId, fromMs: number, toMs: number): boolean {
     const isAllowed = ({ fault, from, to }: FaultPeriod): boolean => {
       if (to < fromMs || from > toMs) return true
@@ -250,8 +258,8 @@ export class Disturbances {
   }
 
   /**
-   * Whether a live `peer` may have seemed dead to a node in an interval, because it was silent while the node's own link worked. A broker
-   * that fails for both at once is no such reason.
+   * Whether a live `peer` may have seemed dead to a node in an interval, because it was silent while the node's own
+   * link worked. A broker that fails for both at once is no such reason.
    */
   maySeemDead(peer: NodeId, node: NodeId, fromMs: number, toMs: number): boolean {
     const isShared = ({ fault }: FaultPeriod) =>
@@ -260,7 +268,10 @@ export class Disturbances {
     return isUnlinked || this.wasCut(fromMs, toMs) || this.wasPaused(peer, fromMs, toMs)
   }
 
-  /** A time from which a node has listened for at least `durationMs` until `atMs`: it was neither paused nor without its link. */
+  /**
+   * A time from which a node has listened for at least `durationMs` until `atMs`: it was neither paused nor without its
+   * link.
+   */
   listeningSince(node: NodeId, atMs: number, durationMs: number): number {
     const { links, pauses } = this.#of(node)
     for (let sinceMs = atMs - durationMs; ;) {
@@ -271,8 +282,8 @@ export class Disturbances {
   }
 
   /**
-   * When a node that was restarted or disconnected could connect again, if its last such fault was the last thing to disturb it and `peer`
-   * until `toMs`; otherwise undefined.
+   * When a node that was restarted or disconnected could connect again, if its last such fault was the last thing to
+   * disturb it and `peer` until `toMs`; otherwise undefined.
    */
   calmSinceConnect(node: NodeId, peer: NodeId, toMs: number): number | undefined {
     const { links, outages } = this.#of(node)

@@ -1,5 +1,6 @@
 /**
- * Rewrites the composite faults of a run as the simple ones that they consist of, so that the other modules have fewer kinds to know.
+ * Rewrites the composite faults of a run as the simple ones that they consist of, so that the other modules have fewer
+ * kinds to know.
  */
 import { Fault, type FaultPeriod } from "../../history/History.ts"
 

@@ -1,5 +1,6 @@
 /**
- * Finds the times at which a node certainly had no connection, or heard none of its peers. All times are in ms since the start.
+ * Finds the times at which a node certainly had no connection, or heard none of its peers. All times are in ms since
+ * the start.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { cutUnheard } from "../../faults/MajoritiesRing.ts"
@@ -47,14 +48,19 @@ export class Isolation {
     this.#goodbyes = new Periods(disturbances.faults.filter(({ fault }) => isGoodbye(fault)))
   }
 
-  /** Since when a fault with this tag has kept a node from its broker without a gap; infinite if none does at `atMs`. */
+  /**
+   * Since when a fault with this tag has kept a node from its broker without a gap; infinite if none does at `atMs`.
+   */
   unlinkedSince(node: NodeId, tag: "Hang" | "Disconnect", atMs: number): number {
     return this.#periods(`${tag} ${node}`, (fault) => fault._tag === tag && fault.nodes.includes(node)).coveredSince(
       atMs
     )
   }
 
-  /** Since when a node that had a peer has heard none; infinite if it may hear one at `atMs`, or one may have said goodbye. */
+  /**
+   * Since when a node that had a peer has heard none; infinite if it may hear one at `atMs`, or one may have said
+   * goodbye.
+   */
   aloneSince(node: NodeId, atMs: number): number {
     const { nodes } = this.#history
     const disturbances = this.#disturbances

@@ -1,6 +1,6 @@
 /**
- * Splits the history of a map by key: the updates of each, and what reads have observed of it, and what watchers were told. Values are unique within a key, so a value
- * identifies its update.
+ * Splits the history of a map by key: the updates of each, and what reads have observed of it, and what watchers were
+ * told. Values are unique within a key, so a value identifies its update.
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
@@ -38,7 +38,9 @@ export type MapOperation = Update | Read | Status
 /** What one successful read says about one key. */
 export interface Observation {
   readonly read: Get | List
-  /** The puts that it shows, the winner first, each with what is left of its time to live. A list has the winner only. */
+  /**
+   * The puts that it shows, the winner first, each with what is left of its time to live. A list has the winner only.
+   */
   readonly puts: ReadonlyArray<readonly [put: Put, leftMs: number | undefined]>
   readonly announcements: ReadonlyArray<Announce>
   /** All puts that the node holds, hidden ones included; undefined if the read does not say. */
@@ -94,7 +96,10 @@ export const isUpdate = (operation: MapOperation): operation is Update => !opera
 export const isRead = (operation: MapOperation): operation is Read =>
   operation.isQuery && operation.f !== "gossip_status"
 
-/** Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not say, and so claim it. */
+/**
+ * Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not say, and so claim
+ * it.
+ */
 export const saysCurrent = ({ reply }: Read | Status): boolean => reply !== undefined && reply.current !== false
 
 /** Nodes count whole ms, so each one that passes a countdown on may round it. */
@@ -120,8 +125,8 @@ export const entriesOf = ({ conflicts, entry }: typeof Messages.GetOk.Type): Rea
   entry === null ? conflicts : [entry, ...conflicts]
 
 /**
- * The keys that a read covers, each with its entries. A list also covers the known keys that it does not show. A key whose
- * values did not fit into the reply is not covered.
+ * The keys that a read covers, each with its entries. A list also covers the known keys that it does not show. A key
+ * whose values did not fit into the reply is not covered.
  */
 const covered = (
   read: Get | List,
@@ -227,7 +232,8 @@ class Splitter {
       else if (source !== undefined) puts.push([source, entry.ttl_ms])
     }
     const versions = read.f === "map_get" ? read.reply?.versions : undefined
-    // A version that no earlier reply has explained belongs to a put that has never been seen, so no check asks about it.
+    // A version that no earlier reply has explained belongs to a put that has never been seen, so no check asks about
+    // it.
     const held =
       versions === undefined || versions.length >= maxVersions
         ? undefined

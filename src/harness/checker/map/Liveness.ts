@@ -1,6 +1,6 @@
 /**
- * Checks that the cluster recovers once its faults have ended: in time, every node that is left knows exactly those that are left, is ready
- * and current, and idle traffic is back. All times are in ms since the start.
+ * Checks that the cluster recovers once its faults have ended: in time, every node that is left knows exactly those
+ * that are left, is ready and current, and idle traffic is back. All times are in ms since the start.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -25,17 +25,26 @@ export interface PullSpeed {
 /** A pull of a few items descends this many levels of the hash trie. */
 const roundTripsPerPull = 3
 
-/** The time that a node may need for pulls: one from each peer, as when none has caught up, in which each write comes once. */
+/**
+ * The time that a node may need for pulls: one from each peer, as when none has caught up, in which each write comes
+ * once.
+ */
 export const pullMs = (speed: PullSpeed | undefined, nodeCount: number, writeCount: number): number =>
   speed === undefined ? 0 : speed.roundTripMs * (roundTripsPerPull * (nodeCount - 1) + writeCount / speed.valuesPerPage)
 
 /** The counter of the messages that a node's membership has received. */
 const membershipCounter = "gossip_membership_messages"
 
-/** How many messages an idle node receives in a second at most, on average: heartbeats, and those by which replicas compare. */
+/**
+ * How many messages an idle node receives in a second at most, on average: heartbeats, and those by which replicas
+ * compare.
+ */
 const idleRates = { membership: 4, replicas: 3 }
 
-/** With a longer round trip, a digest comes too late to keep the other nodes from sending theirs, so idle traffic grows with the cluster. */
+/**
+ * With a longer round trip, a digest comes too late to keep the other nodes from sending theirs, so idle traffic grows
+ * with the cluster.
+ */
 const maxIdleRoundTripMs = 500
 
 /** For how long the workload watches a cluster that should be idle. */
@@ -46,8 +55,9 @@ export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): b
   reply?.nodes.length === nodes.length && nodes.every((node) => reply.nodes.includes(node))
 
 /**
- * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye while all was calm.
- * And where every node that is left has started without data or has never caught up, they may wait for one that had the data.
+ * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye
+ * while all was calm. And where every node that is left has started without data or has never caught up, they may wait
+ * for one that had the data.
  */
 const excusesOf = (
   history: History<MapOperation>,
@@ -87,7 +97,10 @@ const excusesOf = (
   }
 }
 
-/** The anomaly of a cluster that receives more than idle traffic between the first and the last of each node's final statuses. */
+/**
+ * The anomaly of a cluster that receives more than idle traffic between the first and the last of each node's final
+ * statuses.
+ */
 const findBusy = (
   { transmissions }: History,
   watched: ReadonlyArray<readonly [Status, Status]>,

@@ -1,5 +1,6 @@
 /**
- * The checker of the replicated map. It reports only what no schedule of a correct map can explain, given the faults and the messages of the run.
+ * The checker of the replicated map. It reports only what no schedule of a correct map can explain, given the faults
+ * and the messages of the run.
  */
 import * as Arr from "effect/Array"
 import { constTrue } from "effect/Function"
@@ -25,13 +26,18 @@ import * as Versions from "./Versions.ts"
 
 /** Options for the checker. */
 export interface Options {
-  /** How long a running node may be held up by its disk and its timers, in ms. Time limits allow for it. Default: 100. */
+  /**
+   * How long a running node may be held up by its disk and its timers, in ms. Time limits allow for it. Default: 100.
+   */
   readonly maxStallMs?: number
   /** For nodes on a broker: how long a message of their membership takes, in ms. Default: they have none. */
   readonly brokerLatencyMs?: number | undefined
   /** For nodes on a broker: their failure timeout, in ms. Default: 4,500. */
   readonly failureTimeoutMs?: number | undefined
-  /** Whether the history lists the messages between nodes. Without them, any write may have seen all earlier ones. Default: true. */
+  /**
+   * Whether the history lists the messages between nodes. Without them, any write may have seen all earlier ones.
+   * Default: true.
+   */
   readonly hasMessages?: boolean
   /** The time to recover allows for pulls at this speed. Default: they take no time. */
   readonly pullSpeed?: Liveness.PullSpeed
@@ -61,7 +67,10 @@ const checkWrites = (
   return [...anomalies, ...masks.anomalies(history, wasRepaired)]
 }
 
-/** Keeps one anomaly of each name for each put or announcement, and orders them by when they showed. Many reads may show the same. */
+/**
+ * Keeps one anomaly of each name for each put or announcement, and orders them by when they showed. Many reads may show
+ * the same.
+ */
 const distinct = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<Anomaly.Anomaly> => {
   const shownMs = ({ requests }: Anomaly.Anomaly) => requests.at(-1)?.completed ?? 0
   const inOrder = anomalies.toSorted((a, b) => shownMs(a) - shownMs(b))
@@ -85,7 +94,10 @@ const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
   }
 }
 
-/** Checks a history of the map workload. It is valid if no promise was broken, and complete if the cluster has recovered in the end. */
+/**
+ * Checks a history of the map workload. It is valid if no promise was broken, and complete if the cluster has recovered
+ * in the end.
+ */
 export const check = (history: History<MapOperation>, options: Options = {}): Judgement => {
   const { brokerLatencyMs, failureTimeoutMs, hasMessages = true, maxStallMs = 100, pullSpeed } = options
   const { nodes, operations } = history

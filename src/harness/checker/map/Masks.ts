@@ -1,8 +1,8 @@
 /**
  * Checks that a process does not go back to a replaced version of a key right after a removal.
  *
- * A node that has missed a write still holds what that replaced, and a later removal would uncover it. The map masks it for a while. An
- * expiry sets no mask, and neither does a removal that comes by repair.
+ * A node that has missed a write still holds what that replaced, and a later removal would uncover it. The map masks it
+ * for a while. An expiry sets no mask, and neither does a removal that comes by repair.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
@@ -55,7 +55,10 @@ export class Masks {
     return completed - earlier.invoked < maskMs && this.#disturbances.processEnd(node, earlier.invoked) > completed
   }
 
-  /** A node held `put` at `evidence`, and has then acknowledged `replacement`. If that was soon enough, it still knew the stamp to exceed. */
+  /**
+   * A node held `put` at `evidence`, and has then acknowledged `replacement`. If that was soon enough, it still knew
+   * the stamp to exceed.
+   */
   onReplaced(put: Put, evidence: MapOperation, replacement: Put): void {
     if (!this.#isSoonAfter(evidence, replacement)) return
     const replaced = this.#replaced.get(replacement) ?? []
@@ -70,7 +73,10 @@ export class Masks {
     if (before.by.completed < by.invoked && this.#isSoonAfter(before.by, by)) this.#suspects.push([before, { put, by }])
   }
 
-  /** Whether a chain of replacements leads from `old` to `latest`. It visits only the puts that were made between the two. */
+  /**
+   * Whether a chain of replacements leads from `old` to `latest`. It visits only the puts that were made between the
+   * two.
+   */
   #descendsFrom(latest: Put, old: Put): boolean {
     const reached = new Set([latest])
     for (const put of reached) {

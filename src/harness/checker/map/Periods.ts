@@ -3,7 +3,9 @@
  */
 import * as Arr from "effect/Array"
 
-/** The index of the first element that satisfies a condition, which all later ones satisfy too; the length if none does. */
+/**
+ * The index of the first element that satisfies a condition, which all later ones satisfy too; the length if none does.
+ */
 export const firstIndexWhere = <A>(sorted: ReadonlyArray<A>, holds: (element: A) => boolean): number => {
   let [low, high] = [0, sorted.length]
   while (low < high) {
@@ -67,7 +69,8 @@ export class Periods<P extends Period = Period> {
 
   /** Since when periods have covered all time up to `atMs` without a gap; infinite if none lasts beyond `atMs`. */
   coveredSince(atMs: number): number {
-    // Where one period ends as the next begins, a message may slip through. So only those count that last beyond a time.
+    // Where one period ends as the next begins, a message may slip through. So only those count that last beyond a
+    // time.
     const startOfCover = (ms: number) =>
       this.#earliestStarts[firstIndexWhere(this.#byEnd, ({ to }) => to > ms)] ?? Infinity
     let sinceMs = startOfCover(atMs)

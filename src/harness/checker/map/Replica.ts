@@ -1,5 +1,6 @@
 /**
- * Follows the versions of one key at one node through its replies, and checks what must hold as long as the node keeps its state:
+ * Follows the versions of one key at one node through its replies, and checks what must hold as long as the node keeps
+ * its state:
  *
  * - A version goes only if it has expired, or if a write can have replaced it.
  * - A version that has gone never returns.
@@ -44,7 +45,10 @@ const precedes = (earlier: MapOperation, later: MapOperation): boolean => earlie
 
 const ms = (duration: number): string => `${number(duration)} ms`
 
-/** What one node certainly knows of one key. It takes that node's successful operations in the order of their completion. */
+/**
+ * What one node certainly knows of one key. It takes that node's successful operations in the order of their
+ * completion.
+ */
 export class Replica {
   readonly #context: Context
   readonly #held = new Map<Put, Held>()

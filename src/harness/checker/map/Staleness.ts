@@ -1,6 +1,6 @@
 /**
- * Checks the bound of `current`: a node that claims it has every write that a peer had {@link boundMs} ago, if it has heard that peer since.
- * Its own faults are no excuse. All times are in ms since the start.
+ * Checks the bound of `current`: a node that claims it has every write that a peer had {@link boundMs} ago, if it has
+ * heard that peer since. Its own faults are no excuse. All times are in ms since the start.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"

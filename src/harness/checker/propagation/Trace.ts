@@ -22,7 +22,10 @@ export interface Delivery<A> {
 }
 
 interface Options<A extends Arrival> {
-  /** Whether a message has the value, given since when its sender has. It is asked only if the receiver lacks it. Default: all do. */
+  /**
+   * Whether a message has the value, given since when its sender has. It is asked only if the receiver lacks it.
+   * Default: all do.
+   */
   readonly carries?: (arrival: A, senderLearnedAt: number) => boolean
   /** Whether the receiver has lost by now what it learned at that time. Default: nodes never forget. */
   readonly hasForgotten?: (arrival: A, learnedAt: number) => boolean
@@ -59,7 +62,10 @@ export interface Absence {
   readonly gaps: ReadonlyArray<Interval>
 }
 
-/** The first time at or after `moment` when no node lacks a value that any node had by `moment`; infinite if there is none. */
+/**
+ * The first time at or after `moment` when no node lacks a value that any node had by `moment`; infinite if there is
+ * none.
+ */
 export const convergedAt = (values: ReadonlyArray<Absence>, moment: number): number =>
   values
     .flatMap(({ gaps, start }) => (start <= moment ? gaps.filter(({ to }) => to > moment) : []))

@@ -38,8 +38,8 @@ interface Counted<Lost> {
 }
 
 /**
- * Keeps what answered reads prove. A final read that did not succeed says nothing about the values of its node. If none succeeded, a
- * value counts as lost only because some read during the workload came too early for it.
+ * Keeps what answered reads prove. A final read that did not succeed says nothing about the values of its node. If none
+ * succeeded, a value counts as lost only because some read during the workload came too early for it.
  */
 export const proven = <Lost>(
   history: Pick<History, "nodes" | "operations">,

@@ -12,7 +12,9 @@ import type { StepInput } from "./Protocol.ts"
 import type { Outcome, SteppedProcess } from "./SteppedProcess.ts"
 import type { Unsupported } from "./Unsupported.ts"
 
-/** The monotonic clock at the start of a run. As on a real machine, it is far from 0, which programs use for "never". */
+/**
+ * The monotonic clock at the start of a run. As on a real machine, it is far from 0, which programs use for "never".
+ */
 const uptimeMs = 1_000_000
 
 /** The wall clock at the start of a run: 2030-01-01 UTC, after any custom epoch of a program that generates ids. */

@@ -12,8 +12,8 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 const stringsAndWhitespace = /("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g
 
 /**
- * Keeps only the last value of a key that is printed twice, as Maelstrom does. serde's `flatten` and Jackson's type tags
- * print such keys, and serde refuses them. What is nested too deep to print again stays as it is.
+ * Keeps only the last value of a key that is printed twice, as Maelstrom does. serde's `flatten` and Jackson's type
+ * tags print such keys, and serde refuses them. What is nested too deep to print again stays as it is.
  */
 const withoutRepeatedKeys = (text: string): string =>
   JsonKeys.findRepeated(text) === undefined

@@ -34,7 +34,9 @@ class Log {
     return hasEnded ? Crashes.describeLast(this.#tail) : undefined
   }
 
-  /** The last lines. If there were more, these follow an ellipsis, and that follows an uncaught error which they lack. */
+  /**
+   * The last lines. If there were more, these follow an ellipsis, and that follows an uncaught error which they lack.
+   */
   lastLines(): ReadonlyArray<string> {
     const lines = this.#tail
       .slice(-maxChars)

@@ -72,8 +72,8 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
 })
 
 /**
- * Runs the scenario, scripted faults and requests included, and returns the history. All processes have ended by then. A script
- * must have been validated.
+ * Runs the scenario, scripted faults and requests included, and returns the history. All processes have ended by then.
+ * A script must have been validated.
  */
 export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
   const { clients, nodes, progress = () => Effect.void, tap, workload } = options

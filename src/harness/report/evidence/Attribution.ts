@@ -23,7 +23,10 @@ export interface Attribution {
 /** Events of one node this close together count as one burst: a real process takes a moment to respond. */
 const burstMs = 5
 
-/** How many tasks of a node are told apart. In a storm, every message is one, and each would be compared with all others. */
+/**
+ * How many tasks of a node are told apart. In a storm, every message is one, and each would be compared with all
+ * others.
+ */
 const maxPending = 100
 
 /** The handling of one incoming message. */
@@ -31,7 +34,10 @@ interface Task {
   readonly operation: Operation
   /** When it last received or sent a message. */
   activeAt: number
-  /** The calls that it made since it last received a message: the first of each kind, and the latest. It is ready if there are none. */
+  /**
+   * The calls that it made since it last received a message: the first of each kind, and the latest. It is ready if
+   * there are none.
+   */
   calls: Array<Transmission>
   /** The `key` of its latest call, or else of its request. */
   key: unknown

@@ -8,7 +8,10 @@ import type { Case } from "./Case.ts"
 /** How many different crashes get a note. */
 const maxNotes = 3
 
-/** Notes the crashes in the logs, that of the finding's node first. A node whose thread has died seldom fails in any other way. */
+/**
+ * Notes the crashes in the logs, that of the finding's node first. A node whose thread has died seldom fails in any
+ * other way.
+ */
 export const noteCrashes = ({ finding: { event }, notes, run }: Case): void => {
   const crashes = Object.entries(run.history.crashes ?? {}).toSorted(
     ([a], [b]) => Number(b === event?.node) - Number(a === event?.node)

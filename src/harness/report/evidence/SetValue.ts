@@ -20,7 +20,10 @@ import { describeCrash, firstCrash } from "./NodeFaults.ts"
 const maxDepth = 8
 const headerFields = new Set(["type", "msg_id", "in_reply_to"])
 
-/** Calls `visit` with every part of a message's body and its field path. Integer keys count as parts: Go's sets have them. */
+/**
+ * Calls `visit` with every part of a message's body and its field path. Integer keys count as parts: Go's sets have
+ * them.
+ */
 const walk = (message: Transmission, visit: (part: unknown, path: string) => void): void => {
   const descend = (part: unknown, path: string, depth: number): void => {
     visit(part, path)
@@ -77,7 +80,10 @@ const carrying = (value: Value, otherFields: ReadonlySet<string>) => {
 interface Flow {
   /** The first message that brought it to each server. */
   readonly deliveries: ReadonlyMap<NodeId, Transmission>
-  /** The messages with it that were dropped on the way to a server that lacked it, or had not reached it by its last read. */
+  /**
+   * The messages with it that were dropped on the way to a server that lacked it, or had not reached it by its last
+   * read.
+   */
   readonly drops: ReadonlyArray<Transmission>
 }
 

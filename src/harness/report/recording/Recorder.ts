@@ -46,7 +46,9 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
   }
 }
 
-/** Each node's last answered read: the index of the node, the keys of the values shown, and whether it was a final read. */
+/**
+ * Each node's last answered read: the index of the node, the keys of the values shown, and whether it was a final read.
+ */
 const lastReads = ({ history: { nodes, operations } }: Report.BroadcastReport) => {
   const answered = operations.filter((one) => one.f === "read" && one.ending === "ok")
   return nodes.flatMap((name, node) => {

@@ -1,5 +1,6 @@
 /**
- * Where messages wait inside the broker: in a route that has stalled, and in the queue for a node that is slow. Each keeps their order.
+ * Where messages wait inside the broker: in a route that has stalled, and in the queue for a node that is slow. Each
+ * keeps their order.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { type Cut, overlapping, type Undo } from "../../faults/Injector.ts"
@@ -68,7 +69,10 @@ export class Backlogs {
     return throttle.set(eachMs)
   }
 
-  /** Calls `deliver` once nothing holds the message up. The answer to a ping, whose ends are the same node, takes no route. */
+  /**
+   * Calls `deliver` once nothing holds the message up. The answer to a ping, whose ends are the same node, takes no
+   * route.
+   */
   pass(src: NodeId, dest: NodeId, deliver: () => void): void {
     for (const { held, isHeld } of this.#holds) {
       if (src !== dest && isHeld(src, dest)) return void held.push(() => this.pass(src, dest, deliver))

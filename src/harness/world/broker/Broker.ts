@@ -1,9 +1,10 @@
 /**
- * A simulated NATS broker. It routes by subject, keeps the messages between two nodes in order, and has faults of its own.
+ * A simulated NATS broker. It routes by subject, keeps the messages between two nodes in order, and has faults of its
+ * own.
  *
- * The messages of a node's parts travel over the world's network, one copy for each subscriber, so every network fault applies to each
- * copy. Membership messages and pings bypass it, and the history does not list them. They take the mean latency, and partitions and loss
- * apply to them.
+ * The messages of a node's parts travel over the world's network, one copy for each subscriber, so every network fault
+ * applies to each copy. Membership messages and pings bypass it, and the history does not list them. They take the mean
+ * latency, and partitions and loss apply to them.
  */
 import { constVoid } from "effect/Function"
 import { byteLength } from "../../../node/protocol/JsonText.ts"

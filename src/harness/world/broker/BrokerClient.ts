@@ -1,6 +1,6 @@
 /**
- * A process's connection to the simulated broker. It behaves as the real `Connection` does: it gives up on a broker that is silent, dials
- * again after a backoff, and keeps its subscriptions.
+ * A process's connection to the simulated broker. It behaves as the real `Connection` does: it gives up on a broker
+ * that is silent, dials again after a backoff, and keeps its subscriptions.
  */
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
@@ -13,7 +13,10 @@ import type { Broker } from "./Broker.ts"
 import type { BrokerLink } from "./BrokerLink.ts"
 import type { Gate } from "../time/Time.ts"
 
-/** The real client gives up after 4 to 4.25 s of silence. Up to a second of that may have passed before the broker froze. */
+/**
+ * The real client gives up after 4 to 4.25 s of silence. Up to a second of that may have passed before the broker
+ * froze.
+ */
 const giveUp = { seconds: 3, maxJitterMs: 1250 }
 
 /** The longest pause of the real client between two attempts to connect. */
@@ -131,7 +134,10 @@ export class BrokerClient {
     else this.#timer = undefined
   }
 
-  /** Runs `action` after a random time up to `maxJitterMs` and some seconds more. The seconds are counted, so a pause is only one. */
+  /**
+   * Runs `action` after a random time up to `maxJitterMs` and some seconds more. The seconds are counted, so a pause is
+   * only one.
+   */
   #startTimer(purpose: "dial" | "give up", maxJitterMs: number, seconds: number, action: () => void): void {
     if (this.#timer?.purpose === purpose) return
     const timer = { purpose }

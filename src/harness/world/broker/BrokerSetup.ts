@@ -1,6 +1,6 @@
 /**
- * The world starts a workload when every node has answered `init`. A node on a broker takes no `init`, because the membership gives it
- * its identity. So this answers in its place.
+ * The world starts a workload when every node has answered `init`. A node on a broker takes no `init`, because the
+ * membership gives it its identity. So this answers in its place.
  *
  * For the first processes it answers when they have discovered their peers and ended their initial sync, so that the
  * workload meets a cluster that has formed. For a process that restarts, it answers as soon as that has joined.

@@ -1,5 +1,6 @@
 /**
- * Keeps the messages from one node to another in order, as a TCP connection does. One that is due waits for those before it.
+ * Keeps the messages from one node to another in order, as a TCP connection does. One that is due waits for those
+ * before it.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 

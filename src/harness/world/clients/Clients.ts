@@ -228,8 +228,8 @@ export class Clients<Op extends Operation> {
   }
 
   /**
-   * Issues the session's final requests in every slot of these nodes, as soon as its client is idle. Calls `done` when all have
-   * completed.
+   * Issues the session's final requests in every slot of these nodes, as soon as its client is idle. Calls `done` when
+   * all have completed.
    */
   finish({ last }: Pick<Session<Op>, "last">, done: () => void, nodes = this.#nodes): void {
     const isAsked = new Set(nodes)

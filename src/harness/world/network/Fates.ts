@@ -9,7 +9,9 @@ import { keyOf, type MessageFate, type MessageName } from "../../history/Inputs.
 import * as Latency from "./Latency.ts"
 import type { Frame, Transit } from "./Network.ts"
 
-/** The fates that faults give to a message. It always draws the same numbers, so that one fault does not affect another. */
+/**
+ * The fates that faults give to a message. It always draws the same numbers, so that one fault does not affect another.
+ */
 const drawFates = (
   name: MessageName,
   { duplication, jitter, loss }: Conditions,

@@ -20,7 +20,10 @@ import type { Gate, Time } from "../time/Time.ts"
 interface Inode {
   readonly number: number
   readonly size: number
-  /** Begins an fsync, and returns the function that completes it at a time. It covers only what was written before it began. */
+  /**
+   * Begins an fsync, and returns the function that completes it at a time. It covers only what was written before it
+   * began.
+   */
   readonly beginSync: () => (nowMs: number) => void
   /** A copy of what was durable at a time. */
   readonly backup: (atMs: number) => Inode

@@ -66,7 +66,10 @@ class TracedDisk {
     this.sinceMs = sinceMs
   }
 
-  /** The backup of a time, as the node's disk from `sinceMs` on. Its records keep their numbers, and none counts as lost in a crash. */
+  /**
+   * The backup of a time, as the node's disk from `sinceMs` on. Its records keep their numbers, and none counts as lost
+   * in a crash.
+   */
   backup(atMs: number, sinceMs: number): TracedDisk {
     const copy = new TracedDisk(this.disk.backup(atMs), sinceMs)
     copy.#causes = this.#causes.map(() => [])

@@ -10,7 +10,9 @@ import { KeyedRng } from "../Rng.ts"
 export const numbered = (count: number): ReadonlyArray<NodeId> =>
   Array.from({ length: count }, (_, index) => `n${index}`)
 
-/** The names of the nodes of a run. A membership orders its nodes by name, so random names give each seed another ring. */
+/**
+ * The names of the nodes of a run. A membership orders its nodes by name, so random names give each seed another ring.
+ */
 export const of = (run: {
   readonly node_count: number
   readonly random_names?: boolean

@@ -26,7 +26,10 @@ export type Start = (
   options: {
     /** Whether it keeps the durable state of the node's previous process. */
     readonly remembers: boolean
-    /** If it keeps none: the time of the backup that its disk is restored from, in ms since the start. Default: an empty disk. */
+    /**
+     * If it keeps none: the time of the backup that its disk is restored from, in ms since the start. Default: an empty
+     * disk.
+     */
     readonly backupMs?: number | undefined
     /** Called with each message that the process sends. */
     readonly send: (frame: Frame) => void

@@ -1,9 +1,9 @@
 /**
  * The setup of nodes: `init`, and then `topology` if the workload has one.
  *
- * At the start of a run, nobody has a reason to write to a node before its setup is complete. After a restart, peers and
- * clients do, so their messages are held back until then. The exception is a peer or service that the new process has
- * written to: it may need the reply to recover its state, before it answers `init`.
+ * At the start of a run, nobody has a reason to write to a node before its setup is complete. After a restart, peers
+ * and clients do, so their messages are held back until then. The exception is a peer or service that the new process
+ * has written to: it may need the reply to recover its state, before it answers `init`.
  */
 import { print, Printed } from "../../../node/protocol/JsonText.ts"
 import type { NodeId, WireBody } from "../../../node/protocol/Message.ts"
@@ -80,7 +80,9 @@ const stepsOf = ({
   return [init, { bodyOf, timeoutMs: requestTimeoutMs }]
 }
 
-/** Whether Maelstrom accepts a reply. It checks only the type of `init_ok`, but `topology_ok` may have no other field. */
+/**
+ * Whether Maelstrom accepts a reply. It checks only the type of `init_ok`, but `topology_ok` may have no other field.
+ */
 const isAccepted = (request: string, reply: RawBody | undefined): boolean => {
   if (reply?.["type"] !== `${request}_ok`) return false
   const { in_reply_to: _replyTo, msg_id = 0, type: _type, ...others } = reply
@@ -190,7 +192,9 @@ export class Setup {
     }
   }
 
-  /** Calls `run` after `ms` ms without any fault. A fault may pause a node, or cut it off from what it needs to recover. */
+  /**
+   * Calls `run` after `ms` ms without any fault. A fault may pause a node, or cut it off from what it needs to recover.
+   */
   #afterCalm(ms: number, run: () => void, since = this.#options.time.now): void {
     const { lastFaultAt, time } = this.#options
     time.at(since + ms, () => (lastFaultAt() > since ? this.#afterCalm(ms, run, lastFaultAt()) : run()))

@@ -44,7 +44,10 @@ const send = ({ json }: Requests, batch: ReadonlyArray<string>): Effect.Effect<R
     Effect.catchIf(isRefusal, ({ message }) => Effect.succeed(batch.map((): Outcome => ({ _tag: "Refused", message }))))
   )
 
-/** Returns an outcome for each write, and sends no more after a batch without an answer. It fails only if the node has no such endpoint. */
+/**
+ * Returns an outcome for each write, and sends no more after a batch without an answer. It fails only if the node has
+ * no such endpoint.
+ */
 export const putAll = Effect.fnUntraced(function* (
   requests: Requests,
   writes: ReadonlyArray<Write>

@@ -49,7 +49,10 @@ export interface Request {
   readonly query?: Readonly<Record<string, number | string | undefined>>
   /** JSON. */
   readonly body?: string
-  /** How long the node may take to answer. Default: 15 s, of which a node that is catching up may hold the request for 6. */
+  /**
+   * How long the node may take to answer. Default: 15 s, of which a node that is catching up may hold the request for
+   * 6.
+   */
   readonly timeout?: Duration.Input
 }
 
@@ -92,7 +95,9 @@ const targetOf = (base: string, { path, query = {} }: Request): string => {
   return base + path + (pairs.length === 0 ? "" : `?${pairs.join("&")}`)
 }
 
-/** Makes the request functions, whose connections close with the scope. `onResponse` sees the head of every response. */
+/**
+ * Makes the request functions, whose connections close with the scope. `onResponse` sees the head of every response.
+ */
 export const make = Effect.fnUntraced(function* (
   { token, url }: Options,
   onResponse: (response: IncomingMessage) => Effect.Effect<void>

@@ -1,8 +1,9 @@
 /**
  * Asks any node of a cluster, by a hedged request.
  *
- * The request goes to the queue group, which takes no other permission and no other handler. But the server also hands it to a node that
- * hangs, for minutes after the cluster has given that up. So if no answer comes soon, it is also sent to a node that has just told its status.
+ * The request goes to the queue group, which takes no other permission and no other handler. But the server also hands
+ * it to a node that hangs, for minutes after the cluster has given that up. So if no answer comes soon, it is also sent
+ * to a node that has just told its status.
  */
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -40,7 +41,10 @@ const findResponsive = ({ askAll }: Requests): Effect.Effect<string | undefined,
 const isOfRoute = ({ _tag }: Failure): boolean =>
   _tag === "NatsError" || _tag === "NotSupported" || _tag === "TemporarilyUnavailable"
 
-/** Succeeds with a node's answer, even if that is an error, and fails if the request has reached no node that handles it. */
+/**
+ * Succeeds with a node's answer, even if that is an error, and fails if the request has reached no node that handles
+ * it.
+ */
 const toAnswer = <A>(asked: Effect.Effect<A, Failure>): Effect.Effect<Result.Result<A, Failure>, Failure> =>
   Effect.matchEffect(asked, {
     onSuccess: (reply) => Effect.succeed(Result.succeed(reply)),

@@ -70,13 +70,19 @@ export const findUnanswered = (found: ReadonlyArray<View>): ReadonlyArray<string
   return [...names]
 }
 
-/** Those of them that no node knows to be silent. A silent one stays a member until its failure timeout, which may be an hour. */
+/**
+ * Those of them that no node knows to be silent. A silent one stays a member until its failure timeout, which may be an
+ * hour.
+ */
 const awaited = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
   const knownSilent = new Set(found.flatMap(({ silent = [] }) => silent))
   return findUnanswered(found).filter((node) => !knownSilent.has(node))
 }
 
-/** Whether all nodes have answered that are expected to, which spares a timeout. One without the set answers with an error. */
+/**
+ * Whether all nodes have answered that are expected to, which spares a timeout. One without the set answers with an
+ * error.
+ */
 export const isComplete = ({ errors, replies }: Answers<View>): boolean => awaited(replies).length <= errors.length
 
 /** The nodes that can be asked. */

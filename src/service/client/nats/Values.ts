@@ -1,5 +1,6 @@
 /**
- * The set, over NATS. Each node has its own order of values, so a command stays with one node for as long as it answers.
+ * The set, over NATS. Each node has its own order of values, so a command stays with one node for as long as it
+ * answers.
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -23,7 +24,10 @@ const askGivenOrAny = <Reply extends Message.Tagged>(
 
 const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 
-/** Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for one. */
+/**
+ * Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for
+ * one.
+ */
 const readPage = ({ ask }: Requests, node: string, fields: { readonly after: number; readonly wait_ms?: number }) =>
   // An offset means nothing to the next process of this node, which may have learned the values in another order.
   awaitInitialSync(

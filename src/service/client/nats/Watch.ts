@@ -38,7 +38,10 @@ const warn = ({ node, warnIfStale }: Session, reply: Nodes.Notes) =>
 type Position =
   | {
       readonly _tag: "Listing"
-      /** The last key that was listed, and the cursor up to which the reader has the keys so far. Undefined before the first page. */
+      /**
+       * The last key that was listed, and the cursor up to which the reader has the keys so far. Undefined before the
+       * first page.
+       */
       readonly previous: { readonly after: string; readonly cursor: string } | undefined
       /** Whether the log has lost changes of these keys, so that another list must follow. */
       readonly hasGap: boolean
@@ -47,7 +50,10 @@ type Position =
 
 type WatchStep = readonly [changes: ReadonlyArray<Change>, next: Option.Option<Position>]
 
-/** The changes from one cursor until another or later, and the cursor after them. Undefined if the log does not reach back that far. */
+/**
+ * The changes from one cursor until another or later, and the cursor after them. Undefined if the log does not reach
+ * back that far.
+ */
 const readLog = Effect.fnUntraced(function* (session: Session, from: string, until: string) {
   const { requests, node, prefix } = session
   const changes: Array<Change> = []

@@ -2,8 +2,8 @@
  * Read-your-writes for shell scripts: the next command sees a write, whichever nodes answer the two.
  *
  * A write first asks all nodes for the versions of its key, and names them as replaced. Afterwards it waits until those
- * nodes have it. A node that does not answer is named in a warning, and delays the write by some seconds unless its peers
- * know it to be silent. One that answers with an error does not prevent the write either, but fails the command.
+ * nodes have it. A node that does not answer is named in a warning, and delays the write by some seconds unless its
+ * peers know it to be silent. One that answers with an error does not prevent the write either, but fails the command.
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
@@ -267,8 +267,8 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
 const maxRemovalsInFlight = 32
 
 /**
- * Has one node remove the keys with a prefix that it shows, a page a request, and adds them to `removed`. Returns the last of them. It stops
- * at a node that definitely cannot, such as one before 0.5.0, or one that this user may not ask.
+ * Has one node remove the keys with a prefix that it shows, a page a request, and adds them to `removed`. Returns the
+ * last of them. It stops at a node that definitely cannot, such as one before 0.5.0, or one that this user may not ask.
  */
 const removePages = Effect.fnUntraced(function* (session: Session, prefix: string, removed: Set<string>) {
   const [node = ""] = session.nodes
@@ -289,8 +289,8 @@ const removePages = Effect.fnUntraced(function* (session: Session, prefix: strin
 })
 
 /**
- * Removes the keys with a prefix, and returns how many there were. One node removes all that it shows. What any node still shows once that
- * has spread, which is usually nothing, goes key by key as in {@link remove}.
+ * Removes the keys with a prefix, and returns how many there were. One node removes all that it shows. What any node
+ * still shows once that has spread, which is usually nothing, goes key by key as in {@link remove}.
  */
 export const removePrefix = Effect.fnUntraced(function* (
   requests: Requests,

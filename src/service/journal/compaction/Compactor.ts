@@ -1,12 +1,12 @@
 /**
  * Compaction: replaces a journal by a shorter one that replays to the same state, while commits continue.
  *
- * It starts at a cut between two group commits, where the node's state is exactly that of the records so far. The draft gets the records
- * before the cut of sets without a snapshot, the snapshots of the other sets, and then all that was appended after the cut. Commits stop
- * only for the last of those bytes, their fsync, and the rename.
+ * It starts at a cut between two group commits, where the node's state is exactly that of the records so far. The draft
+ * gets the records before the cut of sets without a snapshot, the snapshots of the other sets, and then all that was
+ * appended after the cut. Commits stop only for the last of those bytes, their fsync, and the rename.
  *
- * The draft only borrows its room. It is written only while the disk stays free enough for others, and abandoned as soon as a write to
- * the journal finds the disk full all the same, as under a quota that the free space does not show.
+ * The draft only borrows its room. It is written only while the disk stays free enough for others, and abandoned as
+ * soon as a write to the journal finds the disk full all the same, as under a quota that the free space does not show.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
@@ -38,7 +38,10 @@ export const compactions = Metric.counter("gossip_journal_compactions", {
   incremental: true
 })
 
-/** The draft is synced whenever it has grown by this much, so that no fsync, its own or a commit's, has much more to write. */
+/**
+ * The draft is synced whenever it has grown by this much, so that no fsync, its own or a commit's, has much more to
+ * write.
+ */
 const syncEveryBytes = 4 * 1024 * 1024
 
 const secondNanos = 1_000_000_000n
@@ -61,9 +64,15 @@ export interface Plan {
 
 /** Compacts one journal, one compaction at a time. */
 export interface Compactor {
-  /** Takes snapshots if a compaction is due once `pendingBytes` are committed. These must be all records that are not in the file. */
+  /**
+   * Takes snapshots if a compaction is due once `pendingBytes` are committed. These must be all records that are not in
+   * the file.
+   */
   readonly plan: (sources: ReadonlyArray<SnapshotSource>, pendingBytes: number) => Plan | undefined
-  /** Starts the compaction in the background, if the disk has room for it. To be called when those bytes are committed, and no later ones. */
+  /**
+   * Starts the compaction in the background, if the disk has room for it. To be called when those bytes are committed,
+   * and no later ones.
+   */
   readonly start: (plan: Plan) => Effect.Effect<void>
   /** Whether commits must wait until `onProgress` is called. */
   readonly isBehind: () => boolean

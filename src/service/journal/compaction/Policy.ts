@@ -1,6 +1,6 @@
 /**
- * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus 1 MB, and a
- * compaction within the free space of its disk.
+ * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus
+ * 1 MB, and a compaction within the free space of its disk.
  */
 import type { Entry, SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
 import { lineFeed } from "../Records.ts"
@@ -57,11 +57,16 @@ export interface Calibration {
 /** Before the first compaction. */
 export const uncalibrated: Calibration = { live: 0, written: 0 }
 
-/** The expected size of the snapshots. Without this correction, a component that reports too little would be compacted without end. */
+/**
+ * The expected size of the snapshots. Without this correction, a component that reports too little would be compacted
+ * without end.
+ */
 export const snapshotBytes = (live: number, last: Calibration): number =>
   live + Math.max(0, last.written - last.live) * (live < last.live ? live / last.live : 1)
 
-/** The live data that the limits are set by: as reported, unless a compaction at 1.5 times that would gain too little. */
+/**
+ * The live data that the limits are set by: as reported, unless a compaction at 1.5 times that would gain too little.
+ */
 export const basisBytes = ({ live, retained }: Sizes, last: Calibration): number =>
   Math.max(retained + live, 0.8 * (retained + snapshotBytes(live, last)))
 
@@ -69,8 +74,8 @@ export const basisBytes = ({ live, retained }: Sizes, last: Calibration): number
 export const thresholdBytes = (basis: number): number => 1.5 * basis + 500_000
 
 /**
- * Backpressure: the size up to which the file may grow during a compaction that began at size `cut` and has done this share of its work.
- * Commits that outrun it wait for its next batch, which is short, and not for its end.
+ * Backpressure: the size up to which the file may grow during a compaction that began at size `cut` and has done this
+ * share of its work. Commits that outrun it wait for its next batch, which is short, and not for its end.
  */
 export const limitBytes = (basis: number, cut: number, progress: number): number => {
   const share = Math.min(1, progress)
@@ -78,7 +83,8 @@ export const limitBytes = (basis: number, cut: number, progress: number): number
   const headroom = 2 * basis + 900_000 - cut
   // The live data has shrunk at once. Holding up commits would not restore the bound.
   if (headroom < 0) return cut + 400_000 + (share * cut) / 4
-  // There is less headroom than usual after a crash during a compaction. Commits are slowed down further then, but never stopped.
+  // There is less headroom than usual after a crash during a compaction. Commits are slowed down further then, but
+  // never stopped.
   const scale = Math.min(1, Math.max(0.1, headroom / (400_000 + basis / 3)))
   return cut + scale * (400_000 + (share * basis) / 3)
 }
@@ -87,8 +93,8 @@ export const limitBytes = (basis: number, cut: number, progress: number): number
 export const reserveBytes = (draftBytes: number): number => Math.min(draftBytes, 1_000_000)
 
 /**
- * Backpressure on a disk that has only `spareBytes` beyond the draft and its reserve. The file may grow by a quarter of them: the draft
- * gets a copy of that, and the other half allows for an estimate that was too low.
+ * Backpressure on a disk that has only `spareBytes` beyond the draft and its reserve. The file may grow by a quarter of
+ * them: the draft gets a copy of that, and the other half allows for an estimate that was too low.
  */
 export const roomLimitBytes = (spareBytes: number, cut: number, progress: number): number =>
   cut + ((1 + Math.min(1, progress)) * spareBytes) / 8

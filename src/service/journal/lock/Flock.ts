@@ -1,8 +1,9 @@
 /**
  * flock(2) without native code.
  *
- * Node has no call for it, but the program `flock` (util-linux, BusyBox) locks a descriptor that it inherits. The lock belongs to the
- * open file, which stays open here when that program has exited. The kernel releases it when this process ends, in whatever way.
+ * Node has no call for it, but the program `flock` (util-linux, BusyBox) locks a descriptor that it inherits. The lock
+ * belongs to the open file, which stays open here when that program has exited. The kernel releases it when this
+ * process ends, in whatever way.
  */
 import { spawn } from "node:child_process"
 import * as Effect from "effect/Effect"

@@ -1,9 +1,10 @@
 /**
  * One process at a time uses a folder.
  *
- * The file `lock` names that process, and stays if it is killed. A pid means nothing in another container, and a timeout would take the
- * lock from a process that is only stopped. So the holder also has a guard, which the kernel holds for exactly as long as it lives: an
- * flock, or where there is none, a listening socket. Version 0.2.0 knows only the file.
+ * The file `lock` names that process, and stays if it is killed. A pid means nothing in another container, and a
+ * timeout would take the lock from a process that is only stopped. So the holder also has a guard, which the kernel
+ * holds for exactly as long as it lives: an flock, or where there is none, a listening socket. Version 0.2.0 knows only
+ * the file.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -32,7 +33,8 @@ const inUse = (folder: string, holder: Holder.Holder | undefined, me: Holder.Hol
 /** Fails unless the holder of a lock file has ended. Returns the text of the file; undefined if it is gone. */
 const requireStale = Effect.fnUntraced(function* (folder: string, path: string, me: Holder.Holder) {
   let text = yield* read(path)
-  // A power cut has left it empty, or its creator is about to write it. That cannot be a process with the flock, if this one has it.
+  // A power cut has left it empty, or its creator is about to write it. That cannot be a process with the flock, if
+  // this one has it.
   if (text === "") text = yield* Effect.delay(read(path), me.guard === "flock" ? "100 millis" : "1 second")
   const holder = Holder.parse(text ?? "")
   const liveness = holder === undefined ? "dead" : yield* Holder.liveness(folder, holder, me)
@@ -40,7 +42,10 @@ const requireStale = Effect.fnUntraced(function* (folder: string, path: string, 
   return yield* inUse(folder, holder, me, liveness === "unknown" ? `; if it has ended, remove ${path}` : "")
 })
 
-/** Creates a lock file, or replaces a stale one. Replacing takes a second lock, so that of several processes only one does it. */
+/**
+ * Creates a lock file, or replaces a stale one. Replacing takes a second lock, so that of several processes only one
+ * does it.
+ */
 const acquire: (
   folder: string,
   path: string,

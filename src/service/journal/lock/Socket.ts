@@ -1,8 +1,8 @@
 /**
  * A Unix socket in the folder, as proof that a process lives.
  *
- * The kernel accepts connections to it for as long as that process exists, also while it is stopped, and from every container that sees
- * the folder. Afterwards it refuses them, as it does for a copy of the socket.
+ * The kernel accepts connections to it for as long as that process exists, also while it is stopped, and from every
+ * container that sees the folder. Afterwards it refuses them, as it does for a copy of the socket.
  */
 import { randomBytes } from "node:crypto"
 import { connect, createServer } from "node:net"

@@ -1,6 +1,6 @@
 /**
- * Announcements where the membership does not carry their revision: those of peers of 0.3.0, and all under a transport without a membership,
- * such as Maelstrom's. The owner sends heartbeats, which renew a lease at each peer.
+ * Announcements where the membership does not carry their revision: those of peers of 0.3.0, and all under a transport
+ * without a membership, such as Maelstrom's. The owner sends heartbeats, which renew a lease at each peer.
  */
 import { mapName } from "../../../node/api/Replicas.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -30,7 +30,10 @@ export const expiryMs = (env: Env): number => env.now + Heartbeats.timeoutMs(env
 /** When the next check is due, in ms of `Env.now`. */
 export const dueMs = ({ announcements }: State): number => announcements.checkedMs + checkIntervalMs
 
-/** What a check has found: the processes whose leases are over, and the members to ask instead, because only the membership judges them. */
+/**
+ * What a check has found: the processes whose leases are over, and the members to ask instead, because only the
+ * membership judges them.
+ */
 export interface Checked {
   readonly state: State
   readonly ended: ReadonlyArray<string>

@@ -1,8 +1,9 @@
 /**
  * The keys that this process announces, for service discovery: they belong to it, and go with it.
  *
- * Unlike deltas, they are never journalled and never relayed, because a peer that passed them on would keep a dead process alive. The owner
- * sends all its entries after each change, and the membership carries their revision, by which a peer finds that it has missed one.
+ * Unlike deltas, they are never journalled and never relayed, because a peer that passed them on would keep a dead
+ * process alive. The owner sends all its entries after each change, and the membership carries their revision, by which
+ * a peer finds that it has missed one.
  */
 import { mapName } from "../../../node/api/Replicas.ts"
 import * as Admission from "../../../node/gossip/Admission.ts"

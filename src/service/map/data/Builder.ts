@@ -1,8 +1,9 @@
 /**
- * Builds a table from the records of a journal, in place: to copy a table's nodes for every record would take longer than all the rest.
+ * Builds a table from the records of a journal, in place: to copy a table's nodes for every record would take longer
+ * than all the rest.
  *
- * A journal has its keys in no order. Their updates are applied in sorted runs, because most of the time would otherwise go to cache misses
- * in the tree of keys.
+ * A journal has its keys in no order. Their updates are applied in sorted runs, because most of the time would
+ * otherwise go to cache misses in the tree of keys.
  */
 import * as Deltas from "./Deltas.ts"
 import { Draft, type Parts } from "./Draft.ts"

@@ -1,5 +1,6 @@
 /**
- * The latest changes of what a node shows, numbered, for those who watch. It is bounded: a watcher that falls behind compares snapshots.
+ * The latest changes of what a node shows, numbered, for those who watch. It is bounded: a watcher that falls behind
+ * compares snapshots.
  */
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Version } from "./Version.ts"

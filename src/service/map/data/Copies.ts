@@ -1,6 +1,6 @@
 /**
- * Copies of stored values. Each reader gets arrays and objects of its own. Strings cannot be changed, so readers of a large value share
- * them: otherwise one write would take its size again for every watcher.
+ * Copies of stored values. Each reader gets arrays and objects of its own. Strings cannot be changed, so readers of a
+ * large value share them: otherwise one write would take its size again for every watcher.
  */
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import { isComposite, type Value } from "../../../node/protocol/Value.ts"

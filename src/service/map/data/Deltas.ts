@@ -1,8 +1,9 @@
 /**
- * The deltas of the map, as messages and the journal have them. Each is true by itself, so they may be lost, duplicated and reordered.
+ * The deltas of the map, as messages and the journal have them. Each is true by itself, so they may be lost, duplicated
+ * and reordered.
  *
- * There are two things to say: that a dot is a version of a key, and that a range of dots is removed for ever. There is no tombstone for a key
- * and no grace period, and absence never means removal.
+ * There are two things to say: that a dot is a version of a key, and that a range of dots is removed for ever. There is
+ * no tombstone for a key and no grace period, and absence never means removal.
  */
 import * as Schema from "effect/Schema"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
@@ -19,7 +20,10 @@ const Seq = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxSeq }))
 /** `[writer, from, to]`, without `to`. */
 const Range = Schema.Tuple([Writer, Seq, Seq])
 
-/** A delta. Its values were checked as JSON with the message or record that it came in. A `Schema.declare` would keep it from being JIT-compiled. */
+/**
+ * A delta. Its values were checked as JSON with the message or record that it came in. A `Schema.declare` would keep it
+ * from being JIT-compiled.
+ */
 const Delta = Schema.Struct({
   /** `[writer, seq, at, key]`. */
   put: Schema.optionalKey(Schema.Tuple([Writer, Seq, Schema.Int, Schema.String])),
@@ -52,7 +56,10 @@ export const encodeVersion = ({ at, deadlineMs, key, packed, seq, writer }: Vers
   ...(deadlineMs === undefined ? {} : { ttl: Math.max(0, Math.ceil(deadlineMs - uptimeMs)) })
 })
 
-/** The version in a delta, if it has one. Its countdown starts now, so time in transit makes it expire late, never early. */
+/**
+ * The version in a delta, if it has one. Its countdown starts now, so time in transit makes it expire late, never
+ * early.
+ */
 export const decodeVersion = ({ put, ttl, value = null }: Delta, uptimeMs: number): Version | undefined => {
   if (put === undefined) return undefined
   const [writer, seq, at, key] = put

@@ -1,8 +1,8 @@
 /**
  * What has become of every dot that a replica has heard of: it is a live version, or it lies in a removed range.
  *
- * Ranges that touch are merged. So there are no more of them than live versions and writers, and that is all that a removal leaves behind.
- * Repair compares the hashes of dots and ranges, never of values.
+ * Ranges that touch are merged. So there are no more of them than live versions and writers, and that is all that a
+ * removal leaves behind. Repair compares the hashes of dots and ranges, never of values.
  */
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
@@ -20,13 +20,19 @@ const endOf = (segment: Segment): number => (isRange(segment) ? segment.end : se
 /** Identifies a live version at every node. */
 export const hashOfDot = ({ seq, writer }: Dot): number => Digest.hashText(`${writer} ${seq}`)
 
-/** It telescopes: the hashes of two ranges that touch add up to that of their union. So a digest does not depend on how ranges were merged. */
+/**
+ * It telescopes: the hashes of two ranges that touch add up to that of their union. So a digest does not depend on how
+ * ranges were merged.
+ */
 export const hashOfRange = ({ end, seq, writer }: DotRange): number =>
   Digest.minus(Digest.hashText(`${writer}<${end}`), Digest.hashText(`${writer}<${seq}`))
 
 const hashOf = (segment: Segment): number => (isRange(segment) ? hashOfRange(segment) : hashOfDot(segment))
 
-/** A removed dot counts twice, as written and as removed. So the count only grows, and the replica that is behind has the smaller one. */
+/**
+ * A removed dot counts twice, as written and as removed. So the count only grows, and the replica that is behind has
+ * the smaller one.
+ */
 const weightOf = (segment: Segment): number => (isRange(segment) ? 2 * (segment.end - segment.seq) : 1)
 
 /** The result of removing a range. */
@@ -45,7 +51,10 @@ export class Dots {
   readonly #segments: SortedMap.SortedSet<Segment>
   /** The same segments by their hashes. */
   trie: HashTrie.HashTrie<Segment>
-  /** Owns what this fork has changed in the trie. Were that the fork itself, each node of the trie would keep a whole earlier version alive. */
+  /**
+   * Owns what this fork has changed in the trie. Were that the fork itself, each node of the trie would keep a whole
+   * earlier version alive.
+   */
   readonly #owner: HashTrie.Owner = {}
   #weight: number
   rangeCount: number
@@ -125,7 +134,10 @@ export class Dots {
     if (isRange(segment)) this.rangeCount--
   }
 
-  /** Removes a range. It stops before a live version once it has touched `budget` segments: one range may cover a million. */
+  /**
+   * Removes a range. It stops before a live version once it has touched `budget` segments: one range may cover a
+   * million.
+   */
   remove(range: DotRange, budget: number): Removal {
     if (range.end <= range.seq || this.covers(range)) return { versions: [], work: 1, rest: undefined }
     const { writer } = range

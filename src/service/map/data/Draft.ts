@@ -51,7 +51,9 @@ export class Draft implements Parts {
     return range?.writer === writer && range.end > seq
   }
 
-  /** Removes the other versions of a key whose removal is pending. Otherwise the key would show one of them in between. */
+  /**
+   * Removes the other versions of a key whose removal is pending. Otherwise the key would show one of them in between.
+   */
   #removePendingSiblings(key: string): ReadonlyArray<Version> {
     const versions = this.pendingRemovals.size === 0 ? [] : (this.keys.slots.get(key)?.versions ?? [])
     const pending = versions.length < 2 ? [] : versions.filter((one) => one.owner === undefined && this.#isPending(one))
@@ -82,7 +84,10 @@ export class Draft implements Parts {
     }
   }
 
-  /** Takes a range that repair has brought. If it removes anything, it waits for the others, which may remove more versions of its keys. */
+  /**
+   * Takes a range that repair has brought. If it removes anything, it waits for the others, which may remove more
+   * versions of its keys.
+   */
   takeRange(range: DotRange): void {
     if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
     else this.write([range], undefined, undefined)
@@ -102,8 +107,8 @@ export class Draft implements Parts {
   }
 
   /**
-   * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does not name those. If
-   * its key has a single older version, the pull's removals will most likely free that.
+   * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does
+   * not name those. If its key has a single older version, the pull's removals will most likely free that.
    */
   #growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
     if (this.dots.find(version) !== undefined) return 0

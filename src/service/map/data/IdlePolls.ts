@@ -1,6 +1,6 @@
 /**
- * The long polls that have heard all that there is. They share one position in the change log, and an index of their prefixes. So a write
- * that concerns none of them costs the same, however many they are.
+ * The long polls that have heard all that there is. They share one position in the change log, and an index of their
+ * prefixes. So a write that concerns none of them costs the same, however many they are.
  */
 import type { Header } from "../../../node/protocol/Wire.ts"
 import type { ChangeLog } from "./ChangeLog.ts"

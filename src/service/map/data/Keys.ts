@@ -1,7 +1,8 @@
 /**
  * The map as readers see it: for each key its versions, and the one that it shows.
  *
- * Concurrent versions all stay, as in a multi-value register, and the one with the highest stamp is shown. All times are in ms of uptime.
+ * Concurrent versions all stay, as in a multi-value register, and the one with the highest stamp is shown. All times
+ * are in ms of uptime.
  */
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import { type Change, ChangeLog } from "./ChangeLog.ts"
@@ -9,8 +10,9 @@ import * as SortedMap from "./SortedMap.ts"
 import { compareDots, compareStamps, type Stamp, type Version } from "./Version.ts"
 
 /**
- * A local tombstone: it hides the versions of a key that are older than one that a client has removed. A node that has missed a write still
- * holds what that replaced, and the removal would uncover it. A mask is not sent, hashed or stored, and lasts a few seconds.
+ * A local tombstone: it hides the versions of a key that are older than one that a client has removed. A node that has
+ * missed a write still holds what that replaced, and the removal would uncover it. A mask is not sent, hashed or
+ * stored, and lasts a few seconds.
  */
 interface Mask extends Stamp {
   readonly key: string
@@ -39,7 +41,10 @@ const isVisible = (version: Version, mask: Mask | undefined, nowMs: number): boo
 export const visible = ({ mask, versions }: Pick<Slot, "mask" | "versions">, nowMs: number): ReadonlyArray<Version> =>
   versions.filter((version) => isVisible(version, mask, nowMs))
 
-/** What a version takes in the heap besides its key and value: itself, its slot, and its share of the trees and of the trie. */
+/**
+ * What a version takes in the heap besides its key and value: itself, its slot, and its share of the trees and of the
+ * trie.
+ */
 const overheadBytes = 280
 
 /** How much of the heap a version takes. */
@@ -195,7 +200,10 @@ export class Keys {
   }
 }
 
-/** The mask of a key after a client has removed some of its versions. None is needed while a later replicated version hides the same. */
+/**
+ * The mask of a key after a client has removed some of its versions. None is needed while a later replicated version
+ * hides the same.
+ */
 const nextMask = (
   before: Mask | undefined,
   removed: ReadonlyArray<Version>,

@@ -1,8 +1,9 @@
 /**
- * One node's replica of the map: an observed-remove map without tombstones (Bieniusa et al.: An Optimized Conflict-free Replicated Set, 2012).
+ * One node's replica of the map: an observed-remove map without tombstones (Bieniusa et al.: An Optimized Conflict-free
+ * Replicated Set, 2012).
  *
- * A table is immutable. Every change forks its trees, which copy only the nodes that it touches. No change does more than a bounded amount of
- * work: what is left of a large removal is pending.
+ * A table is immutable. Every change forks its trees, which copy only the nodes that it touches. No change does more
+ * than a bounded amount of work: what is left of a large removal is pending.
  */
 import * as Iterable from "effect/Iterable"
 import * as Predicate from "effect/Predicate"
@@ -65,7 +66,9 @@ class MergedDelta implements Item {
 /** An immutable replica of the map. */
 export class Table implements Replica {
   readonly #parts: Parts
-  /** For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them. */
+  /**
+   * For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them.
+   */
   readonly uptimeMs: number
   /** What was merged at this uptime. A step has one uptime, so that covers what it must write to the journal. */
   readonly #history: History | undefined
@@ -117,7 +120,8 @@ export class Table implements Replica {
     return {
       isRemoval: (item) => Predicate.hasProperty(item, "range"),
       holds: (key) => this.keys.slots.get(key) !== undefined,
-      // Only versions that this table holds are removed. It does not know the keys of the others, so they may be of those to spare.
+      // Only versions that this table holds are removed. It does not know the keys of the others, so they may be of
+      // those to spare.
       sparing: (removals, keys) => {
         const versions = removals.flatMap((item) => {
           const range = rangeIn(item)
@@ -211,8 +215,8 @@ export class Table implements Replica {
   }
 
   /**
-   * All deltas, in at least one batch of about this size as JSON. Each batch is made when it is asked for. The result keeps the versions
-   * alive, but not the table and its indexes.
+   * All deltas, in at least one batch of about this size as JSON. Each batch is made when it is asked for. The result
+   * keeps the versions alive, but not the table and its indexes.
    */
   deltaBatches(maxTextBytes: number): Iterable<ReadonlyArray<Deltas.Delta>> {
     const { uptimeMs } = this

@@ -1,7 +1,8 @@
 /**
  * Versions: every write has an id that no other has, a dot `(writer, seq)`.
  *
- * A writer is a process. Its id is 64 random bits and is never stored: a node that resumed a counter from an old backup would use ids twice.
+ * A writer is a process. Its id is 64 random bits and is never stored: a node that resumed a counter from an old backup
+ * would use ids twice.
  */
 import type * as Random from "effect/Random"
 import * as Digest from "../../../node/gossip/data/Digest.ts"

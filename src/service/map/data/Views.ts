@@ -45,7 +45,10 @@ export const entryOf = (version: Version.Version, uptimeMs: number, value = Pack
   }
 }
 
-/** An entry as JSON, in parts. The value's part is its stored text, so all readers share it, and none parses or prints it. */
+/**
+ * An entry as JSON, in parts. The value's part is its stored text, so all readers share it, and none parses or prints
+ * it.
+ */
 export const printEntry = (version: Version.Version, uptimeMs: number, opening = "{"): ReadonlyArray<string> => {
   const { key, owner, packed } = version
   const ttlMs = ttlMsOf(version, uptimeMs)
@@ -86,7 +89,10 @@ export function* slotsWith({ keys }: Snapshot, prefix: string, after?: string): 
   }
 }
 
-/** The keys with a prefix, in order, each with what it shows. A key that shows nothing is listed too, so that a reader can bound its work. */
+/**
+ * The keys with a prefix, in order, each with what it shows. A key that shows nothing is listed too, so that a reader
+ * can bound its work.
+ */
 export function* scan(
   snapshot: Snapshot,
   prefix: string,
@@ -98,7 +104,10 @@ export function* scan(
   }
 }
 
-/** Compares two snapshots key by key. It yields for every key, undefined if that is unchanged, so that a reader can bound its work. */
+/**
+ * Compares two snapshots key by key. It yields for every key, undefined if that is unchanged, so that a reader can
+ * bound its work.
+ */
 function* compare(
   before: Snapshot | undefined,
   after: Snapshot,
@@ -120,8 +129,8 @@ function* compare(
 }
 
 /**
- * What a watcher of a prefix is told who has seen `before`, or nothing yet: every change in order or, if the log does not reach back that
- * far, the net change of each key. Undefined stands for work that has found nothing.
+ * What a watcher of a prefix is told who has seen `before`, or nothing yet: every change in order or, if the log does
+ * not reach back that far, the net change of each key. Undefined stands for work that has found nothing.
  */
 export function* changesBetween(
   before: Snapshot | undefined,

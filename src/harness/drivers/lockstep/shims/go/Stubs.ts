@@ -1,6 +1,7 @@
 /**
- * Notices the calls of functions that Go has in WebAssembly only as stubs that fail. The program would be blamed for what it
- * does after such a failure. A stub asks nothing of JavaScript, so its code is replaced by a trap before it is compiled.
+ * Notices the calls of functions that Go has in WebAssembly only as stubs that fail. The program would be blamed for
+ * what it does after such a failure. A stub asks nothing of JavaScript, so its code is replaced by a trap before it is
+ * compiled.
  */
 
 /** The stubs, by their names in the module, with their names in Go. The linker replaces most punctuation. */
