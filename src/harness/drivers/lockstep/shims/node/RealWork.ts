@@ -48,7 +48,9 @@ export class RealWork {
   readonly #channel: Channel
   readonly #maxWaitMs: number
   #callbacks = 0
-  /** Node does not list workers as active. One runs the module hooks, and is referenced while an import waits for it. */
+  /**
+   * Node does not list workers as active. One runs the module hooks, and is referenced while an import waits for it.
+   */
   readonly #workerHandles: Array<Handle> = []
   readonly #workers = new Set<Worker>()
 

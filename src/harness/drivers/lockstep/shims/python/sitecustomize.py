@@ -1,11 +1,17 @@
-"""Runs an unmodified Python program in lock-step. Python imports this module at startup, because it is on PYTHONPATH."""
+"""Runs an unmodified Python program in lock-step.
+
+Python imports this module at startup, because it is on PYTHONPATH.
+"""
 
 import os
 import sys
 
 
 def _import_shadowed() -> None:
-    """Imports the installation's own sitecustomize, which this one hides. Homebrew's completes sys.path, for instance."""
+    """Imports the installation's own sitecustomize, which this one hides.
+
+    Homebrew's completes sys.path, for instance.
+    """
     sys.path.remove(os.path.dirname(__file__))
     shim = sys.modules.pop(__name__)
     try:

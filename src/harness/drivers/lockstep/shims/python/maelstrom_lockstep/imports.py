@@ -1,4 +1,7 @@
-"""Patches modules when the program imports them. Importing them all would double the time that a node takes to start."""
+"""Patches modules when the program imports them.
+
+Importing them all would double the time that a node takes to start.
+"""
 
 from __future__ import annotations
 

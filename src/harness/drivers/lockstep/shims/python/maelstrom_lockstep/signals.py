@@ -1,4 +1,7 @@
-"""The signals that a program sends to itself, at once or by a timer. The main thread raises them when it is its turn."""
+"""The signals that a program sends to itself, at once or by a timer.
+
+The main thread raises them when it is its turn.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""SQLite sleeps in native code while it waits for a lock, so the holder would never get its turn. It waits here instead."""
+"""SQLite sleeps in native code while it waits for a lock, so the holder would never get its turn.
+
+It waits here instead.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,10 @@ def _patch(module: ModuleType, channel: Channel) -> None:
         return isinstance(error, module.OperationalError) and str(error) == "database is locked"
 
     def holds_lock(connection: object) -> bool:
-        """Whether it has begun to read or write its only database. Python does not tell, but a checkpoint is refused just then."""
+        """Whether it has begun to read or write its only database.
+
+        Python does not tell, but a checkpoint is refused just then.
+        """
         cursor = module.Cursor(connection)
         try:
             if len(cursor.execute("pragma database_list").fetchall()) == 1:

@@ -113,7 +113,10 @@ def _join_all() -> None:
 
 
 class Semaphore:
-    """Wraps a semaphore of the system. The locks, queues and pools of multiprocessing use them, also between threads."""
+    """Wraps a semaphore of the system.
+
+    The locks, queues and pools of multiprocessing use them, also between threads.
+    """
 
     def __init__(self, real: object) -> None:
         self._real = real
