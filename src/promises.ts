@@ -132,7 +132,7 @@ const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
  * is the first node of the cluster. A node cannot catch up in these cases:
  *
  * - No NATS server answers.
- * - The cluster's data does not fit within `maxMemoryMb`.
+ * - The cluster's data takes more than 1.5 times `maxMemoryMb`.
  * - The copying makes no progress for 30 seconds.
  *
  * Without the option `data`, `join` then rejects. With `data`, it logs a warning and resolves. `status` then says why

@@ -78,7 +78,7 @@ const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {
   return `conflicts take ${amount}, which writing their keys once, at one node, frees; or ${raise}`
 }
 
-/** The readiness of a node that has dropped its peers' values because it is at its memory limit. */
+/** The readiness of a node that has dropped its peers' values because it is out of memory. */
 export const outOfMemory = (state: State): Readiness => ({
   state: "out-of-memory",
   reason: `no room for its peers' values: ${adviceFor(state)}`

@@ -279,7 +279,7 @@ export const GossipPull = Message.body("gossip_pull", {
   snapshot: Schema.optionalKey(Digest),
   /** The size limit of messages at the sender. */
   max_bytes: Schema.optionalKey(Schema.Natural),
-  /** Whether the sender is at its memory limit, and so may drop what it gets. Nodes before 0.7.0 omit this field. */
+  /** Whether the sender is out of memory, and so may drop what it gets. Nodes before 0.7.0 omit this field. */
   full: Schema.optionalKey(Schema.Boolean)
 })
 

@@ -194,7 +194,7 @@ export interface Pulls {
   readonly lastRequestId: number
   /** How many requests have timed out since this node last got a page from an up-to-date peer, or last connected. */
   readonly timeouts: number
-  /** A node at its memory limit does not try to pull again before this time, in ms of `Env.now`. See Room.ts. */
+  /** A node that is out of memory does not try to pull again before this time, in ms of `Env.now`. See Room.ts. */
   readonly restUntilMs: number
 }
 
@@ -327,7 +327,7 @@ export interface Reader {
 export interface State {
   readonly store: Replica
   /**
-   * Whether the node is at its memory limit: since its last complete pull, it has dropped items from peers for lack of
+   * Whether the node is out of memory: since its last complete pull, it has dropped items from peers for lack of
    * memory.
    */
   readonly isFull: boolean

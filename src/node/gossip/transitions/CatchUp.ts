@@ -85,7 +85,7 @@ const noteDepartures = (state: State, previous: Link | undefined): Step => {
 
 /**
  * Whether the node may pull from a peer. With repair turned off, it pulls only for its initial sync, or to try again
- * after it has dropped items at its memory limit.
+ * after it has dropped items for lack of memory.
  */
 const mayPullFrom = (state: State, peer: NodeId): boolean =>
   Schedule.repairs(state) || state.isFull || (!state.initialSync.isDone && Legacy.isModern(state, peer))
@@ -172,7 +172,7 @@ export const conclude = (state: State, env: Env): Step => {
  * pulling node waits for that source too. No source is named in two cases:
  * - This node has lost contact with its sources. An operator can then end the wait by starting an extra node, which
  *   must never hear of them.
- * - This node is at its memory limit. It may have stopped pulling, and would then not notice the loss of a source.
+ * - This node is out of memory. It may have stopped pulling, and would then not notice the loss of a source.
  */
 export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sync_done" | "source"> => {
   const { catchUp, initialSync, isFull } = state

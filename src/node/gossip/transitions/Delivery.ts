@@ -75,7 +75,7 @@ export const trackReplayed = (state: State, env: Env): State => {
 }
 
 /**
- * Whether this node may acknowledge writes. It may not if it is at its memory limit, or is shutting down without a
+ * Whether this node may acknowledge writes. It may not if it is out of memory, or is shutting down without a
  * disk, because it might not keep the values.
  */
 export const mayAcknowledge = ({ delivery: { drain }, isFull }: State): boolean =>

@@ -1,30 +1,31 @@
 /**
- * What a node does at its memory limit (`isFull`), after it has dropped items from its peers. "Room" is free memory.
+ * What a node does when it is out of memory (`isFull`), after it has dropped items from its peers. "Room" is free
+ * memory.
  *
  * Only removals free memory, so a set never recovers. A map may recover, but it takes a complete pull to find that out,
- * and nodes with equal digests would never start one. So a map at its limit pulls on a timer, and not because of
- * digests or offers, until a pull shows that it lacks nothing.
+ * and nodes with equal digests would never start one. So a map that is out of memory pulls on a timer, and not because
+ * of digests or offers, until a pull shows that it lacks nothing.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import { type State, updatePulls } from "../State.ts"
 import * as CatchUp from "./CatchUp.ts"
 
-/** Whether the replica is a map at its memory limit, and so pulls only on that timer. */
+/** Whether the replica is a map that is out of memory, and so pulls only on that timer. */
 export const isWaiting = ({ isFull, store }: State): boolean => isFull && store.removals !== undefined
 
-/** When a map at its memory limit pulls again, in ms of `Env.now`. */
+/** When a map that is out of memory pulls again, in ms of `Env.now`. */
 export const dueMs = (state: State): number => (isWaiting(state) ? state.pulls.restUntilMs : Infinity)
 
 /**
- * Starts a catch-up if the node is at its memory limit. A single pull would not be enough, because the peer may be at
- * its limit too, and lack the same items.
+ * Starts a catch-up if the node is out of memory. A single pull would not be enough, because the peer may be out
+ * of memory too, and lack the same items.
  */
 export const lookForRoom = (state: State): State => (state.isFull && state.link ? CatchUp.restart(state) : state)
 
 /** The pause after a pull, for each page (pull response) that it took. Handling a page takes a fraction of this. */
 const restPerPageMs = 100
 
-/** Makes a node at its memory limit pause after an attempt to pull. The more pages it took, the longer the pause. */
+/** Makes a node that is out of memory pause after an attempt to pull. The more pages it took, the longer the pause. */
 export const rest = (state: State, { now }: Env): State => {
   const restMs = Math.max(CatchUp.retryMs, restPerPageMs * (state.pulls.active?.transfer.pages ?? 0))
   return state.isFull ? updatePulls(state, { restUntilMs: now + restMs }) : state

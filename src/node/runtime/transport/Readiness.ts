@@ -10,8 +10,8 @@
  *
  * - `current`: the node is up to date.
  * - `isolated`: the node may be behind, but knows of no up-to-date peer that could serve requests instead. It has lost
- *   contact with its peers, or cannot compare its data with theirs, or all peers are catching up or at their memory
- *   limit too.
+ *   contact with its peers, or cannot compare its data with theirs, or all peers are catching up or out of
+ *   memory too.
  *
  * @category models
  * @since 0.4.0
