@@ -19,8 +19,8 @@ const states: Record<string, ReadonlyArray<Availability.Facts>> = {
   "is in its initial sync": factsOf(unready, { isInitialSyncDone: false }),
   "is up to date": factsOf([Readiness.current]),
   "has caught up, but no peer has confirmed its data lately": factsOf([Readiness.isolated, Readiness.unverified]),
-  "is behind or at its memory limit, without a better peer": factsOf(behind, { hasBetterPeer: false }),
-  "is behind or at its memory limit, with a better peer": factsOf(behind, { hasBetterPeer: true }),
+  "is behind or out of memory, without a better peer": factsOf(behind, { hasBetterPeer: false }),
+  "is behind or out of memory, with a better peer": factsOf(behind, { hasBetterPeer: true }),
   "has no connection to NATS": factsOf([Readiness.disconnected]),
   "is shutting down": factsOf([Readiness.shuttingDown])
 }
