@@ -51,7 +51,7 @@ export const described = {
   rate: shared.rate,
   time_limit: ScenarioFlags.numeric(
     "time_limit",
-    `The duration of the workload, in seconds; ${defaults.quiet / 1000} s without requests follow, and then a final read at every node`
+    `The duration of the workload, in seconds; ${defaults.quiet / 1000} s without requests follow, and then the final reads, if the workload has any`
   ),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
@@ -69,7 +69,7 @@ export const described = {
   service_faults: shared.service_faults,
   publish: Flags.toggle(
     "publish",
-    "Connects the nodes through simulated NATS servers. As with serve, a node publishes each value to all nodes in one message; under faults, that message may reach only some nodes"
+    "Connects the nodes through simulated NATS servers. As on a real NATS cluster, a node publishes each value to all nodes in one message; under faults, that message may reach only some nodes"
   ),
   failure_timeout: FailureTimeoutFlag.simulated,
   nemesis: ScenarioFlags.nemesis(Scenario.allFaults),
@@ -111,7 +111,7 @@ export const described = {
   ),
   script: Flags.describe(
     "--script FILE",
-    "Replays the run in a script.json. For the workloads broadcast and map, the file may instead list actions, one per line: 2000 cut-off n4 isolates node n4 at 2,000 ms",
+    "Replays the run in a script.json. For the workloads broadcast and map, the file may instead list actions, one per line. For example, the line '2000 cut-off n4' isolates node n4 at 2,000 ms",
     Flags.last(Flag.String("script")).pipe(Flag.withMetavar("file"), Flag.optional)
   ),
   shrink: Flags.toggle(
