@@ -127,12 +127,12 @@ const maxMemoryMb: NodeFlag<number | undefined> = {
   flag: "--max-memory-mb",
   description: maxMemoryDescription,
   accepts: Range.describe(Settings.maxMemoryRange),
-  defaultText: "a quarter of the heap",
+  defaultText: "about a quarter of the heap",
   variable: Node.maxMemoryVariable,
   parser: number("max-memory-mb", Settings.maxMemoryRange).pipe(
     Flag.map((mb): number | undefined => mb),
     orVariable(Node.config.maxMemoryMb),
-    Flag.withDescription(`${maxMemoryDescription} (${Node.maxMemoryVariable}; a quarter of the heap)`)
+    Flag.withDescription(`${maxMemoryDescription} (${Node.maxMemoryVariable}; about a quarter of the heap)`)
   )
 }
 

@@ -58,7 +58,7 @@ const describe = <const Names extends string>(
 export const descriptions = describe({
   fanout: {
     meaning:
-      "K: how many random peers a new value is forwarded to at once; with 0, the value waits for the next meeting (gossip round)",
+      "K: how many random peers a new value is forwarded to at once; 0 leaves the value to the next meeting (gossip round), if meetings are on",
     range: Range.integer(0, 1_000_000),
     variable: "MAELSTROM_GOSSIP_FANOUT",
     values: { default: 2, fast: 0, frugal: 0 }
@@ -77,7 +77,7 @@ export const descriptions = describe({
   },
   attendance: {
     meaning:
-      "Q: the share of a meeting's guests (the nodes with new values) that its host waits for; the values of late guests wait for the next meeting",
+      "Q: the share of a meeting's guests (the nodes with new values) that its host waits for; below 1, the values of late guests wait for the next meeting",
     range: Range.number(0.1, 1),
     variable: "MAELSTROM_GOSSIP_ATTENDANCE",
     values: { default: 1, fast: 1, frugal: 1 }
