@@ -9,10 +9,12 @@ import { NotWritten } from "../../../src/cli/output/Folder.ts"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
 import { nodeIds } from "../../../src/harness/drivers/Scenario.ts"
-import { parse, type Script, toScenario } from "../../../src/harness/search/Script.ts"
+import { format, parse, type Script, toScenario } from "../../../src/harness/search/Script.ts"
 import type { Failure, Outcome, Trial } from "../../../src/harness/search/Trial.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { failure, outcomeOf, script } from "../../harness/search/Outcomes.ts"
+
+const recordingSeed = 999
 
 /** The error with which a search of three runs ends, and the script that it has saved. */
 const search = Effect.fnUntraced(
@@ -24,15 +26,18 @@ const search = Effect.fnUntraced(
     challenge: Effect.Effect<Outcome | undefined> = Effect.undefined,
     writeRun: Effect.Effect<void, NotWritten> = Effect.void
   ) {
+    const fs = yield* FileSystem.FileSystem
+    const folder = yield* fs.makeTempDirectoryScoped()
+    const file = `${folder}/script.json`
+    // A real run writes its own recording over the script.
+    const writeRecording = Effect.orDie(fs.writeFileString(file, format({ ...script, seed: recordingSeed })))
     const subject: Searches.Subject<NotWritten, never> = {
       start: () => Effect.succeed(workers),
       runChallenge: () => challenge,
       simplify: () => [],
-      writeRun: () => writeRun,
-      replayCommand: (file) => file
+      writeRun: () => Effect.andThen(writeRecording, writeRun),
+      replayCommand: (path) => path
     }
-    const fs = yield* FileSystem.FileSystem
-    const folder = yield* fs.makeTempDirectoryScoped()
     const failed = Effect.flip(
       Searches.execute(subject, {
         scriptOf: (seed) => ({ ...script, seed }),
@@ -46,7 +51,6 @@ const search = Effect.fnUntraced(
       })
     )
     const error = yield* Effect.raceFirst(failed, Effect.as(interruption, undefined))
-    const file = `${folder}/script.json`
     return { error, saved: (yield* fs.exists(file)) ? yield* parse(yield* fs.readFileString(file)) : undefined }
   },
   Effect.provide(NodeServices.layer),
@@ -255,6 +259,18 @@ it.effect.each([false, true])("an interruption of the files leaves one finding a
     const writeRun = Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never)
     const text = yield* searchCounter({}, Effect.never, isJson, Deferred.await(isWriting), writeRun)
     assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
+  })
+)
+
+it.effect.each([false, true])("the saved script is the shrunk one, not its recording (interrupted: %s)", (interrupts) =>
+  Effect.gen(function* () {
+    yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
+    const isWriting = yield* Deferred.make<void>()
+    const writeRun = interrupts ? Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never) : Effect.void
+    const trial = (one: Script) => Effect.succeed(outcomeOf({ ...failure, script: one }))
+    const { saved } = yield* search({ trial }, Infinity, Deferred.await(isWriting), {}, Effect.undefined, writeRun)
+    assert.isDefined(saved)
+    assert.notStrictEqual(saved.seed, recordingSeed)
   })
 )
 

@@ -5,6 +5,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Logger from "effect/Logger"
+import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as Connections from "../../../src/service/http/Connections.ts"
@@ -139,6 +140,25 @@ it.effect("at the limit of connections, a new one displaces a stalled one, and a
     yield* passSecond
     assert.lengthOf(log, 11)
     assertMentions(log.at(-1) ?? "", "27", `${limits.connections}`)
+  })
+)
+
+it.effect.each([
+  { path: "/long", lines: 1 },
+  { path: "/short", lines: 0 }
+])("a shutdown logs only the connections that it cuts off: $lines for $path", ({ lines, path }) =>
+  Effect.gen(function* () {
+    const clients = yield* Effect.scope
+    const log = yield* Effect.scoped(
+      Effect.gen(function* () {
+        const server = yield* serve
+        const { read } = yield* Scope.provide(server.request(path), clients)
+        yield* read(/\r\n\r\n/)
+        return server.log
+      })
+    )
+    assert.lengthOf(log, lines)
+    for (const line of log) assertMentions(line, "1 unfinished connection", "shutting down")
   })
 )
 
