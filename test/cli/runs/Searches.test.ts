@@ -365,8 +365,17 @@ it.effect.each([false, true])("a search announces a confirmed failure while othe
     const trial: Trial<never, never> = ({ seed }, monitor) =>
       monitor === undefined || seed === 1 ? Effect.succeed(outcomeOf(failure)) : lateFailure
     yield* search({ trial, guard: { trial, recheck: () => Effect.never } }, Infinity, Effect.never, { isJson })
-    assertMentions(seen[0], "run 2", "lost")
+    assertMentions(seen[0], "confirmed", "lost")
     assert.lengthOf(yield* TestConsole.errorLines.pipe(Effect.map((all) => all.filter((one) => one === seen[0]))), 1)
+  })
+)
+
+it.effect("a search does not announce one run and then report another", () =>
+  Effect.gen(function* () {
+    const trial = ({ seed }: Script) => Effect.delay(Effect.succeed(outcomeOf(failure)), seed === 0 ? 50 : 0)
+    yield* search({ trial }, Infinity)
+    assert.include((yield* TestConsole.logLines).join(), '"run":1,')
+    assert.notMatch((yield* TestConsole.errorLines).join(), /run [23]/)
   })
 )
 

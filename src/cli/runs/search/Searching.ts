@@ -11,7 +11,6 @@ import * as Lateness from "../../../harness/search/Lateness.ts"
 import * as Preference from "../../../harness/search/Preference.ts"
 import type { Script } from "../../../harness/search/Script.ts"
 import { dependsOnSize, isConfirmed, type Monitor } from "../../../harness/search/Trial.ts"
-import { number } from "../../../node/text/Words.ts"
 import type { Observer, Result } from "./Result.ts"
 import type { Options, Workers } from "./Subject.ts"
 
@@ -24,8 +23,9 @@ const resultOf = (state: Exploration.State, isRealTime: boolean): Result => {
   return { state, isRealTime, found }
 }
 
-const formatConfirmed = ({ failure, index }: Preference.FailedRun): string =>
-  `confirmed a failure in run ${number(index + 1)}: ${nameOf(failure)}. Details follow; Ctrl-C shows them now.`
+/** It names no run, because the report may prefer a run that is still in progress. */
+const formatConfirmed = ({ failure }: Preference.FailedRun): string =>
+  `confirmed a failure: ${nameOf(failure)}. Details follow; Ctrl-C shows them now.`
 
 /** Searches. `hasDiverged` says that the first run did not repeat, so that the nodes are not deterministic. */
 export const search = Effect.fnUntraced(function* <E, R>(
