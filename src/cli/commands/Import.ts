@@ -115,11 +115,8 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
   yield* Output.note(`format: ${input.list?.description ?? "entries as JSON"}`)
   if (options.keepsExisting) yield* Output.note("warning: --dry-run asks no node, so it also prints keys that exist")
   const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
-  const takeNewKeys = (batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<string> => {
-    const fresh = selection.select(batch).flatMap(({ key }) => (printed.has(key) ? [] : key))
-    for (const key of fresh) printed.add(key)
-    return fresh
-  }
+  const takeNewKeys = (batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<string> =>
+    selection.select(batch).flatMap(({ key }) => (printed.add(key) ? key : []))
   // It is part of the stream, because the count would be wrong after a reader such as `head` has left.
   const summary = Effect.suspend(() =>
     Effect.andThen(selection.printSkipped(), Output.note(`would import ${keys(printed.size)}; nothing was written`))
