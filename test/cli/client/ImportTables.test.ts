@@ -260,6 +260,7 @@ describe("the advice for a table that is refused", () => {
     ["tabs, in UTF-16", Buffer.from("\uFEFF2026-01-01 10:00\ta.example\n2026-01-01 11:00\tb.example\n", "utf16le")],
     ["a quoted comma in some rows", '1,x,a.example\n2,"y, z",b.example\n'],
     ["a title", "Our list\n\nHost;Why\na.example;x\nb.example;y"],
+    ["a title above a single column", "Our list\n\nHost\na.example\nb.example"],
     ["a line break in a cell", 'Host,Why\na.example,"seen\ntwice"\nb.example,y']
   ])("for a table with %s, it is a flag that imports the addresses", ([, input]) =>
     Effect.gen(function* () {

@@ -114,7 +114,7 @@ export const adviseColumn = Effect.fnUntraced(function* ({
     columns.add(cells, indices)
     suspicion.add(firstLine, cells, Actions.ofText(cells.join()))
   }
-  if (shape.width === 1) return undefined
+  if (shape.width === 1 && shape.header === undefined) return undefined
   const read = yield* Effect.result(Stream.runForEach(rows, (chunk) => Effect.sync(() => chunk.forEach(add))))
   const indices = Result.isSuccess(read) ? columns.find(otherCount) : []
   const [index, ...others] = indices
