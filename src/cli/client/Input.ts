@@ -21,8 +21,8 @@ import { Key, limits } from "../../service/map/Messages.ts"
 import * as Process from "../Process.ts"
 
 /**
- * Refuses arguments that are not UTF-8. Node has already replaced their bad bytes with U+FFFD, which would make two keys
- * one. Only Linux shows the original bytes; elsewhere, a U+FFFD that was typed is refused too.
+ * Refuses arguments that are not UTF-8. Node has already replaced their bad bytes with U+FFFD, which would make two
+ * keys one. Only Linux shows the original bytes; elsewhere, a U+FFFD that was typed is refused too.
  */
 export const checkEncoding = Effect.gen(function* () {
   const suspect = (yield* (yield* Stdio.Stdio).args).findIndex((arg) => arg.includes("\uFFFD"))
@@ -99,7 +99,9 @@ export const maxTextLength = ({ bytes }: Client["limit"]): number => Math.max(ma
 export const tooLarge = ({ bytes, source }: Client["limit"]): string =>
   `is larger than the ${Words.number(bytes)} bytes that a request may have (${source})`
 
-/** Whether a text is JSON that no request can carry. Checking its numbers takes many times as long, so this comes first. */
+/**
+ * Whether a text is JSON that no request can carry. Checking its numbers takes many times as long, so this comes first.
+ */
 const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
   if (text.length <= limit.bytes) return false
   if (text.length > maxTextLength(limit)) return true

@@ -1,8 +1,8 @@
 /**
  * Reads a sequence of JSON values: one a line, or indented over several lines as jq prints them.
  *
- * A bad line spoils only its own value. But a line that could be a part of the value before it is never taken as a value
- * of its own, because the set cannot take a fragment back.
+ * A bad line spoils only its own value. But a line that could be a part of the value before it is never taken as a
+ * value of its own, because the set cannot take a fragment back.
  */
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"

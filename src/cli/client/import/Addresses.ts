@@ -36,7 +36,10 @@ const toAddress = (integer: bigint, widthBits: number): string => {
   return new SocketAddress({ address, family: "ipv6" }).address
 }
 
-/** The fewest CIDR networks that cover the range `FIRST-LAST`. There are none if the text is no range. A single address has no `/32`. */
+/**
+ * The fewest CIDR networks that cover the range `FIRST-LAST`. There are none if the text is no range. A single address
+ * has no `/32`.
+ */
 export const networksIn = (range: string): ReadonlyArray<string> => {
   const [, first = "", last = ""] = /^([\da-f.:]+)-([\da-f.:]+)$/i.exec(range) ?? []
   if (isIP(first) === 0 || isIP(first) !== isIP(last)) return []

@@ -1,5 +1,6 @@
 /**
- * Splits a JSON array into its elements, so that one of any size is read in bounded memory. Further arrays may follow it.
+ * Splits a JSON array into its elements, so that one of any size is read in bounded memory. Further arrays may follow
+ * it.
  */
 import { isUtf8 } from "node:buffer"
 import * as Result from "effect/Result"

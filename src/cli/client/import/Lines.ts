@@ -50,7 +50,9 @@ export const encodingOf = ([first, second]: Uint8Array): "utf-8" | "utf-16le" | 
   return first === 0xfe || first === 0 ? "utf-16be" : "utf-8"
 }
 
-/** The text of each chunk, with line feeds as line ends. A comment may be in any encoding, so bad bytes are replaced. */
+/**
+ * The text of each chunk, with line feeds as line ends. A comment may be in any encoding, so bad bytes are replaced.
+ */
 export const decode = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<string, E> =>
   Stream.suspend(() => {
     let decoder: InstanceType<typeof TextDecoder> | undefined

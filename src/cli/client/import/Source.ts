@@ -1,5 +1,6 @@
 /**
- * The input of `import`, which is read more than once: to check it, and to write it. A pipe can be read only once, so it is spooled to a file.
+ * The input of `import`, which is read more than once: to check it, and to write it. A pipe can be read only once, so
+ * it is spooled to a file.
  */
 import { randomUUID } from "node:crypto"
 import { tmpdir } from "node:os"
@@ -68,7 +69,10 @@ const readPipe = Effect.fnUntraced(function* (file: string) {
   return Stream.concat(spooled, Stream.fromIterable(unspooled, { chunkSize: 1 }))
 })
 
-/** Opens a file until the scope closes, or reads all of a pipe. A file that is replaced or appended to meanwhile stays as it was. */
+/**
+ * Opens a file until the scope closes, or reads all of a pipe. A file that is replaced or appended to meanwhile stays
+ * as it was.
+ */
 export const open = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
   if (file === "-" || (yield* Effect.mapError(fs.stat(file), unreadable(file))).type !== "File") {

@@ -47,7 +47,9 @@ const valueAt = (cells: Csv.Cells, index: number): string => (cells[index] ?? ""
 export const matches = (conditions: ReadonlyArray<Located>, cells: Csv.Cells): boolean =>
   conditions.every(({ index, values }) => values.has(valueAt(cells, index)))
 
-/** Whether a row is wider than the header, and would meet the conditions if an unquoted separator had not shifted it. */
+/**
+ * Whether a row is wider than the header, and would meet the conditions if an unquoted separator had not shifted it.
+ */
 export const matchesIfShifted = (conditions: ReadonlyArray<Located>, cells: Csv.Cells, { header }: Shape): boolean => {
   const surplus = cells.length - (header?.cells.length ?? Infinity)
   return (
