@@ -61,6 +61,7 @@ describe("the note on columns that differ", () => {
     ["as many values as rows", "@1,a\n@2,b\n@3,c", 0],
     ["a second value only in a row that is left out", "@1,block\n@2,block\n@3,block\n@4,allow", 0],
     ["repeated addresses", "@1,x\n@1,x\n@2,x", 0],
+    ["hosts lines of two forms", ":: a.example\n:: b.example\n:: c.example\n0,d.example\n0,e.example\n0,f.example", 0],
     ["remarks after spaces", "@1 spam\n@2 spam\n@3 scan", 0],
     ["separators only in comments", "@1 ; a, b\n@2 ; a, b\n@3 # a, c", 0],
     ["the tabs of a hosts file", "0.0.0.0\ta.example\n0.0.0.0 b.example\n127.0.0.1 c.example", 0],

@@ -36,7 +36,7 @@ export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Retu
       const outcome = leaveOutAllowed(line, ListLines.read(line, layout))
       if (differences !== undefined) {
         hasColumns ||= line.text.includes(separator)
-        const cells = line.raw.includes(separator) ? Csv.splitLine(line.raw, separator) : []
+        const cells = Csv.splitLine(line.raw, separator)
         differences.add(outcome, cells, addressIndexOf(cells, layout))
       }
       return { lineNumber: line.number, outcome }

@@ -51,6 +51,8 @@ export class Differences {
   readonly #shape: Shape
   /** By column, the values that are not empty. It stops counting a column that has more than `maxValues`. */
   readonly #columns: Array<Map<string, Counted>> = []
+  /** By column, how many rows have their address there. An indent or a hosts line moves a row's address. */
+  readonly #addressCounts = new Map<number, number>()
   #rowCount = 0
   #hasAllowRules = false
 
@@ -58,15 +60,16 @@ export class Differences {
     this.#shape = shape
   }
 
-  /** Counts the cells of a row, except the one with its address, if the row is imported. */
+  /** Counts the cells of a row, if the row is imported. `addressIndex` is the cell with its address. */
   add(outcome: Outcome, cells: Cells, addressIndex: number): void {
     if (Result.isFailure(outcome)) return
     this.#hasAllowRules ||= outcome.success.isAllowRule === true
     if (outcome.success.addresses.length === 0) return
     this.#rowCount++
+    this.#addressCounts.set(addressIndex, (this.#addressCounts.get(addressIndex) ?? 0) + 1)
     for (let index = 0; index < Math.min(cells.length, maxColumns); index++) {
       const [values, cell = ""] = [(this.#columns[index] ??= new Map<string, Counted>()), cells[index]]
-      if (values.size > maxValues || cell === "" || index === addressIndex) continue
+      if (values.size > maxValues || cell === "") continue
       const key = keyOf(cell)
       const counted = values.get(key)
       if (counted === undefined) values.set(copy(key), { text: copy(cell.slice(0, maxKeptLength)), count: 1 })
@@ -92,6 +95,7 @@ export class Differences {
 
   #findDiffering(): ReadonlyArray<Differing> {
     return this.#columns.flatMap((counts, index) => {
+      if (2 * (this.#addressCounts.get(index) ?? 0) >= this.#rowCount) return []
       const filled = [...counts.values()]
       const empty = { text: "", count: filled.reduce((rest, { count }) => rest - count, this.#rowCount) }
       const values = (empty.count > 0 ? [...filled, empty] : filled).toSorted((a, b) => b.count - a.count)
