@@ -128,7 +128,12 @@ export const described = {
   service_faults: shared.service_faults,
   availability: shared.availability,
   consistency_models: consistencyModels(),
-  key_count: Flags.numeric("key-count", "How many keys are in use at a time", positive, 10),
+  key_count: Flags.numeric(
+    "key-count",
+    "In kafka and the transaction workloads: how many keys are in use at a time",
+    positive,
+    10
+  ),
   max_txn_length: Flags.numeric(
     "max-txn-length",
     "The maximum number of reads and writes (micro-operations) in a transaction",
