@@ -84,7 +84,7 @@ export const descriptions = describe({
   },
   rounds: {
     meaning:
-      "R: at how many meetings a node tries to have a host send a value to all nodes; after that, only anti-entropy spreads the value",
+      "R: the maximum number of meetings to which a node brings a value; if no host has sent the value to all nodes by then, only anti-entropy spreads it",
     range: Range.integer(1, 1000),
     variable: "MAELSTROM_GOSSIP_ROUNDS",
     values: { default: 10, fast: 10, frugal: 10 }
