@@ -58,7 +58,7 @@ export const described = {
   nemesis: ScenarioFlags.nemesis([...Faults.kinds, "kill"]),
   budget: optionalNumber(
     "budget",
-    "How long to search, in seconds; shrinking gets as long again, at least 120 s, and up to half as much more if the search ends early",
+    "How long to search, in seconds. Shrinking then gets the same time again, but at least 120 s, and more if the search ended early",
     Range.number(0, 1e9),
     "120, or no limit with --runs"
   ),
