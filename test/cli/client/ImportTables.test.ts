@@ -3,7 +3,7 @@
  */
 import { execFileSync } from "node:child_process"
 import { gzipSync } from "node:zlib"
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Stream from "effect/Stream"
@@ -102,6 +102,7 @@ describe("the note on columns that differ", () => {
     ["no header", "@1;x\n@2;y\n@3;x", "@1 @3"],
     ["spaces and the shell's characters", "IP|Is it\n@1|it's $HOME `a`\n@2|y\n@3|it's $HOME `a`", "@1 @3"],
     ["commas, quotes and = in a value", 'IP,Why\n@1,"a=""b"", c"\n@2,a\n@3,"a=""b"", c"', "@1 @3"],
+    ["a tab or a no-break space beside quotes", 'IP,Why\n@1,\t"a"\n@2,b\n@3,\u00A0"a"', "@1 @3"],
     ["mostly empty cells", "IP\tExempt\n@1\t\n@2\tx\n@3", "@1 @3"],
     ["a heading twice", "IP,A,a\n@1,z,x\n@2,z,y\n@3,z,x", "@1 @3"],
     ["= in a heading", "IP,a=b\n@1,x\n@2,y\n@3,x", "@1 @3"],
@@ -160,6 +161,7 @@ describe("--column and --where", () => {
     ["a heading may look like a domain", "id,source.ip\n1,@1\n2,@2", "--column source.ip", "@1 @2"],
     ["a heading may be a high number", "IP,2026\n@1,x\n@2,y", "--where 2026=x", "@1"],
     ["# makes a low number a heading", "IP,3,2\n@1,x,y\n@2,y,x", "--where #2=x", "@2"],
+    ["a row may begin with a no-break space", "IP,Do\n\u00A0@1,x\n\u3000# @2,x", "--where Do=x", "@1"],
     ["a number reaches a cell that few rows have", "@1\n@2,x", "--where 2=x", "@2"]
   ])("%s", ([, input, flags, expected]) =>
     Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) =>
@@ -242,6 +244,17 @@ describe("--column and --where", () => {
           ]
         )
       }
+    })
+  )
+
+  it.effect("an empty or short row does not cost a stack trace, which takes longer than reading the row", () =>
+    Effect.gen(function* () {
+      const capture = yield* Effect.acquireRelease(
+        Effect.sync(() => vi.spyOn(Error, "captureStackTrace")),
+        (spy) => Effect.sync(() => spy.mockRestore())
+      )
+      yield* Stream.runDrain(Csv.read(Stream.make("a,b,c\n\nd\n".repeat(100)), ","))
+      assert.isBelow(capture.mock.calls.length, 10)
     })
   )
 

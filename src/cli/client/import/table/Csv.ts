@@ -5,7 +5,6 @@ import { Parser } from "csv-parse"
 import { parse } from "csv-parse/sync"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
-import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../../Process.ts"
@@ -33,9 +32,13 @@ export const splitStrictly = (text: string, separator: string): Cells | undefine
     Result.getOrUndefined
   )
 
-const cellPatterns: ReadonlyMap<string, RegExp> = new Map(
-  separators.map((sep) => [sep, new RegExp(`[${sep}](?: *"([^"]*(?:""[^"]*)*)" *(?![^${sep}])|([^${sep}]*))`, "g")])
-)
+/** Matches a separator and the cell after it. The first group is a cell in quotes, and the second any other cell. */
+const cellPatternOf = (sep: string): RegExp => {
+  const space = String.raw`[^\S${sep}]*`
+  return new RegExp(`[${sep}](?:${space}"([^"]*(?:""[^"]*)*)"${space}(?![^${sep}])|([^${sep}]*))`, "g")
+}
+
+const cellPatterns: ReadonlyMap<string, RegExp> = new Map(separators.map((sep) => [sep, cellPatternOf(sep)]))
 
 /**
  * Splits one line, and never fails. This is for the lines of a list that is not read as a table: csv-parse would slow
@@ -54,62 +57,66 @@ export const splitLine = (line: string, separator: string): Cells => {
 const unclosedQuote = (line: number, orElse = ""): Process.UsageError =>
   Process.usage(`line ${line}: this row has a quote that is not closed${orElse}; close the quote, or remove it`)
 
-/** With the option `raw`, csv-parse wraps each record like this, which its types do not say. */
-const isRawRecord = (value: unknown): value is { readonly record: Cells; readonly raw: string } =>
-  Predicate.hasProperty(value, "raw")
+/** The index at which the first `lineCount` lines of a text end. */
+const endOfLines = (text: string, lineCount: number): number => {
+  let end = -1
+  for (let line = 0; line < lineCount; line++) end = text.indexOf("\n", end + 1)
+  return end === -1 ? text.length : end
+}
 
-/**
- * Reads the rows that each chunk completes. Lines must end with a line feed alone. A row of another width than
- * `usualWidth` is read too, but more slowly.
- */
+const countLineFeeds = (cells: Cells): number =>
+  cells.reduce((count, cell) => (cell.includes("\n") ? count + cell.split("\n").length - 1 : count), 0)
+
+/** Reads the rows that each chunk completes. Lines must end with a line feed alone. */
 export const read = <E>(
   text: Stream.Stream<string, E>,
-  separator: string,
-  usualWidth = 1
+  separator: string
 ): Stream.Stream<ReadonlyArray<Row>, E | Process.UsageError> =>
   Stream.suspend(() => {
     const rows: Array<Row> = []
-    let [nextLine, unfinishedLength] = [0, 0]
+    // The text from `nextLine` on. The option `raw` of csv-parse is no substitute: it garbles a no-break space that it
+    // trims. Nor does `max_record_size` bound the memory, since it does not count separators.
+    let unfinished = ""
+    let nextLine = 1
     let failure: Process.UsageError | undefined
-    const add = (lenient: Cells, written: string): void => {
-      const raw = written.endsWith("\n") ? written.slice(0, -1) : written
-      const lastLine = nextLine + raw.split("\n").length - 1
+    const add = (lenient: Cells): void => {
+      const lastLine = nextLine + countLineFeeds(lenient)
+      const raw = unfinished.slice(0, endOfLines(unfinished, lastLine - nextLine + 1))
       // csv-parse keeps the quotes of a cell like `"Big" scanner`. If such a cell spans lines, its first quote was
       // never closed, and it has swallowed the rows up to the next quote.
       const strict = lenient.some((cell) => cell.startsWith('"')) ? splitStrictly(raw, separator) : lenient
       if (strict === undefined && lenient.some((cell) => /^".*\n/s.test(cell))) failure ??= unclosedQuote(nextLine)
       const cells = (strict ?? lenient).map((cell) => cell.trim())
-      if (failure === undefined && nextLine > 0) rows.push({ firstLine: nextLine, lastLine, raw, cells })
+      if (failure === undefined) rows.push({ firstLine: nextLine, lastLine, raw, cells })
       nextLine = lastLine + 1
-      unfinishedLength = 0
+      unfinished = unfinished.slice(raw.length + 1)
     }
-    const parser = new Parser({
+    const parser: Parser = new Parser({
       ...dialect,
       delimiter: separator,
-      raw: true,
-      on_record: (record: unknown) => void (isRawRecord(record) && add(record.record, record.raw))
+      on_record: (cells) => {
+        add(cells)
+        // Even with `relax_column_count`, csv-parse builds an error for each row that is not as wide as the first, such
+        // as an empty row. That is slow, so every row counts as the first.
+        Object.assign(parser.info, { records: 0 })
+        return undefined
+      }
     }).on("error", constVoid)
+    /** Parses a chunk, or the rest at the end of the text. Returns the rows that are now complete. */
     const feed = (chunk: string | undefined): Effect.Effect<ReadonlyArray<Row>> =>
       Effect.callback((resume) => {
         const done = (error?: Error | null): void => {
           if (error) failure ??= unclosedQuote(nextLine)
-          if (unfinishedLength > maxLineLength) failure ??= unclosedQuote(nextLine, ", or is longer than 1 MiB")
-          unfinishedLength += chunk?.length ?? 0
+          if (unfinished.length > maxLineLength) failure ??= unclosedQuote(nextLine, ", or is longer than 1 MiB")
           resume(Effect.succeed(rows.splice(0)))
         }
+        unfinished += chunk ?? ""
         if (chunk === undefined) parser.end(done)
         else parser.write(chunk, done)
       })
-    // csv-parse builds an error for each row that is not as wide as the first, which may be a title. So an empty row of
-    // the usual width comes first, as line 0.
-    return Stream.make(`${separator.repeat(usualWidth - 1)}\n`).pipe(
-      Stream.concat(text),
-      Stream.concat(Stream.make(undefined)),
-      Stream.flatMap((chunk) =>
-        Stream.concat(
-          Stream.fromEffect(feed(chunk)),
-          Stream.suspend(() => (failure === undefined ? Stream.empty : Stream.fail(failure)))
-        )
-      )
+    // The rows before a failure are emitted first.
+    const failIfBroken = Stream.suspend(() => (failure === undefined ? Stream.empty : Stream.fail(failure)))
+    return Stream.concat(text, Stream.make(undefined)).pipe(
+      Stream.flatMap((chunk) => Stream.concat(Stream.fromEffect(feed(chunk)), failIfBroken))
     )
   })

@@ -153,5 +153,5 @@ export const detect = Effect.fnUntraced(function* (
 /** All rows of a table, also those that are no data. */
 export const readRows = (
   source: Source,
-  { separator, width }: Shape
-): Stream.Stream<ReadonlyArray<Csv.Row>, Process.UsageError> => Csv.read(Lines.decode(source), separator, width)
+  { separator }: Shape
+): Stream.Stream<ReadonlyArray<Csv.Row>, Process.UsageError> => Csv.read(Lines.decode(source), separator)
