@@ -65,19 +65,10 @@ it.live("a compressed list is refused with the command that unpacks it", () =>
 )
 
 it.live.each<readonly [string, Buffer | string]>([
-  ["a column with an address in one row", "1,elf\n2,tag.example\n3,arm"],
-  ["a column of reporters after URLs", "1,http://a.example/x,c.example\n2,http://b.example/x,d.example"],
-  ["a column with its source", "1,source.example\n2,source.example"],
-  ["a flaw in the column before its sources", "1,a.example,c.example\n2,b..example,d.example"],
-  ["a column that a quoted comma shifts", '1,x,a.example\n2,"y, z",b.example\n3,x,c.example'],
-  ["a heading that looks like a domain", "id,source.ip\n1,192.0.2.1\n2,192.0.2.2"],
-  ["columns of attackers and targets", "1,192.0.2.1,192.0.2.8\n2,192.0.2.2,192.0.2.9"],
   ["a row that allows", "-d a.example\n+d b.example"],
   ["two entries in one rule", "ALL: a.example\nALL: b.example c.example"],
   ["pairs that are not all ranges", "192.0.2.1,192.0.2.9\n192.0.2.7,192.0.2.2"],
   ["an action that allows in a longer word", "whitelist_from a@a.example\nblacklist_from b@b.example"],
-  ["an action that allows before a comment", "1,a.example,ads\n2,b.example,DIRECT # ours"],
-  ["an unknown action among blocks", "DOMAIN,a.example,REJECT\nDOMAIN,b.example,PROXY"],
   ["three addresses and a remark", "192.0.2.1 198.51.100.1 203.0.113.1,spam"],
   ["netmasks", "192.0.2.0 255.255.255.0"],
   ["leading zeros in a domain too", "192.000.002.001\n007.example"],

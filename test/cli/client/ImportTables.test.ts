@@ -289,20 +289,30 @@ describe("the advice for a table that is refused", () => {
     ["two columns of addresses", "Id,From,To\n1,@1,@8\n2,@2,@9", ["From", "To", "--column"]],
     ["what may be ranges", "@1,@8\n@2,@9", ["--column", "range", "awk"]],
     ["a row that may allow", "DOMAIN,a.example,REJECT\nDOMAIN,b.example,PROXY", ["line 2", "--where", "--column 2"]],
+    ["a row that may allow before a comment", "1,a.example,ads\n2,b.example,DIRECT # ours", ["line 2", "--where"]],
+    ["a row that may allow in single quotes", "1,a.example,'ads'\n2,b.example,'DIRECT'", ["line 2", "--where"]],
+    ["a section that allows", "1,a.example\n2,b.example\n[allow]\n3,c.example", ["line 4", "allow"]],
+    ["columns that tabs align", "ALL:\t\ta.example\nsendmail:\tb.example", ["column 2", "awk"]],
+    ["tabs in only some rows", "ALL:\ta.example\nALL: b.example", ["column 2", "awk"]],
     ["a row without an address", "1,@1\n2,@2\n3,@999", ["line 3", "--column 2"]]
   ])("for a table with %s, it says what is in doubt", ([, input, mentions]) =>
-    Effect.map(dryRun(input), ({ stderr }) => assertMentions(stderr.trimEnd().split("\n").at(-1), ...mentions))
+    Effect.map(dryRun(input), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr.trimEnd().split("\n").at(-1), ...mentions)
+    })
   )
 
   it.live.each([
     "1,http://a.example/x,c.example\n2,http://b.example/x,d.example",
     "1,source.example\n2,source.example",
+    "1,elf\n2,tag.example\n3,arm",
+    "id,source.ip\n1,@1\n2,@2",
     "1,a.example,c.example\n2,b..example,d.example",
     "@1,x\n@2,y\n@999,z"
   ])("it names no column that may not be the list's: %j", (input) =>
     Effect.map(dryRun(input), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 2)
-      assert.notMatch(stderr, /--column \d/)
+      assert.notMatch(stderr, /--column \S|FILE/)
     })
   )
 })

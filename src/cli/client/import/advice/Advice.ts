@@ -65,8 +65,10 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
     Effect.sync(() => [...rules, ranges, words].forEach(({ add }) => lines.forEach(add)))
   )
   const awk = awkFor(head)
-  const advice =
-    rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? either(table, ranges.advise(awk)) ?? words.advise(awk)
+  const byWords = words.advise(awk)
+  // If tabs only align the columns, or alternate with spaces, awk finds the addresses and `--column` does not.
+  const byColumn = byWords?.command !== undefined && !table?.fitsAllRows ? undefined : table
+  const advice = rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? either(byColumn, ranges.advise(awk)) ?? byWords
   const isReadableByAwk = Lines.encodingOf(bytes) === "utf-8" && !/\r[^\n]/.test(head)
   if (advice?.command === undefined || isReadableByAwk) return advice
   return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }

@@ -9,11 +9,11 @@ import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Actions from "../Actions.ts"
 import { beginsWithAddress, isAddress, kindOf } from "../Addresses.ts"
-import type { Line } from "../Lines.ts"
+import { type Line, withoutComment } from "../Lines.ts"
 import type { TableView } from "../List.ts"
 import * as Columns from "../table/Columns.ts"
 import type { Cells, Row } from "../table/Csv.ts"
-import { readCell } from "../table/Table.ts"
+import { asLine, readCell } from "../table/Table.ts"
 import type { Advice, Adviser } from "./Adviser.ts"
 
 /** A column that has had an address in every row with addresses so far. */
@@ -68,6 +68,9 @@ class AddressColumns {
   }
 }
 
+/** Removes the quotes of a word, and the `;` that ends a rule. */
+const unwrap = (word: string): string => word.replaceAll(/^["']|["']?;?$/g, "")
+
 /** Finds a row that may allow its address. Mutable. */
 class AllowSuspicion {
   #rowCount = 0
@@ -93,34 +96,46 @@ const isValidCell = (cell: string): boolean => {
   return outcome !== undefined && Result.isSuccess(outcome)
 }
 
+/** The advice to use `--column`. */
+export interface ColumnAdvice extends Advice {
+  /** Whether it names a column that has an address in every row. */
+  readonly fitsAllRows: boolean
+}
+
 /** Advises `--column`. The flag ends the advice, so that it can be copied. */
 export const adviseColumn = Effect.fnUntraced(function* ({
   column,
   rows,
   shape
-}: TableView): Effect.fn.Return<Advice | undefined> {
-  const [columns, suspicion] = [new AddressColumns(), new AllowSuspicion()]
-  let [rowCount, otherCount, laterCount] = [0, 0, 0]
+}: TableView): Effect.fn.Return<ColumnAdvice | undefined> {
+  if (shape.width === 1 && shape.header === undefined) return undefined
+  const [actionOf, columns, suspicion] = [Actions.makeReader(), new AddressColumns(), new AllowSuspicion()]
+  let [rowCount, laterColumnCount] = [0, 0]
+  // The header is a guess, so it counts among the rows without an address.
+  let otherCount = shape.header === undefined ? 0 : 1
   let badLine: number | undefined
-  const add = ({ cells, firstLine }: Row): void => {
+  const add = (row: Row): void => {
+    const [{ cells, firstLine }, line] = [row, asLine(row)]
+    const bareCells = cells.map((cell) => unwrap(withoutComment(cell)))
+    const action = line && actionOf(line, bareCells.join())
     const indices = cells.flatMap((cell, index) => (isValidCell(cell) ? index : []))
     rowCount++
-    if ((indices[0] ?? 0) > 0) laterCount++
+    if ((indices[0] ?? 0) > 0) laterColumnCount++
     if (indices.length === 0) {
       otherCount++
       badLine ??= firstLine
       return
     }
     columns.add(cells, indices)
-    suspicion.add(firstLine, cells, Actions.ofText(cells.join()))
+    suspicion.add(firstLine, bareCells, action)
   }
-  if (shape.width === 1 && shape.header === undefined) return undefined
   const read = yield* Effect.result(Stream.runForEach(rows, (chunk) => Effect.sync(() => chunk.forEach(add))))
   const indices = Result.isSuccess(read) ? columns.find(otherCount) : []
   const [index, ...others] = indices
   if (index === undefined) {
-    const mayHelp = column === undefined && 2 * laterCount > rowCount
-    return mayHelp ? { format, remedy: "if one column has the addresses, name it with --column" } : undefined
+    const mayHelp = column === undefined && 2 * laterColumnCount > rowCount
+    const remedy = "if one column has the addresses, name it with --column"
+    return mayHelp ? { format, remedy, fitsAllRows: false } : undefined
   }
   // The lines of the first column were read already, so a bad one among them is the reason for the refusal.
   if (indices.includes(column ?? -1) || (index === 0 && badLine !== undefined)) return undefined
@@ -134,14 +149,14 @@ export const adviseColumn = Effect.fnUntraced(function* ({
       ? `columns ${labels} have addresses, so name the one that you mean, as with ${flag}`
       : `to import its column ${labels}, add ${flag}`
   ]
-  return { format, remedy: remedies.filter(Boolean).join("; ") }
+  return { format, remedy: remedies.filter(Boolean).join("; "), fitsAllRows: badLine === undefined }
 })
 
 const wordsOf = (text: string): Cells =>
   text
     .trim()
     .split(/[ \t]+/)
-    .map((word) => word.replaceAll(/^["']|["']?;?$/g, ""))
+    .map(unwrap)
 
 /** The adviser for columns between spaces. It splits lines as awk will, which knows no quotes and no allow rules. */
 export const makeWordAdviser = (): Adviser => {

@@ -55,7 +55,8 @@ const locate = Effect.fnUntraced(function* (shape: Shape.Shape, allRows: Rows, f
 })
 
 /** A whole row as one line of a list. */
-const asLine = ({ firstLine, raw }: Row): Lines.Line | undefined => Lines.parse(raw.replaceAll("\n", " "), firstLine)
+export const asLine = ({ firstLine, raw }: Row): Lines.Line | undefined =>
+  Lines.parse(raw.replaceAll("\n", " "), firstLine)
 
 /** A row as a line that begins with its address, which is where the rules for allow and deny expect it. */
 const withAddressFirst = ({ cells, firstLine }: Row, column: number, separator: string): Lines.Line => {
