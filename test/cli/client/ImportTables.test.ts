@@ -162,6 +162,7 @@ describe("--column and --where", () => {
     ["a heading may be a high number", "IP,2026\n@1,x\n@2,y", "--where 2026=x", "@1"],
     ["# makes a low number a heading", "IP,3,2\n@1,x,y\n@2,y,x", "--where #2=x", "@2"],
     ["a row may begin with a no-break space", "IP,Do\n\u00A0@1,x\n\u3000# @2,x", "--where Do=x", "@1"],
+    ["; begins a comment or an empty cell", "Why;IP\n;@1\n; old ones\n;a;b\nx;@2", "--column IP", "@1 @2"],
     ["a number reaches a cell that few rows have", "@1\n@2,x", "--where 2=x", "@2"]
   ])("%s", ([, input, flags, expected]) =>
     Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) =>
@@ -196,8 +197,10 @@ describe("--column and --where", () => {
     ["an open quote in the header", 'IP,"A\n@1,x', "--where A=x", ["line 1", "quote"]],
     ["a mistyped address in the first row", "a,@999\nb,@1", "--column 2", ["line 1", "192.0.2.999"]],
     ["an empty cell", `${table}web,,yes`, "--column IP", ["line 6", "IP"]],
+    ["a mistyped address after an empty first cell", "Why;IP\nx;@1\n;@999", "--column IP", ["line 3", "192.0.2.999"]],
     ["the wrong column", table, "--column Owner", ["ops", "--column IP"]],
     ["no match, with --fail-if-empty", table, "--column IP --where 3=ja --fail-if-empty", ["ja"]],
+    ["an error message in place of the table", "Error\nToo many requests, try later", "--column 2", ["line 2"]],
     ["HTML", "<html>\n@1\n@2\n@3", "--column 1 --skip-invalid", ["HTML"]],
     ["gzip", gzipSync(table), "--column IP", ["gzip -dc"]]
   ])("a refusal has exit code 2 and says why: %s", ([, input, flags, mentions]) =>

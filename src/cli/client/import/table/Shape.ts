@@ -44,9 +44,13 @@ const commentStart = /^[\s"']*(?:[#;!]|\/\/|sep=)/
 /** If `;` is the separator, a row that begins with it may just have an empty first cell. */
 const isComment = (row: Csv.Row): boolean => commentStart.test(row.raw) && (row.cells[0] !== "" || !hasAddress(row))
 
+/** A row such as `;192.0.2.999;yes` has no address, but is as wide as the table. It is a bad row, and no comment. */
+const lacksFirstCell = ({ separator, width }: Shape, { cells, raw }: Csv.Row): boolean =>
+  separator === ";" && cells.length === width && /^;\S/.test(raw)
+
 /** Whether a row is below the header, and is neither empty nor a comment. */
-export const isData = ({ header }: Shape, row: Csv.Row): boolean =>
-  row.firstLine > (header?.firstLine ?? 0) && !isEmpty(row) && !isComment(row)
+export const isData = (shape: Shape, row: Csv.Row): boolean =>
+  row.firstLine > (shape.header?.firstLine ?? 0) && !isEmpty(row) && (!isComment(row) || lacksFirstCell(shape, row))
 
 /** The item with the highest rank. Later numbers of a rank break ties, and then the first item wins. */
 const bestOf = <A>(items: ReadonlyArray<A>, rankOf: (item: A) => ReadonlyArray<number | boolean>): A | undefined =>
@@ -74,7 +78,9 @@ const findHeader = (rows: ReadonlyArray<Csv.Row>, names: ReadonlyArray<string>):
     !hasAddress(row) ||
     (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress)))
   const looksLikeHeader = (row: Csv.Row): boolean => {
-    if (first === undefined) return !isComment(row) && countHeadings(row) > 1
+    // A text without addresses may be an error message, which must not pass for an empty table. It gets a header only
+    // if the user has named headings, since these must then be found in it.
+    if (first === undefined) return names.length > 0 && !isComment(row) && countHeadings(row) > 1
     const hasMistypedAddress = first.cells.some(
       (cell, index) => beginsWithAddress(cell) && addressLike.test(row.cells[index] ?? "")
     )
