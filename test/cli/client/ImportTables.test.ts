@@ -210,6 +210,13 @@ describe("--column and --where", () => {
     })
   )
 
+  it.live("a user who gives too high a number for a table without a header is not told to give a number", () =>
+    Effect.map(dryRun("@1,x\n@2,y", "--column", "3"), ({ stderr }) => {
+      assertMentions(stderr, "--column", "3", "line 1")
+      assert.notInclude(stderr, "number")
+    })
+  )
+
   it.live.each(["--column=1", "--where=1=a"])("%s needs --value", (flag) =>
     Effect.map(live(ask("no://node", ["import", "--dry-run", flag, "-"])), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 2)

@@ -34,8 +34,8 @@ export const plain: Layout = {
 }
 
 /** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
-type Shape = "line" | "bare" | "heading" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
-type Trait = Shape | Hosts.Role | Actions.Action
+type Appearance = "line" | "bare" | "heading" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
+type Trait = Appearance | Hosts.Role | Actions.Action
 
 /** How many lines have a trait. */
 type Count = (trait: Trait) => number

@@ -5,7 +5,7 @@ import * as Result from "effect/Result"
 import { printable, shorten } from "../../../../harness/report/PlainText.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Output from "../../Output.ts"
-import { cleanHeading, isSameHeading, type Shape } from "./Shape.ts"
+import { cleanHeading, isNumber, isSameHeading, type Shape } from "./Shape.ts"
 
 /** The longest heading or value that a message shows in full. */
 export const maxShownLength = 60
@@ -33,7 +33,7 @@ export const describeUnknown = ({ firstRow, header }: Shape, name: string): stri
   }
   if (firstRow === undefined) return `${unknown}, because it is empty`
   const example = `line ${firstRow.firstLine} has ${listColumns(firstRow.cells)}`
-  return `${unknown}, and no header, so give the number of a column; ${example}`
+  return `${unknown}${isNumber(name) ? "" : ", and no header, so give the number of a column"}; ${example}`
 }
 
 /**
@@ -41,7 +41,7 @@ export const describeUnknown = ({ firstRow, header }: Shape, name: string): stri
  * number, as `2026` is. A number may be beyond `shape.width`, since later rows may be wider.
  */
 export const find = (shape: Shape, name: string): Result.Result<number, string> => {
-  const number = /^\s*\d+\s*$/.test(name) ? Number(name) : 0
+  const number = isNumber(name) ? Number(name) : 0
   const indices = shape.header?.cells.flatMap((cell, index) => (isSameHeading(name, cell) ? index : [])) ?? []
   if (number > 0 && (number <= shape.width || indices.length === 0)) return Result.succeed(number - 1)
   if (indices[0] === undefined) return Result.fail(describeUnknown(shape, name))

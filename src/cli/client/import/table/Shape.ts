@@ -22,6 +22,9 @@ export interface Shape {
   readonly width: number
 }
 
+/** Whether the name of a column is a number rather than a heading. */
+export const isNumber = (name: string): boolean => /^\s*\d+\s*$/.test(name)
+
 /** A heading without the `#` before it, and on one line. A `#` alone is a heading. */
 export const cleanHeading = (cell: string): string =>
   cell
@@ -137,7 +140,7 @@ export const detect = Effect.fnUntraced(function* (
   names: ReadonlyArray<string>
 ): Effect.fn.Return<Shape, Process.UsageError> {
   const lines = yield* readSample(source)
-  const headings = names.filter((name) => !/^\s*\d+\s*$/.test(name))
+  const headings = names.filter((name) => !isNumber(name))
   const tryOut = (separator: string) =>
     Effect.map(splitSample(lines, separator), (rows) => {
       const [header, content] = [findHeader(rows, headings), rows.filter((row) => !isComment(row))]

@@ -2,6 +2,7 @@
  * Reads a list as a table, as `import` does with `--column` or `--where`.
  */
 import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../../Process.ts"
@@ -38,20 +39,23 @@ interface Table {
 const filter = (rows: Rows, predicate: (row: Row) => boolean): Rows =>
   Stream.map(rows, (chunk) => chunk.filter(predicate))
 
-/** Finds the index of a column. A number is known once the header or a row is wide enough for it. */
+/** Reads up to the first row that meets the predicate. */
+const hasRow = (rows: Rows, predicate: (row: Row) => boolean): Effect.Effect<boolean, Process.UsageError> =>
+  rows.pipe(Stream.flattenIterable, Stream.filter(predicate), Stream.runHead, Effect.map(Option.isSome))
+
+/** Finds the index of a column. A number means a column if the header or any row of data is wide enough for it. */
 const locate = Effect.fnUntraced(function* (shape: Shape.Shape, allRows: Rows, flag: string, name: string) {
-  const found = Columns.find(shape, name)
-  if (Result.isSuccess(found) && found.success < shape.width) return found.success
-  // This reads on even if the name is unknown, since an unclosed quote in the header would be the real mistake.
-  const isDecisive = (row: Row): boolean =>
-    Result.isFailure(found)
-      ? row.firstLine >= (shape.header?.firstLine ?? 0)
-      : row.cells.length > found.success && (row.firstLine === shape.header?.firstLine || Shape.isData(shape, row))
-  const decisive = yield* allRows.pipe(Stream.flattenIterable, Stream.filter(isDecisive), Stream.runHead)
-  if (Result.isSuccess(found) && decisive._tag === "Some") return found.success
-  return yield* Process.usage(
-    `${flag}: ${Result.isFailure(found) ? found.failure : Columns.describeUnknown(shape, name)}`
-  )
+  const [found, headerLine] = [Columns.find(shape, name), shape.header?.firstLine ?? 0]
+  if (Result.isFailure(found)) {
+    // An unclosed quote in the header would be the real mistake, and reading the header reports it.
+    yield* hasRow(allRows, (row) => row.firstLine >= headerLine)
+    return yield* Process.usage(`${flag}: ${found.failure}`)
+  }
+  const index = found.success
+  const hasColumn = (row: Row): boolean =>
+    index < row.cells.length && (row.firstLine === headerLine || Shape.isData(shape, row))
+  if (index < shape.width || (yield* hasRow(allRows, hasColumn))) return index
+  return yield* Process.usage(`${flag}: ${Columns.describeUnknown(shape, name)}`)
 })
 
 /** A whole row as one line of a list. */
