@@ -82,7 +82,7 @@ export const described = {
   duplicate_rate: drawn("duplicate_rate", shared.duplicate_rate.description, Scenario.ranges.duplicate_rate),
   availability: shared.availability,
   service_faults: shared.service_faults,
-  publish: Flags.toggle("publish", "Without --bin: spreads values as serve does over NATS"),
+  publish: Flags.toggle("publish", "Without --bin: the nodes communicate as they do over NATS"),
   consistency_models: Flags.describe(
     "--consistency-models",
     "With --bin: the models that transactions must satisfy, as for test",
@@ -91,7 +91,7 @@ export const described = {
   key_count: TestFlags.described.key_count,
   max_txn_length: TestFlags.described.max_txn_length,
   max_writes_per_key: TestFlags.described.max_writes_per_key,
-  out: ScenarioFlags.out("script.json, the page and the other files of the shrunk run"),
+  out: ScenarioFlags.out("script.json, the HTML report and the other files of the shrunk run"),
   force: shared.force,
   json: Flags.toggle("json", "Prints the result as one JSON object")
 }
