@@ -63,6 +63,11 @@ describe("the note on columns that differ", () => {
     ["repeated addresses", "@1,x\n@1,x\n@2,x", 0],
     ["hosts lines of two forms", ":: a.example\n:: b.example\n:: c.example\n0,d.example\n0,e.example\n0,f.example", 0],
     ["remarks after spaces", "@1 spam\n@2 spam\n@3 scan", 0],
+    ["a comma in a remark", "@1 spam, seen twice\n@2 spam\n@3 scan\n@4 scan", 0],
+    ["a comma in the only remark", "@1 spam, seen twice\n@2\n@3", 0],
+    ["a comma before one of the remarks", "@1, seen twice\n@2 spam\n@3 scan", 0],
+    ["a second cell in only one row", "@1\n@2\n@3 , no", 1],
+    ["a remark before the separator in all rows", "@1 web,yes\n@2 mail,no\n@3 web,yes", 1],
     ["separators only in comments", "@1 ; a, b\n@2 ; a, b\n@3 # a, c", 0],
     ["the tabs of a hosts file", "0.0.0.0\ta.example\n0.0.0.0 b.example\n127.0.0.1 c.example", 0],
     ["the commas of JSON", rows(4, (at) => `{"cidr":"@${at}/32","rir":"r${at % 2}"}`), 0],
@@ -99,6 +104,7 @@ describe("the note on columns that differ", () => {
 
   it.live.each<readonly [string, string, string, Flags?]>([
     ["a header that is a comment", "#domain,#severity\na.example,x\nb.example,y\nc.example,x", "a.example c.example"],
+    ["an open quote in a comment", '# see,"the wiki\nIP,Do\n@1,x\n@2,y\n@3,x', "@1 @3"],
     ["no header", "@1;x\n@2;y\n@3;x", "@1 @3"],
     ["spaces and the shell's characters", "IP|Is it\n@1|it's $HOME `a`\n@2|y\n@3|it's $HOME `a`", "@1 @3"],
     ["commas, quotes and = in a value", 'IP,Why\n@1,"a=""b"", c"\n@2,a\n@3,"a=""b"", c"', "@1 @3"],
@@ -134,6 +140,7 @@ describe("--column and --where", () => {
     ["a title and empty rows", `${withTop("Review; March | 2026,,,\n,,,\n\n")}\n,,,\n`],
     ["a title of several cells", withTop("Review, by Ann, final, for ops, signed\nDate,2026-03-01\n")],
     ["comments with quotes", `${withTop('# Terms: free, "as is" only\n'.repeat(210))}# end, really\n`],
+    ["a quote that one comment opens and another closes", `${table.replace("ops,@2", '# old,"x\nops,@2')} // y"\n`],
     ["a header that is a comment", table.replace("Owner,IP", '# "Owner",#IP')],
     ["quotes and # within cells", table.replace("office", '5" disk').replace("web", '"Big" web #2')]
   ])("a table with %s is read by headings and by numbers", ([, input]) =>
@@ -145,6 +152,39 @@ describe("--column and --where", () => {
         const { exitCode, keys, stderr } = yield* dryRun(input, ...flags)
         assert.deepStrictEqual([exitCode, keys], [0, "@1 @3"], stderr)
       }
+    })
+  )
+
+  it.live.each<readonly [string, string, number]>([
+    ["a row without an address", "Owner,IP,Blocked\nops,pending,maybe\nx,@1,yes", 1],
+    ["a row with more words than the header", "2025,IP,2026\nyes,pending,no\nyes,@1,no", 1],
+    ["a row below a header that is a comment", "#severity,#domain\nx,pending\nx,a.example", 1],
+    ["a row below Markdown's dashes", "Owner|IP\n-|-\nops|pending\nx|@1", 1],
+    ["a row below a padded title", "Review,,\nOwner,IP,Blocked\nops,pending,maybe\nx,@1,yes", 2],
+    ["a row among others", "Owner,IP\nx,@1\nops,pending\ny,@2", 1]
+  ])("an invalid row is reported, and is not taken for the header: %s", ([, input, headerLine]) =>
+    Effect.gen(function* () {
+      const { exitCode, stderr } = yield* dryRun(input, "--column", "2")
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr, "pending")
+      assertMentions((yield* dryRun(input, "--column", "Adress")).stderr, `line ${headerLine}`)
+    })
+  )
+
+  it.live.each([
+    "Owner,ann@corp.example\n\n",
+    "Owner,ann@corp.example\nDate,March\nContact,bob@corp.example\n\n",
+    "corp.example blocklist\n",
+    "corp.example blocklist,\n,\n",
+    "corp.example\n",
+    "Review, March\n",
+    "Owner,Ann\n,\n",
+    "Review,March,final\n"
+  ])("the title %j does not hide the header", (title) =>
+    Effect.gen(function* () {
+      const input = `${title}Host,Blocked\na.example,yes\nb.example,no`
+      assertMentions((yield* dryRun(input, "--column", "Hots")).stderr, "Host", "Blocked")
+      assert.strictEqual((yield* dryRun(input, "--column", "1")).keys, "a.example b.example")
     })
   )
 
@@ -176,6 +216,7 @@ describe("--column and --where", () => {
     ["conditions that exclude each other", table, "--column 2 --where 1=web --where 3=no", ["no row", "0 keys"]],
     ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
     ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]],
+    ["rows between stray quotes", 'IP,A\n@1,"x\n@2,y\n@3,19"\n@4,y', "--column IP", ["line 2", "192.0.2.3", "2 keys"]],
     ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header", "1 key"]]
   ])("the user is warned of %s", ([, input, flags, mentions]) =>
     Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, stderr }) => {
@@ -190,12 +231,13 @@ describe("--column and --where", () => {
     ["the number 0", table, "--column 0", ["Owner"]],
     ["a heading, if there is no header", "a.example,spam\nb.example,x", "--where spam=x", ["no header", "number"]],
     ["a heading that occurs twice", "IP,ip\n@1,@2", "--column IP", ["1 and 2"]],
-    ["a condition without =", table, "--where Blocked", ["--where", "Blocked"]],
-    ["a condition with an open quote", table, '--where Why="a', ["--where"]],
+    ["a condition without =", table, "--where Blocked", ["--where", "Blocked", "Blocked=yes"]],
+    ["a condition with an open quote", table, '--where Why="a', ["--where", String.raw`Why=\"a`, "quotes"]],
     ["a quote that is never closed", `${table}web,@4,"yes\n`, "--column IP", ["line 6", "quote"]],
     ["a quote that only a later cell closes", 'IP,A\r\n@1,"x\r\n@2,y\r\n@3,"z"', "--column IP", ["line 2", "quote"]],
     ["an open quote in the header", 'IP,"A\n@1,x', "--where A=x", ["line 1", "quote"]],
     ["a mistyped address in the first row", "a,@999\nb,@1", "--column 2", ["line 1", "192.0.2.999"]],
+    ["a row of words among addresses", "@1 x,a\npending,b\nc.example,d", "--column 1", ["line 2", "pending"]],
     ["an empty cell", `${table}web,,yes`, "--column IP", ["line 6", "IP"]],
     ["a mistyped address after an empty first cell", "Why;IP\nx;@1\n;@999", "--column IP", ["line 3", "192.0.2.999"]],
     ["the wrong column", table, "--column Owner", ["ops", "--column IP"]],
@@ -239,7 +281,7 @@ describe("--column and --where", () => {
 
   it.effect("rows and their lines are the same wherever the chunks end", () =>
     Effect.gen(function* () {
-      const bytes = Buffer.from('ä,"b\r\n""c"""\r\n\r\n"d" ,e')
+      const bytes = Buffer.from('ä,"b\r\n# ""c"""\r\n\r\n  // f,"g\r\n"d" ,e')
       for (const size of [2, 3, 100]) {
         const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
           bytes.subarray(at * size, (at + 1) * size)
@@ -248,9 +290,10 @@ describe("--column and --where", () => {
         assert.deepStrictEqual(
           read.flat().map(({ cells, firstLine }) => [firstLine, ...cells]),
           [
-            [1, "ä", 'b\n"c"'],
+            [1, "ä", 'b\n# "c"'],
             [3, ""],
-            [4, "d", "e"]
+            [4, "// f", '"g'],
+            [5, "d", "e"]
           ]
         )
       }
@@ -296,8 +339,8 @@ describe("the advice for a table that is refused", () => {
   )
 
   it.live.each<readonly [string, string, Flags]>([
-    ["two columns of addresses", "Id,From,To\n1,@1,@8\n2,@2,@9", ["From", "To", "--column"]],
-    ["what may be ranges", "@1,@8\n@2,@9", ["--column", "range", "awk"]],
+    ["two columns of addresses", "Id,From,To\n1,@8,@1\n2,@9,@2", ["From", "To", "--column"]],
+    ["ranges in later columns", "Id,From,To\n1,@1,@8\n2,@2,@9", ["ranges", "--column From"]],
     ["a row that may allow", "DOMAIN,a.example,REJECT\nDOMAIN,b.example,PROXY", ["line 2", "--where", "--column 2"]],
     ["a row that may allow before a comment", "1,a.example,ads\n2,b.example,DIRECT # ours", ["line 2", "--where"]],
     ["a row that may allow in single quotes", "1,a.example,'ads'\n2,b.example,'DIRECT'", ["line 2", "--where"]],
@@ -309,6 +352,13 @@ describe("the advice for a table that is refused", () => {
     Effect.map(dryRun(input), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 2)
       assertMentions(stderr.trimEnd().split("\n").at(-1), ...mentions)
+    })
+  )
+
+  it.live("for a table of ranges, it is the command that joins their ends, and names no column", () =>
+    Effect.map(dryRun("Start,End\n@1,@8\n@16,@31"), ({ stderr }) => {
+      assert.match(stderr, /range.*awk .* FILE$/m)
+      assert.notInclude(stderr, "--column Start")
     })
   )
 

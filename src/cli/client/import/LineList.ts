@@ -22,6 +22,24 @@ const mayHaveColumns = ({ format }: Layout.Layout, { separator }: Shape.Shape): 
 const addressIndexOf = (cells: Csv.Cells, { format }: Layout.Layout): number =>
   format === "hosts" && Hosts.sink.test(cells[0] ?? "") ? 1 : cells.findIndex((cell) => cell !== "")
 
+/** Decides whether a separator makes columns, or is only punctuation in remarks and comments. Mutable. */
+class ColumnEvidence {
+  /** The lines in which the separator follows the address, less those in which a word does. */
+  #balance = 0
+  #isInAllLines = true
+
+  add(text: string, separator: string): void {
+    const end = text.indexOf(separator)
+    this.#isInAllLines &&= end !== -1
+    if (/ [^\s.:-]+(?!\S)/.test(end === -1 ? text : text.slice(0, end))) this.#balance--
+    else if (end !== -1) this.#balance++
+  }
+
+  hasColumns(): boolean {
+    return this.#isInAllLines || this.#balance > 0
+  }
+}
+
 /** Reads ahead to find the layout. */
 export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Return<List, Process.UsageError> {
   const lines = Lines.read(source)
@@ -30,12 +48,11 @@ export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Retu
   const begin: List["begin"] = ({ summarises }) => {
     const leaveOutAllowed = ListLines.makeAllowFilter(layout)
     const differences = summarises && mayHaveColumns(layout, shape) ? new Differences(shape) : undefined
-    // Without a header, a separator that occurs only in comments makes no columns.
-    let hasColumns = layout.header?.raw.includes(separator) ?? false
+    const evidence = layout.header?.raw.includes(separator) ? undefined : new ColumnEvidence()
     const read = (line: Lines.Line): Numbered => {
       const outcome = leaveOutAllowed(line, ListLines.read(line, layout))
       if (differences !== undefined) {
-        hasColumns ||= line.text.includes(separator)
+        evidence?.add(line.text, separator)
         const cells = Csv.splitLine(line.raw, separator)
         differences.add(outcome, cells, addressIndexOf(cells, layout))
       }
@@ -43,7 +60,7 @@ export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Retu
     }
     return {
       outcomes: Stream.map(lines, (chunk) => chunk.map(read)),
-      summarise: () => (hasColumns ? (differences?.describe() ?? []) : [])
+      summarise: () => (evidence?.hasColumns() === false ? [] : (differences?.describe() ?? []))
     }
   }
   const rows = Stream.map(Shape.readRows(source, shape), (chunk) => chunk.filter((row) => Shape.isData(shape, row)))

@@ -40,16 +40,6 @@ const awkFor =
 export const forCompressed = (source: Source): Found =>
   Effect.map(headOf(source), (head) => (head.toString("hex", 0, 2) === "1f8b" ? gzip : undefined))
 
-/** Two columns of addresses may be the ends of ranges, or the user may want just one of the columns. */
-const either = (table: Advice | undefined, ranges: Advice | undefined): Advice | undefined => {
-  if (table === undefined || ranges === undefined) return table ?? ranges
-  const remedy =
-    ranges.command === undefined
-      ? `if they are the ends of ranges, ${ranges.remedy}; otherwise, ${table.remedy}`
-      : `${table.remedy}; or, ${ranges.remedy}`
-  return { ...ranges, remedy }
-}
-
 /** The advice for an input. There is a list if the input was read as a list of addresses. */
 export const find: (source: Source, list: List | undefined) => Found = Effect.fnUntraced(function* (source, list) {
   if (list?.layout.format === "html") return html
@@ -68,7 +58,10 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
   const byWords = words.advise(awk)
   // If tabs only align the columns, or alternate with spaces, awk finds the addresses and `--column` does not.
   const byColumn = byWords?.command !== undefined && !table?.fitsAllRows ? undefined : table
-  const advice = rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? either(byColumn, ranges.advise(awk)) ?? byWords
+  // If every line is a range, `--column` would import only one end of each.
+  const byRanges = ranges.advise(awk)
+  const forTable = byRanges?.command === undefined ? (byColumn ?? byRanges ?? byWords) : byRanges
+  const advice = rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? forTable
   const isReadableByAwk = Lines.encodingOf(bytes) === "utf-8" && !/\r[^\n]/.test(head)
   if (advice?.command === undefined || isReadableByAwk) return advice
   return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }

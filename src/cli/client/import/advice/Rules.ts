@@ -117,7 +117,7 @@ const zeroPadded: Converter = {
 
 const twoAddresses: Converter = {
   format: "a table with two addresses a line",
-  remedy: "if they are the ends of a range, join them with a dash",
+  remedy: "if they are the ends of a range, --column would import only one end, so join them with a dash",
   isRule: ({ fields: [first = "", last = ""] }) => isIP(first) !== 0 && isIP(last) !== 0,
   isMisread: ({ fields, text }) => {
     const [first = "", last = "", third = ""] = fields

@@ -8,7 +8,7 @@ import * as Stream from "effect/Stream"
 import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Actions from "../Actions.ts"
-import { beginsWithAddress, isAddress, kindOf } from "../Addresses.ts"
+import { beginsWithAddress, isAddress, isRange, kindOf } from "../Addresses.ts"
 import { type Line, withoutComment } from "../Lines.ts"
 import type { TableView } from "../List.ts"
 import * as Columns from "../table/Columns.ts"
@@ -114,6 +114,7 @@ export const adviseColumn = Effect.fnUntraced(function* ({
   // The header is a guess, so it counts among the rows without an address.
   let otherCount = shape.header === undefined ? 0 : 1
   let badLine: number | undefined
+  let hasRange = false
   const add = (row: Row): void => {
     const [{ cells, firstLine }, line] = [row, asLine(row)]
     const bareCells = cells.map((cell) => unwrap(withoutComment(cell)))
@@ -126,6 +127,14 @@ export const adviseColumn = Effect.fnUntraced(function* ({
       badLine ??= firstLine
       return
     }
+    hasRange ||=
+      indices.length > 1 &&
+      isRange(
+        indices
+          .slice(0, 2)
+          .map((index) => cells[index])
+          .join("-")
+      )
     columns.add(cells, indices)
     suspicion.add(firstLine, bareCells, action)
   }
@@ -141,12 +150,13 @@ export const adviseColumn = Effect.fnUntraced(function* ({
   if (indices.includes(column ?? -1) || (index === 0 && badLine !== undefined)) return undefined
   const [flag, allowingLine] = [`--column ${Shell.quote(Columns.nameOf(shape, index))}`, suspicion.findLine()]
   const labels = Columns.listLabels(shape, indices)
+  const orRanges = hasRange ? "if they are the ends of ranges, join them with a dash in one column; otherwise, " : ""
   const remedies = [
     badLine !== undefined && `line ${badLine} has no address, so mend it`,
     allowingLine !== undefined &&
       `line ${allowingLine} may allow its address, so you may need --where to choose the rows`,
     others.length > 0
-      ? `columns ${labels} have addresses, so name the one that you mean, as with ${flag}`
+      ? `columns ${labels} have addresses; ${orRanges}name the one that you mean, as with ${flag}`
       : `to import its column ${labels}, add ${flag}`
   ]
   return { format, remedy: remedies.filter(Boolean).join("; "), fitsAllRows: badLine === undefined }

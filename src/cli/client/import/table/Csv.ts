@@ -67,13 +67,23 @@ const endOfLines = (text: string, lineCount: number): number => {
 const countLineFeeds = (cells: Cells): number =>
   cells.reduce((count, cell) => (cell.includes("\n") ? count + cell.split("\n").length - 1 : count), 0)
 
-/** Reads the rows that each chunk completes. Lines must end with a line feed alone. */
+/**
+ * Matches the mark that begins a comment line. A quote in a comment opens no cell, but such a line may also continue a
+ * quoted cell, which only the parser knows. So each mark gets a carriage return, which the text does not contain, and
+ * which the parser takes for the start of a comment if it is outside quotes.
+ */
+const commentMarkOf = (separator: string): RegExp =>
+  new RegExp(String.raw`(?:^|\n)[^\S\n${separator}]*(?:[#!]|//|${separator === ";" ? "; " : ";"})`, "g")
+
+/** Reads the rows that each chunk completes. Lines must end with a line feed alone. A comment is a row of one line. */
 export const read = <E>(
   text: Stream.Stream<string, E>,
   separator: string
 ): Stream.Stream<ReadonlyArray<Row>, E | Process.UsageError> =>
   Stream.suspend(() => {
-    const rows: Array<Row> = []
+    const [rows, commentMark] = [new Array<Row>(), commentMarkOf(separator)]
+    // The parser is given whole lines, so that no chunk ends within the mark of a comment.
+    let partialLine = ""
     // The text from `nextLine` on. The option `raw` of csv-parse is no substitute: it garbles a no-break space that it
     // trims. Nor does `max_record_size` bound the memory, since it does not count separators.
     let unfinished = ""
@@ -86,13 +96,17 @@ export const read = <E>(
       // never closed, and it has swallowed the rows up to the next quote.
       const strict = lenient.some((cell) => cell.startsWith('"')) ? splitStrictly(raw, separator) : lenient
       if (strict === undefined && lenient.some((cell) => /^".*\n/s.test(cell))) failure ??= unclosedQuote(nextLine)
-      const cells = (strict ?? lenient).map((cell) => cell.trim())
+      const cells =
+        raw.search(commentMark) === 0
+          ? splitLine(raw, separator)
+          : (strict ?? lenient).map((cell) => cell.replaceAll("\r", "").trim())
       if (failure === undefined) rows.push({ firstLine: nextLine, lastLine, raw, cells })
       nextLine = lastLine + 1
       unfinished = unfinished.slice(raw.length + 1)
     }
     const parser: Parser = new Parser({
       ...dialect,
+      comment: "\r",
       delimiter: separator,
       on_record: (cells) => {
         add(cells)
@@ -111,8 +125,12 @@ export const read = <E>(
           resume(Effect.succeed(rows.splice(0)))
         }
         unfinished += chunk ?? ""
-        if (chunk === undefined) parser.end(done)
-        else parser.write(chunk, done)
+        const lines = partialLine + (chunk ?? "")
+        const end = chunk === undefined ? lines.length : lines.lastIndexOf("\n") + 1
+        const marked = lines.slice(0, end).replaceAll(commentMark, "$&\r")
+        partialLine = lines.slice(end)
+        if (chunk === undefined) parser.end(marked, done)
+        else parser.write(marked, done)
       })
     // The rows before a failure are emitted first.
     const failIfBroken = Stream.suspend(() => (failure === undefined ? Stream.empty : Stream.fail(failure)))

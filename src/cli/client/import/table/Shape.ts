@@ -18,7 +18,7 @@ export interface Shape {
   readonly header: Csv.Row | undefined
   /** The first row that is neither empty nor a comment. It may be a title or the header. */
   readonly firstRow: Csv.Row | undefined
-  /** The number of cells in the first row with an address, or else in the header. */
+  /** The number of cells in the first row of data with an address, or else in the header. */
   readonly width: number
 }
 
@@ -62,18 +62,56 @@ const bestOf = <A>(items: ReadonlyArray<A>, rankOf: (item: A) => ReadonlyArray<n
 const countNames = (row: Csv.Row | undefined, names: ReadonlyArray<string>): number =>
   names.filter((name) => row?.cells.some((cell) => isSameHeading(name, cell))).length
 
-/** A heading has a letter before any digit, unlike a date or a count. */
-const countHeadings = ({ cells }: Csv.Row): number =>
-  cells.filter((cell) => /^\P{N}*\p{L}/u.test(cell) && !addressLike.test(cell)).length
+/** A heading has a letter before any digit, unlike a date or a count, and is no value of its column in `data`. */
+const countHeadings = ({ cells }: Csv.Row, data: ReadonlyArray<Csv.Row> = []): number =>
+  cells.filter(
+    (cell, index) =>
+      /^\P{N}*\p{L}/u.test(cell) && !addressLike.test(cell) && !data.some((row) => row.cells[index] === cell)
+  ).length
 
-const hasIp = (row: Csv.Row | undefined): boolean => row?.cells.some((cell) => kindOf(cell) === "ip") ?? false
+const hasIp = (row: Csv.Row | undefined): boolean =>
+  row?.cells.some((cell) => kindOf(cell.split(" ", 1)[0] ?? "") === "ip") ?? false
+
+/** Whether each comma of a row, if it has any, is followed by a space. */
+const hasSpacedCommas = ({ raw }: Csv.Row): boolean => !/,(?! )/.test(raw)
+
+/** Where and how a row has its first address. A title differs in this from the rows of its table. */
+const addressFormOf = ({ cells }: Csv.Row): string => {
+  const index = cells.findIndex(beginsWithAddress)
+  return [index, cells[index]?.includes("@"), cells[index]?.includes(" "), cells.length > 1].join()
+}
+
+/**
+ * The rows with an address, except for titles such as `Owner,ann@corp.example`. A title has no IP address, and stands
+ * above a full row of headings. No row below those headings has its address in the same form.
+ */
+const findData = (rows: ReadonlyArray<Csv.Row>): ReadonlyArray<Csv.Row> => {
+  const content = rows.filter((row) => !isComment(row))
+  const addressed = content.filter(hasAddress)
+  const forms = addressed.map(addressFormOf)
+  const titleCounts = content.map((row) => {
+    const count = addressed.findIndex(({ firstLine }) => firstLine >= row.firstLine)
+    const below = addressed.slice(count)
+    if (count < 1 || below[0] === row || countHeadings(row, below) < (below[0]?.cells.length ?? 0)) return 0
+    return forms.slice(0, count).some((form, at) => forms.includes(form, count) || hasIp(addressed[at])) ? 0 : count
+  })
+  return addressed.slice(Math.max(0, ...titleCounts))
+}
 
 /**
  * The header is the row with the most of the user's names. Failing that, it is the row above the first address that has
- * the most words as cells, since a title has few. It may be a comment, as `#domain,#severity` is.
+ * the most headings, since a title has few. It may be a comment, as `#domain,#severity` is.
+ *
+ * In a tie the upper row wins. A header that is taken for data is reported as invalid, but data that is taken for the
+ * header would be lost in silence.
  */
-const findHeader = (rows: ReadonlyArray<Csv.Row>, names: ReadonlyArray<string>): Csv.Row | undefined => {
-  const [first, second] = rows.filter((row) => !isComment(row) && hasAddress(row))
+const findHeader = (
+  rows: ReadonlyArray<Csv.Row>,
+  data: ReadonlyArray<Csv.Row>,
+  names: ReadonlyArray<string>,
+  lines: ReadonlyArray<string>
+): Csv.Row | undefined => {
+  const [first, second] = data
   const isAbove = (row: Csv.Row): boolean => row.firstLine < (first?.firstLine ?? 0)
   // A heading such as `source.ip` looks like a domain, so only the user can tell that its row is the header.
   const mayBeNamed = (row: Csv.Row): boolean =>
@@ -90,14 +128,21 @@ const findHeader = (rows: ReadonlyArray<Csv.Row>, names: ReadonlyArray<string>):
     const hasFittingWidth = !isComment(row) || (row.cells.length > 1 && row.cells.length === first.cells.length)
     return isAbove(row) && countHeadings(row) > 0 && hasFittingWidth && !hasMistypedAddress
   }
+  // A title may have another width than the table, the commas of a sentence, or empty rows below it.
+  const countTitleSigns = (row: Csv.Row): number =>
+    first === undefined
+      ? 0
+      : Number(row.cells.length !== first.cells.length) +
+        Number(hasSpacedCommas(row) && !hasSpacedCommas(first)) +
+        lines.slice(row.lastLine, first.firstLine).filter((line) => /^[\s",;|]*$/.test(line)).length
   return bestOf(
     rows.filter((row) => looksLikeHeader(row) || (countNames(row, names) > 0 && mayBeNamed(row))),
     (row) => [
       countNames(row, names),
       isAbove(row),
-      Math.min(countHeadings(row), first?.cells.length ?? Infinity),
+      Math.min(countHeadings(row, data), first?.cells.length ?? Infinity),
       !isComment(row),
-      isAbove(row) ? row.firstLine : 0
+      -countTitleSigns(row)
     ]
   )
 }
@@ -143,8 +188,9 @@ export const detect = Effect.fnUntraced(function* (
   const headings = names.filter((name) => !isNumber(name))
   const tryOut = (separator: string) =>
     Effect.map(splitSample(lines, separator), (rows) => {
-      const [header, content] = [findHeader(rows, headings), rows.filter((row) => !isComment(row))]
-      const width = (content.find(hasAddress) ?? header ?? content[0])?.cells.length ?? 1
+      const [data, content] = [findData(rows), rows.filter((row) => !isComment(row))]
+      const header = findHeader(rows, data, headings, lines)
+      const width = (data[0] ?? header ?? content[0])?.cells.length ?? 1
       const split = content.filter(({ cells }) => cells.length > 1)
       const rank = [
         countNames(header, headings),

@@ -14,7 +14,7 @@ import type { List, Numbered, Reading, TableView } from "../List.ts"
 import * as ListLines from "../ListLines.ts"
 import type { Source } from "../Source.ts"
 import * as Columns from "./Columns.ts"
-import type { Row } from "./Csv.ts"
+import { type Row, splitLine } from "./Csv.ts"
 import { Differences } from "./Differences.ts"
 import * as Shape from "./Shape.ts"
 import * as Where from "./Where.ts"
@@ -113,6 +113,16 @@ const warnOfSkipped = ({ column = 0, conditions, shape }: Table, row: Row): List
   return ListLines.leaveOut([], [cell], firstLine < headerLine ? "is above the header" : "is in a comment")
 }
 
+/** A stray quote and a later one, as in `rack 19"`, are valid CSV, and make one cell of the rows between them. */
+const warnOfSwallowed = ({ column = 0, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+  if (row.lastLine === row.firstLine || shape.width === 1 || row.cells[column]?.includes("\n")) return undefined
+  const lines = row.raw.split("\n").map((line) => splitLine(line, shape.separator))
+  const swallowed = lines.slice(1).flatMap((cells) => (cells.length === shape.width ? (cells[column] ?? []) : []))
+  const addresses = swallowed.filter(beginsWithAddress)
+  const why = `is within a quoted cell that ends on line ${row.lastLine}; check the quotes`
+  return addresses.length === 0 ? undefined : ListLines.leaveOut([], addresses, why)
+}
+
 const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Reading => {
   const { allRows, column = 0, conditions, shape } = table
   const hasConditions = conditions.length > 0
@@ -130,10 +140,10 @@ const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Readin
     differences?.add(outcome, row.cells, column)
     return outcome
   }
-  const readNumbered = (row: Row): ReadonlyArray<Numbered> => {
-    const outcome = read(row)
-    return outcome === undefined ? [] : [{ lineNumber: row.firstLine, outcome }]
-  }
+  const readNumbered = (row: Row): ReadonlyArray<Numbered> =>
+    [read(row), warnOfSwallowed(table, row)]
+      .filter((outcome) => outcome !== undefined)
+      .map((outcome) => ({ lineNumber: row.firstLine, outcome }))
   return {
     outcomes: Stream.map(allRows, (chunk) => chunk.flatMap(readNumbered)),
     summarise: () => (misses ?? differences)?.describe() ?? []
