@@ -9,7 +9,6 @@ import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
-import { maxPeerHeapBytes } from "../Admission.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"
 import type { Merged } from "../data/Replica.ts"
 import * as Fanout from "../Fanout.ts"
@@ -64,9 +63,8 @@ const addToBatch = (before: State, batch: Unforwarded, rumor: TimedRumor, env: E
 const merge = (state: State, { sender, values }: Fanout.Rumor): Merged =>
   state.store.merge(values, maxHeapBytesFor(state, sender))
 
-/** Admission has already checked that a client's values fit, so only a peer's values have a memory limit here. */
 const maxHeapBytesFor = (state: State, sender: NodeId | undefined): number =>
-  sender === undefined ? Infinity : maxPeerHeapBytes(state)
+  Ingest.maxHeapBytesFor(state, sender === undefined ? "client" : "peer")
 
 /**
  * Takes the result of a merge into the state, and books the new values for a meeting. It also tracks the delivery of a

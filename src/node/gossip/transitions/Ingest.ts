@@ -41,11 +41,15 @@ export const accept = (before: State, { dropped, fresh, replica }: Merged): Stat
 }
 
 /**
- * Merges items, without marking them as listed or unlisted. A peer's items are dropped if they exceed the memory limit.
- * A client's items are never dropped, because Admission.ts has already checked them.
+ * The memory limit of a merge. A peer's items are dropped if they exceed it. A client's items are never dropped,
+ * because Admission.ts has already checked them.
  */
+export const maxHeapBytesFor = (state: State, sender: "client" | "peer"): number =>
+  sender === "peer" ? maxPeerHeapBytes(state) : Infinity
+
+/** Merges items, without marking them as listed or unlisted. */
 export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
-  const merged = before.store.merge(values, sender === "peer" ? maxPeerHeapBytes(before) : Infinity)
+  const merged = before.store.merge(values, maxHeapBytesFor(before, sender))
   return [accept(before, merged), merged]
 }
 
