@@ -127,14 +127,8 @@ export const adviseColumn = Effect.fnUntraced(function* ({
       badLine ??= firstLine
       return
     }
-    hasRange ||=
-      indices.length > 1 &&
-      isRange(
-        indices
-          .slice(0, 2)
-          .map((index) => cells[index])
-          .join("-")
-      )
+    const firstTwo = indices.slice(0, 2).map((index) => cells[index])
+    hasRange ||= firstTwo.length === 2 && isRange(firstTwo.join("-"))
     columns.add(cells, indices)
     suspicion.add(firstLine, bareCells, action)
   }
