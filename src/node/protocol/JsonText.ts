@@ -17,6 +17,20 @@ export class Printed {
   }
 }
 
+/**
+ * For each array that was parsed from a {@link Printed} part: the length of its text. The sender may have filled its
+ * message up to a size limit with that text, so {@link print} leaves out the spaces if they would make the text longer.
+ */
+const parsedLengths = new WeakMap<object, number>()
+
+/** Converts a {@link Printed} part to plain data. */
+export const parsePrinted = (part: Printed): unknown => {
+  const text = part.print()
+  const value: unknown = JSON.parse(text)
+  if (Array.isArray(value)) parsedLengths.set(value, text.length)
+  return value
+}
+
 const encoder = new TextEncoder()
 const ascii = /^[\0-\x7f]*$/
 
@@ -39,9 +53,14 @@ export const print = (value: unknown): string => {
       return value ? "true" : "false"
     default:
       if (value instanceof Printed) return value.print()
-      if (Array.isArray(value)) return `[${value.map(print).join(", ")}]`
+      if (Array.isArray(value)) return printArray(value)
       return Predicate.isObject(value) ? `${printOpen(value)}}` : "null"
   }
+}
+
+const printArray = (array: ReadonlyArray<unknown>): string => {
+  const text = `[${array.map(print).join(", ")}]`
+  return text.length > (parsedLengths.get(array) ?? Infinity) ? printCompact(array) : text
 }
 
 /** Prints an object without its closing brace, so that more members can follow. */

@@ -28,6 +28,7 @@ import * as Codec from "./Codec.ts"
 import * as Presence from "./Presence.ts"
 import * as Subjects from "./Subjects.ts"
 import * as Traffic from "./Traffic.ts"
+import { acceptPrinted } from "../../node/runtime/transport/PlainData.ts"
 
 export { NatsError } from "./Connection.ts"
 
@@ -194,7 +195,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
         return Stream.map(inbox.messages, decode)
       })
     ),
-    send: yield* makeSender(connection, presence, cluster, count, onDrop),
+    send: acceptPrinted(yield* makeSender(connection, presence, cluster, count, onDrop)),
     closed: Effect.mapError(
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })

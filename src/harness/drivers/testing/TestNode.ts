@@ -25,6 +25,7 @@ import { Observer } from "../../../node/runtime/loop/Observer.ts"
 import * as Defects from "./Defects.ts"
 import * as Quiescence from "./Quiescence.ts"
 import { Transport } from "../../../node/runtime/transport/Transport.ts"
+import { acceptPrinted } from "../../../node/runtime/transport/PlainData.ts"
 
 interface Delivery {
   readonly lines: readonly [string, ...ReadonlyArray<string>]
@@ -133,7 +134,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(parts: Layer.Layer<A, E, R>) 
   })
   const transport = Transport.of({
     incoming: Stream.fromPull(Effect.succeed(pull)),
-    send: (messages) => Ref.update(sent, (all) => [...all, ...messages])
+    send: acceptPrinted((messages) => Ref.update(sent, (all) => [...all, ...messages]))
   })
   const quiescence = yield* Quiescence.make
   const node = yield* Node.run(parts).pipe(

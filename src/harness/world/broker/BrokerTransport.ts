@@ -14,6 +14,7 @@ import * as Presence from "../../../service/nats/Presence.ts"
 import * as Subjects from "../../../service/nats/Subjects.ts"
 import type { BrokerClient } from "./BrokerClient.ts"
 import type { BrokerSetup } from "./BrokerSetup.ts"
+import { acceptPrinted } from "../../../node/runtime/transport/PlainData.ts"
 
 const cluster = "simulated"
 
@@ -58,7 +59,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
       link?.isDiscovered ? Effect.sync(() => setup.reach("discovered")) : Effect.void
     ),
     incoming: Stream.unwrap(join),
-    send: (messages) =>
+    send: acceptPrinted((messages) =>
       Effect.suspend(() => {
         if (Deferred.isDoneUnsafe(killed)) return Effect.void
         const copies = messages.flatMap((message) =>
@@ -67,7 +68,8 @@ export const make = Effect.fnUntraced(function* (options: Options) {
             : [message]
         )
         return direct.send(copies)
-      }),
+      })
+    ),
     closed: Effect.raceFirst(Deferred.await(killed), Effect.orDie(presence.nameTaken)),
     onHealth: (health, components) => {
       presence.onHealth(health, components)

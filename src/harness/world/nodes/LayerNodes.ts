@@ -30,6 +30,7 @@ import { MemoryLimit } from "./MemoryLimit.ts"
 import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
 import type { Gate, Time } from "../time/Time.ts"
+import { acceptPrinted } from "../../../node/runtime/transport/PlainData.ts"
 
 /** The input of a process: either unread messages, or a reader that waits for them. */
 class Input {
@@ -144,7 +145,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   ) {
     const direct = Transport.of({
       incoming: Stream.fromPull(Effect.succeed(input.read)),
-      send: (messages) =>
+      send: acceptPrinted((messages) =>
         Effect.sync(() => {
           const print = printer()
           for (const message of messages) {
@@ -152,6 +153,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
             send({ src, dest, type: body.type, text: print(message) })
           }
         })
+      )
     })
     const transport =
       connection === undefined ? Effect.succeed(direct) : BrokerTransport.make({ ...connection, direct })

@@ -25,6 +25,7 @@ import * as Tasks from "./Tasks.ts"
 import * as Timer from "./Timer.ts"
 import { Transport } from "../transport/Transport.ts"
 import type { Action, Log } from "../step/Turn.ts"
+import * as PlainData from "../transport/PlainData.ts"
 
 /** The minimum time between two log lines with the same topic. */
 const topicIntervalMs = 10_000
@@ -137,7 +138,9 @@ export const make = Effect.fnUntraced(function* (
     const sent =
       turn.messages.length === 0
         ? Effect.void
-        : Effect.catchDefect(transport.send(turn.messages), (thrown) => dispatch(new Defect("sending", thrown)))
+        : Effect.catchDefect(PlainData.send(transport, turn.messages), (thrown) =>
+            dispatch(new Defect("sending", thrown))
+          )
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)

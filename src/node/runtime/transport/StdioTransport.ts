@@ -22,6 +22,7 @@ import { type Outgoing, printer } from "../../protocol/Wire.ts"
 import { textOf } from "../step/Defect.ts"
 import * as Metrics from "../loop/Metrics.ts"
 import { InputFailed, OutputClosed, Transport } from "./Transport.ts"
+import { acceptPrinted } from "./PlainData.ts"
 
 /** The capacity of the output queue. */
 const maxQueuedBatches = 4
@@ -131,12 +132,13 @@ export const layer = Layer.effect(
           { onHalt: Lines.end }
         )
       ),
-      send: (messages) =>
+      send: acceptPrinted((messages) =>
         Effect.forEach(
           printBatches(messages, printer()),
           (bytes) => Effect.andThen(Metric.update(Metrics.bytesOut, bytes.length), Queue.offer(batches, bytes)),
           { discard: true }
-        ),
+        )
+      ),
       closed: Fiber.join(writer)
     })
   })

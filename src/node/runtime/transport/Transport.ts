@@ -74,7 +74,10 @@ export class Transport extends Context.Service<
   {
     /** The lines that arrive, in chunks as they arrive. Ends when no more will come. */
     readonly incoming: Stream.Stream<Line, InputFailed>
-    /** Serializes and sends a batch of messages, in order. Suspends while the reader lags behind (backpressure). */
+    /**
+     * Serializes and sends a batch of messages, in order. Each message is plain data. Suspends while the reader lags
+     * behind (backpressure).
+     */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
      * A stream of membership updates. It must emit the node's identity at once, and again after each change of the
