@@ -24,6 +24,7 @@ import type { Value } from "../protocol/Value.ts"
 import * as KeyValue from "./KeyValue.ts"
 import * as Kv from "./Kv.ts"
 import * as Service from "./Service.ts"
+import { randomIndex } from "../runtime/environment/RandomIndex.ts"
 
 /**
  * How many states the store keeps, the newest included.
@@ -60,7 +61,7 @@ export const service = Service.make({
   initial: { states: [KeyValue.empty], newest: 0, seen: HashMap.empty() },
   step: ({ newest, seen, states }: State, { body, from }, random): readonly [State, KeyValue.Reply] => {
     const earliest = Option.getOrElse(HashMap.get(seen, from), () => 0)
-    const age = Math.floor(random.nextDoubleUnsafe() * (newest - earliest + 1))
+    const age = randomIndex(random, newest - earliest + 1)
     // Maelstrom keeps the versions in a ring buffer. If the chosen version has been evicted, the request sees the
     // version that overwrote its slot.
     const drawn = states.at(-1 - (age % states.length)) ?? KeyValue.empty

@@ -9,6 +9,7 @@
 import { memoize } from "effect/Function"
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../protocol/Message.ts"
+import { randomIndex } from "../../runtime/environment/RandomIndex.ts"
 
 /** A position on the ring. Immutable. */
 export interface Ring {
@@ -46,23 +47,32 @@ const maxShuffledPeers = 1000
 /** In a larger cluster, each lap is a new random sample of this size. */
 const sampleSize = 100
 
-/** The indices of the peers that the next lap has. */
-const sampleIndices = ({ nodes, self, size }: Ring, wanted: number, random: Random.Random): Uint32Array => {
-  if (size <= maxShuffledPeers || wanted > sampleSize) {
-    return Uint32Array.from(nodes.keys()).filter((index) => nodes[index] !== self)
-  }
+/** A real generator fills a sample with hardly more than `sampleSize` draws. A constant stub would never fill it. */
+const maxSampleDraws = 2 * sampleSize
+
+const allIndices = ({ nodes, self }: Ring): Uint32Array =>
+  Uint32Array.from(nodes.keys()).filter((index) => nodes[index] !== self)
+
+/**
+ * The indices of the peers that the next lap has: either all peers, or a sample of more than `wanted` peers. So one lap
+ * is always enough for {@link take}, even if the lap has the excluded peer.
+ */
+const sampleIndices = (ring: Ring, wanted: number, random: Random.Random): Uint32Array => {
+  const { nodes, self, size } = ring
+  if (size <= maxShuffledPeers || wanted >= sampleSize) return allIndices(ring)
   const indices = new Set<number>()
-  while (indices.size < sampleSize) {
-    const index = Math.floor(random.nextDoubleUnsafe() * nodes.length)
+  for (let draws = 0; draws < maxSampleDraws; draws++) {
+    const index = randomIndex(random, nodes.length)
     if (nodes[index] !== self) indices.add(index)
+    if (indices.size === sampleSize) return Uint32Array.from(indices)
   }
-  return Uint32Array.from(indices)
+  return allIndices(ring)
 }
 
 /** Fisher–Yates: every order is equally likely. */
 const shuffle = (order: Uint32Array, random: Random.Random): Uint32Array => {
   for (let last = order.length - 1; last > 0; last--) {
-    const other = Math.floor(random.nextDoubleUnsafe() * (last + 1))
+    const other = randomIndex(random, last + 1)
     const moved = order[last] ?? 0
     order[last] = order[other] ?? 0
     order[other] = moved
@@ -72,7 +82,8 @@ const shuffle = (order: Uint32Array, random: Random.Random): Uint32Array => {
 
 /**
  * Chooses the next `count` peers, all different and none of them `except`. It returns fewer only if there are no
- * others. The second result is the ring to use for the next choice.
+ * others. A fraction is rounded up, and a negative count or NaN chooses no peer. The second result is the ring to use
+ * for the next choice.
  */
 export const take = (
   ring: Ring,
@@ -82,8 +93,8 @@ export const take = (
 ): readonly [peers: ReadonlyArray<NodeId>, ring: Ring] => {
   const { nodes, self, size } = ring
   // Whether `except` is among the peers only matters when all the others are wanted.
-  const isPeer = count >= size && except !== undefined && except !== self && nodes.includes(except)
-  const wanted = Math.min(count, isPeer ? size - 1 : size)
+  const isPeer = count > size - 1 && except !== undefined && except !== self && nodes.includes(except)
+  const wanted = count > 0 ? Math.min(Math.ceil(count), isPeer ? size - 1 : size) : 0
   if (wanted === 0) return [[], ring]
   const taken: Array<NodeId> = []
   const skipped: Array<NodeId> = []

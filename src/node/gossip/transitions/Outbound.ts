@@ -12,6 +12,7 @@ import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
 import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
 import * as Legacy from "./Legacy.ts"
+import { randomIndex } from "../../runtime/environment/RandomIndex.ts"
 
 /** All other nodes. */
 export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.filter((node) => node !== self)
@@ -31,7 +32,7 @@ export const prefer = (peers: ReadonlyArray<NodeId>, holds: (peer: NodeId) => bo
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
   const heard = prefer(peers, (peer) => !isSilent(state, peer))
   const candidates = prefer(heard, (peer) => Legacy.isModern(state, peer))
-  return candidates[Math.floor(random.nextDoubleUnsafe() * candidates.length)]
+  return candidates[randomIndex(random, candidates.length)]
 }
 
 type Carrier = Forward | Arrival | List

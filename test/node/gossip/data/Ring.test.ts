@@ -34,7 +34,55 @@ const spread = (peers: ReadonlyArray<string>, taken: ReadonlyArray<string>) => {
   return { least: Math.min(...counts), most: Math.max(...counts) }
 }
 
+/** A stub that repeats these draws. It fails the test instead of letting an endless loop hang it. */
+const cycling = (draws: ReadonlyArray<number>): Random.Random => {
+  let drawn = 0
+  return {
+    nextIntUnsafe: () => 0,
+    nextDoubleUnsafe: () => (drawn < 1e6 ? draws[drawn++ % draws.length] : undefined) ?? assert.fail("endless draws")
+  }
+}
+
+const Draw = Schema.Union([
+  Schema.Literals([0, 0.999, 1]),
+  Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }))
+])
+
+const AnyCount = Schema.Union([
+  Schema.Finite.check(Schema.isBetween({ minimum: -2, maximum: 8 })),
+  Schema.Literals([Math.log(3), 99, 99.5, 100, 1000.5, "Infinity", "-Infinity", "NaN"])
+])
+
 describe("Ring", () => {
+  it.prop(
+    "for any count and any draws from 0 to 1, the peers are distinct, and are neither the node itself nor the sender",
+    {
+      size: Schema.Literals([1, 2, 3, 4, 7, 1002]),
+      self: Count,
+      draws: Schema.NonEmptyArray(Draw),
+      takes: Schema.NonEmptyArray(Schema.Struct({ count: AnyCount, sender: Count }))
+    },
+    ({ draws, self, size, takes }) => {
+      const [nodes, random] = [names(size), cycling(draws)]
+      let ring = Ring.make(nodes, nodes[self % size])
+      for (const { count, sender } of takes) {
+        const except = nodes[sender % (size + 1)]
+        const eligible = new Set(nodes.filter((node) => node !== ring.self && node !== except))
+        const [peers, next] = Ring.take(ring, Number(count), except, random)
+        assert.lengthOf(peers, Number(count) > 0 ? Math.min(Math.ceil(Number(count)), eligible.size) : 0)
+        assert.strictEqual(new Set(peers).size, peers.length)
+        assert.isTrue(peers.every((peer) => eligible.has(peer)))
+        ring = next
+      }
+    },
+    { arbitrary: { runs: 200, seed: 3 } }
+  )
+
+  it("a large ring gives 100 peers although a Random keeps sampling the same 100, one of which is the sender", () => {
+    const random = cycling(Array.from({ length: 100 }, (_, index) => (index + 0.5) / 2000))
+    assert.lengthOf(Ring.take(Ring.make(names(2000)), 100, "n1", random)[0], 100)
+  })
+
   it.effect.prop(
     "a ring gives as many different peers as asked for, or all there are, and never the excluded one",
     { size: Count, takes: Schema.Array(Take), seed: Schema.Int },
