@@ -16,7 +16,6 @@ import type { Health } from "../../node/runtime/transport/Link.ts"
 import * as OfPeers from "./announcements/OfPeers.ts"
 import * as Own from "./announcements/Own.ts"
 import { emptyTable, batchSize, type Table } from "./data/Table.ts"
-import { drawWriter } from "./data/Version.ts"
 import { reply, Request, Sent } from "./Messages.ts"
 import { readinessOf } from "./Readiness.ts"
 import * as Reads from "./Reads.ts"
@@ -94,7 +93,7 @@ const handle = (state: State, input: Component.Input<Request>, env: Env): Step =
 const start = (state: State, env: Env): State =>
   Own.markSent({
     ...state,
-    process: { id: drawWriter(env.random), originMs: Math.floor(env.now) - tableOf(state).uptimeMs }
+    process: { id: Writer.drawId(state, env), originMs: Math.floor(env.now) - tableOf(state).uptimeMs }
   })
 
 /** Brings the clocks up to date. */

@@ -8,6 +8,7 @@
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
 import { type State, tableOf, update } from "./State.ts"
+import { hashText } from "../../node/gossip/data/Digest.ts"
 
 /** A writer takes a step at this interval at least, so that it can tell a gap from being idle. */
 const tickIntervalMs = 500
@@ -39,14 +40,21 @@ export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
   nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
 
 /**
+ * Chooses an id for a writer or a process. If a test gives the same `Random` to whole nodes, `entropy` repeats its
+ * numbers. The node's name, its time and the digest of its data then keep the ids apart.
+ */
+export const drawId = (state: State, { now, random, entropy = random, self }: Env): string =>
+  drawWriter(entropy, hashText(`${self} ${now} ${tableOf(state).digest.sum}`))
+
+/**
  * The dot of the next write. If a client has named that as replaced already, the write would be lost, so the process
  * becomes another writer.
  */
-export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, { random, entropy = random }: Env): Dot => {
+export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, env: Env): Dot => {
   const { nextDot } = state
   const isFree =
     nextDot !== undefined &&
     tableOf(state).dots.find(nextDot) === undefined &&
     !replaced.some((dot) => compareDots(dot, nextDot) === 0)
-  return isFree ? nextDot : { writer: drawWriter(entropy), seq: 0 }
+  return isFree ? nextDot : { writer: drawId(state, env), seq: 0 }
 }

@@ -41,13 +41,10 @@ export interface Version extends Stamp {
 /** No writer gets this far: it is 55 years at 10,000 writes a second. The bound keeps sums of counts exact. */
 export const maxSeq = 2 ** 44
 
-/** Draws the id of a writer. */
-export const drawWriter = (random: Random.Random): string => {
-  const half = () =>
-    Math.floor(random.nextDoubleUnsafe() * 2 ** 32)
-      .toString(36)
-      .padStart(7, "0")
-  return half() + half()
+/** Chooses a random id of 64 bits. `salt` is an integer below 2^53 that is XORed into the id. */
+export const drawWriter = (random: Random.Random, salt = 0): string => {
+  const half = (mask: number) => (((random.nextDoubleUnsafe() * 2 ** 32) ^ mask) >>> 0).toString(36).padStart(7, "0")
+  return half(salt / 2 ** 32) + half(salt)
 }
 
 /** Orders by writer, and then by sequence number. */
