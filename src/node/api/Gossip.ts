@@ -26,6 +26,7 @@ import type { NodeState } from "../runtime/step/State.ts"
 import * as Handover from "./Handover.ts"
 import * as LocalNode from "./LocalNode.ts"
 import * as Status from "./Status.ts"
+import * as Defaults from "./Defaults.ts"
 
 export { component, due, step } from "../gossip/Component.ts"
 export { LocalNode, type Status } from "./LocalNode.ts"
@@ -168,10 +169,10 @@ export class Gossip extends Context.Service<
   /**
    * Adds gossip broadcast to a node, with all nodes as peers and the default settings. If the transport can reach all
    * nodes with one message, as NATS can, the node publishes new values that way instead of forwarding them.
+   *
+   * It ignores a `Settings` or `Peers` that you provide, and logs a warning. Provide those to `layerNoDeps`.
    */
-  static readonly layer = this.layerNoDeps.pipe(
-    Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
-  )
+  static readonly layer = Defaults.provide(this.layerNoDeps, "Gossip")
 }
 
 /** The kind of a refusal, from its error code. `add` has already validated the value, so error 12 means "too large". */

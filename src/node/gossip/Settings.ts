@@ -9,9 +9,11 @@
  */
 import * as Config from "effect/Config"
 import * as Context from "effect/Context"
+import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
+import { warn } from "../runtime/parts/SetupWarnings.ts"
 
 /**
  * The names of the profiles: presets that trade message count against latency. docs/MEASUREMENTS.md has the figures for
@@ -208,6 +210,14 @@ export const profileVariable = "MAELSTROM_GOSSIP_PROFILE"
  */
 export const profileConfig = Config.Literals(profileNames, profileVariable).pipe(Config.withDefault("default"))
 
+const warnIfOutOfRange = Effect.fnUntraced(function* (settings: SettingsShape) {
+  for (const name of names) {
+    const { range } = descriptions[name]
+    if (!Range.includes(range, settings[name]))
+      yield* warn(`Settings.layer: ${name} is ${settings[name]}, but ${Range.describeExpected(range)}`)
+  }
+})
+
 /**
  * The settings that a node starts with.
  *
@@ -215,9 +225,9 @@ export const profileConfig = Config.Literals(profileNames, profileVariable).pipe
  * @since 0.1.0
  */
 export class Settings extends Context.Service<Settings, SettingsShape>()("maelstrom-gossip/gossip/Settings") {
-  /** The settings of a profile, with overrides. */
-  static readonly layer = (changes: Changes = {}, profile: Profile = "default") =>
-    Layer.succeed(Settings, change(profiles[profile], changes))
+  /** The settings of a profile, with overrides. A value outside its range is not refused, but logs a warning. */
+  static readonly layer = (changes: Changes = {}, profile: Profile = "default"): Layer.Layer<Settings> =>
+    Layer.effect(Settings, Effect.tap(Effect.succeed(change(profiles[profile], changes)), warnIfOutOfRange))
 
   /**
    * Reads the settings from the environment. It starts from the profile that `MAELSTROM_GOSSIP_PROFILE` names, and

@@ -24,17 +24,21 @@ export const format = (value: number): string => value.toLocaleString("en-US")
 /** Formats a range: "1 to 1,000". */
 export const describe = ({ maximum, minimum }: Range): string => `${format(minimum)} to ${format(maximum)}`
 
+/** Whether a number is in a range. */
+export const includes = ({ isInteger, maximum, minimum }: Range, n: number): boolean =>
+  (isInteger ? Number.isInteger(n) : Number.isFinite(n)) && n >= minimum && n <= maximum
+
+/**
+ * The complaint about a number outside a range: "must be an integer from 1 to 1,000". Call it only when it is needed,
+ * because the first `toLocaleString` takes 13 ms, which would delay the start of a node.
+ */
+export const describeExpected = (range: Range): string =>
+  `must be ${range.isInteger ? "an integer" : "a number"} from ${describe(range)}`
+
 /** The schema of the numbers in a range. Its error message always states the range. */
-export const schema = ({ isInteger, maximum, minimum }: Range) => {
-  const isKind: (n: number) => boolean = isInteger ? Number.isInteger : Number.isFinite
-  // Lazy, because the first `toLocaleString` takes 13 ms, which would delay the start of a node.
-  const expected = () =>
-    `must be ${isInteger ? "an integer" : "a number"} from ${format(minimum)} to ${format(maximum)}`
+export const schema = (range: Range) =>
   // @effect-diagnostics-next-line schemaNumber:off -- the check refuses NaN and infinities, and states the range
-  return Schema.Number.check(
-    Schema.makeFilter((n: number) => (isKind(n) && n >= minimum && n <= maximum) || expected())
-  )
-}
+  Schema.Number.check(Schema.makeFilter((n: number) => includes(range, n) || describeExpected(range)))
 
 const numberFromText = SchemaTransformation.transform({
   decode: (text: string) => (text.trim() === "" ? Number.NaN : Number(text)),

@@ -39,6 +39,7 @@ import * as Views from "./data/Views.ts"
 import * as Messages from "./Messages.ts"
 import * as Reader from "./Reader.ts"
 import * as Watchers from "./Watchers.ts"
+import * as Defaults from "../../node/api/Defaults.ts"
 
 /**
  * The limits of the map, such as the size of a key, the nesting depth of a value, the longest time to live, and the
@@ -400,10 +401,10 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
   /**
    * Adds the map to a node, with the default settings and with all other nodes as its peers. If the transport can reach
    * all nodes with one message, as NATS can, the node publishes each write that way.
+   *
+   * It ignores a `Settings` or `Peers` that you provide, and logs a warning. Provide those to `layerNoDeps`.
    */
-  static readonly layer = this.layerNoDeps.pipe(
-    Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
-  )
+  static readonly layer = Defaults.provide(this.layerNoDeps, "ReplicatedMap")
 }
 
 /**

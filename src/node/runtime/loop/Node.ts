@@ -28,6 +28,7 @@ import { type Identity, NodeState, type State } from "../step/State.ts"
 import * as Step from "../step/Step.ts"
 import * as Stepper from "./Stepper.ts"
 import { type InputFailed, type OutputClosed, Transport } from "../transport/Transport.ts"
+import * as SetupWarnings from "../parts/SetupWarnings.ts"
 
 /**
  * The reply deadline: how long after reading a request a node may still answer it. Default: no deadline.
@@ -67,6 +68,7 @@ export const LatestReply = Context.Reference<Duration.Input>("maelstrom-gossip/n
 
 const loop = Effect.gen(function* () {
   const parts = yield* Effect.flatMap(Registry, ({ resolved }) => resolved)
+  yield* SetupWarnings.warnOfShadowed
   const state = yield* NodeState
   const { awake } = yield* Self
   const { closed, farewell, incoming, members } = yield* Transport
@@ -119,7 +121,13 @@ export type Provided = Registry | NodeState | Self | Rpc.Rpc
  * @since 0.1.0
  */
 export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provided> =>
-  Layer.mergeAll(Registry.layer, PartRandom.layerInherited, state, Layer.provideMerge(Rpc.Rpc.layer, Self.layer))
+  Layer.mergeAll(
+    Registry.layer,
+    PartRandom.layerInherited,
+    SetupWarnings.layer,
+    state,
+    Layer.provideMerge(Rpc.Rpc.layer, Self.layer)
+  )
 
 /**
  * Runs a node until its input ends. `parts` is a layer of components and handlers. You provide a `Transport` and the

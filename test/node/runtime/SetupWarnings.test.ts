@@ -1,0 +1,93 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as TestConsole from "effect/testing/TestConsole"
+import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
+import { Gossip } from "../../../src/node/api/Gossip.ts"
+import { Peers } from "../../../src/node/gossip/Peers.ts"
+import { profileNames, Publish, Settings } from "../../../src/node/gossip/Settings.ts"
+import type * as Node from "../../../src/node/runtime/loop/Node.ts"
+import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { init, layerLog, message } from "./Cluster.ts"
+
+type Parts = Layer.Layer<never, never, Node.Provided>
+
+/** The log of a node among five, and the number of peers to which it forwards a value. */
+const observe = Effect.fnUntraced(function* (parts: Parts) {
+  const log: Array<string> = []
+  const sent = yield* TestNode.use((node) =>
+    node.send(init(5), message({ type: "broadcast", msg_id: 2, message: 42 }))
+  ).pipe(Effect.provide(Layer.provide(TestNode.layer(parts, { seed: 1 }), layerLog(log))))
+  return { log, fanout: sent.filter(({ body }) => body["type"] === "gossip").length }
+})
+
+const three = Settings.layer({ fanout: 3 })
+const withSettings = (settings: Layer.Layer<Settings>) => Layer.provide(Gossip.layerNoDeps, [settings, Peers.layer])
+
+describe.each<[string, Layer.Layer<never>]>([
+  ["Settings", three],
+  ["Peers", Peers.layerTopology],
+  ["Settings.Publish", Layer.succeed(Publish, false)],
+  ["Settings and Peers", Layer.merge(three, Peers.layerTopology)]
+])("a user's %s", (_, own) => {
+  const placements = (parts: Parts) =>
+    Effect.all([
+      observe(Layer.provide(parts, own)),
+      observe(Layer.provideMerge(parts, own)),
+      observe(Layer.merge(parts, own)),
+      observe(Layer.merge(parts, Layer.provide(parts, own))),
+      Effect.provide(observe(parts), own)
+    ])
+
+  it.effect("Gossip.layer keeps K = 2, and one warning names layerNoDeps, wherever the service is provided", () =>
+    Effect.gen(function* () {
+      for (const { fanout, log } of yield* placements(Gossip.layer)) {
+        assert.strictEqual(fanout, 2)
+        assertEachMentions(log, ["Gossip.layerNoDeps"])
+      }
+    })
+  )
+
+  it.effect("with ReplicatedMap.layer, one warning names layerNoDeps, wherever the service is provided", () =>
+    Effect.gen(function* () {
+      for (const { log } of yield* placements(ReplicatedMap.layer))
+        assertEachMentions(log, ["ReplicatedMap.layerNoDeps"])
+    })
+  )
+})
+
+it.effect("layers that ignore nothing log no warning, also if the set has own settings and the map has not", () =>
+  Effect.gen(function* () {
+    assert.deepStrictEqual(yield* observe(Layer.provideMerge(ReplicatedMap.layer, Gossip.layer)), {
+      fanout: 2,
+      log: []
+    })
+    assert.deepStrictEqual(yield* observe(Layer.merge(ReplicatedMap.layer, withSettings(three))), {
+      fanout: 3,
+      log: []
+    })
+    for (const profile of profileNames) assert.isEmpty((yield* observe(withSettings(Settings.layer({}, profile)))).log)
+  })
+)
+
+it.effect.each([
+  [-1, 0],
+  [Number.NaN, 0],
+  [2.5, 3],
+  [Infinity, 4]
+])("a node with a fanout of %d warns of its range, and forwards to %d peers", ([given, expected]) =>
+  Effect.gen(function* () {
+    const { fanout, log } = yield* observe(withSettings(Settings.layer({ fanout: given })))
+    assert.strictEqual(fanout, expected)
+    assertEachMentions(log, ["fanout", String(given), "0", "1,000,000"])
+  })
+)
+
+it.effect("with Effect's default logger, the warning about a setting stays out of standard output", () =>
+  Effect.gen(function* () {
+    yield* Layer.build(Settings.layer({ hosts: 0 }))
+    assert.isEmpty(yield* TestConsole.logLines)
+    assert.include((yield* TestConsole.errorLines).join(" "), "hosts")
+  })
+)
