@@ -3,7 +3,7 @@ import { Gossip } from "maelstrom-gossip/gossip/Gossip"
 import * as Handler from "maelstrom-gossip/node/Handler"
 import * as Message from "maelstrom-gossip/protocol/Message"
 
-const Has = Handler.layer({
+export const Has = Handler.layer({
   request: Message.body("has", { message: Schema.Json }),
   sends: [Message.body("has_ok", { found: Schema.Boolean })],
   handle: Effect.fn(function* ({ message }, { reply }) {

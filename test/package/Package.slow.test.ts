@@ -442,7 +442,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         "--testTimeout",
         "600000"
       ]
-      yield* succeed(folder, ["node_modules/vitest/vitest.mjs", "run", ...options, ...tests])
+      const { stderr } = yield* succeed(folder, ["node_modules/vitest/vitest.mjs", "run", ...options, ...tests])
+      assert.notInclude(stderr, "layerNoDeps")
     })
   )
 
@@ -459,12 +460,18 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       yield* follow(/^npx esbuild main\.ts .*$/m)
       yield* fs.rename(`${folder}/examples/node.cjs`, `${alone}/node.cjs`)
       const input = [
-        init("n1"),
+        request("c0", "n1", { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1", "n2", "n3", "n4", "n5"] }),
         request("c1", "n1", { type: "broadcast", msg_id: 2, message: 42 }),
         request("c1", "n1", { type: "has", msg_id: 3, message: 42 })
       ]
-      const { stdout } = yield* succeed(alone, ["./node.cjs"], `${input.join("\n")}\n`)
+      const { stderr, stdout } = yield* succeed(
+        alone,
+        ["env", "MAELSTROM_GOSSIP_FANOUT=3", "./node.cjs"],
+        `${input.join("\n")}\n`
+      )
       assert.include(stdout, `"type": "has_ok", "found": true`)
+      assert.lengthOf(stdout.slice(0, stdout.indexOf("broadcast_ok")).match(/"type": "gossip"/g) ?? [], 3)
+      assert.notInclude(stderr, "layerNoDeps")
     })
   )
 })
