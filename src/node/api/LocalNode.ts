@@ -13,7 +13,8 @@ import type { NodeId } from "../protocol/Message.ts"
 import { areValues, type Value } from "../protocol/Value.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
 import type { State } from "../gossip/State.ts"
-import { lagMs, mapIn, unconfirmedCount } from "./Replicas.ts"
+import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
+import { Journal } from "../runtime/persistence/Journal.ts"
 
 /**
  * The status of the local node.
@@ -92,15 +93,16 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
     Effect.gen(function* () {
       const self = yield* Self
       const ref = yield* NodeState
+      const awaitDisk = AvailabilityNow.awaitSyncedOrStalled(self, ref, yield* Journal)
       const status = Effect.gen(function* () {
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)
         const { identity, time } = node
-        const { isInitialSyncDone, readiness } = availability(node, nowMs?.(), yield* Clock.currentTimeMillis)
+        const found = availability(node, nowMs?.(), yield* Clock.currentTimeMillis)
         const map = mapIn(node)?.store
-        // `getState` waits for the journal's fsync. It comes after the readiness was read, so that the data on which
-        // the reported readiness rests is on disk.
-        const state = yield* getState
+        const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
+        // The wait comes after the state was read, so that the data on which the reported readiness rests is on disk.
+        const readiness = (yield* awaitDisk) === "stalled" ? Readiness.diskStalled : found.readiness
         return {
           node: identity?.self ?? "",
           members: [...(identity?.nodes ?? [])],
@@ -108,7 +110,7 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
           current: Readiness.isCurrent(readiness),
           reason: readiness.reason,
           state: readiness.state,
-          initialSyncDone: isInitialSyncDone,
+          initialSyncDone: found.isInitialSyncDone,
           values: state.store.size,
           keys: map?.size ?? 0,
           unconfirmed: unconfirmedCount(node),
@@ -121,7 +123,14 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
       return {
         has: (value) => Effect.map(getState, ({ store }) => areValues([value]) && asGSet(store).has(value)),
         status,
-        ready: Effect.andThen(AvailabilityNow.until(self, ref, hasCaughtUp), Effect.asVoid(status))
+        ready: Effect.all(
+          [
+            AvailabilityNow.until(self, ref, (found) => hasCaughtUp(found) && found.isDiskStalled !== true),
+            running(self, "LocalNode.ready"),
+            getState
+          ],
+          { discard: true }
+        )
       }
     })
   )

@@ -20,6 +20,8 @@ import * as Message from "../protocol/Message.ts"
 import * as Settings from "../gossip/Settings.ts"
 import { boundsOf, type Meetings, publishAddress, type State } from "../gossip/State.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
+import { Self } from "../runtime/parts/Self.ts"
+import { awaitSyncedOrStalled } from "../runtime/transport/AvailabilityNow.ts"
 
 /** Asks a node for its status. */
 export const GossipStatus = Message.body("gossip_status", {})
@@ -153,15 +155,17 @@ const statusOf = (
  */
 export const report = Effect.fnUntraced(function* (
   found?: Readiness.Readiness
-): Effect.fn.Return<typeof GossipStatusOk.Type, never, NodeState> {
-  const node = yield* Ref.get(yield* NodeState)
+): Effect.fn.Return<typeof GossipStatusOk.Type, never, NodeState | Self> {
+  const ref = yield* NodeState
+  const node = yield* Ref.get(ref)
   const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
-  yield* (yield* Journal).synced
-  return statusOf(node, state, found ?? readiness(node, node.time, yield* Clock.currentTimeMillis), yield* counters)
+  const isStalled = (yield* awaitSyncedOrStalled(yield* Self, ref, yield* Journal)) === "stalled"
+  const ofState = found ?? readiness(node, node.time, yield* Clock.currentTimeMillis)
+  return statusOf(node, state, isStalled ? Readiness.diskStalled : ofState, yield* counters)
 })
 
 /** Adds the handler of `gossip_status` to a node. */
-export const layer: Layer.Layer<never, never, NodeState | Registry> = Handler.layer({
+export const layer: Layer.Layer<never, never, NodeState | Registry | Self> = Handler.layer({
   request: GossipStatus,
   sends: [GossipStatusOk],
   handle: (_, { reply }) => Effect.map(report(), (status) => [reply(status)])

@@ -43,7 +43,7 @@ export interface Hooks {
 /** Takes over a journal that was just opened. */
 export const make = Effect.fnUntraced(function* (
   opened: AppendFile,
-  { bootId, draftPath, folder, path, syncsEachCommit }: Target,
+  { bootId, draftPath, folder, path, syncsEachCommit, watch }: Target,
   { makeRoom, onFailure }: Hooks
 ) {
   const fs = yield* FileSystem.FileSystem
@@ -123,12 +123,12 @@ export const make = Effect.fnUntraced(function* (
     )
     // The rename must not overwrite a file that has replaced the journal meanwhile.
     yield* old.verify(path)
-    const renamed = Result.isFailure(completed) ? completed : yield* Effect.result(fs.rename(draftPath, path))
+    const renamed = Result.isFailure(completed) ? completed : yield* Effect.result(watch(fs.rename(draftPath, path)))
     if (Result.isFailure(renamed)) return Result.fail(renamed.failure)
     file = draft
     isDirty = false
     // Until then a power cut may bring back the old file, which later commits would be missing from.
-    const syncFolder = Effect.provideService(Folders.sync(folder), FileSystem.FileSystem, fs)
+    const syncFolder = Effect.provideService(watch(Folders.sync(folder)), FileSystem.FileSystem, fs)
     // Now it is the old file that holds room which nobody needs.
     yield* Effect.catchIf(syncFolder, isDiskFull, () => Effect.andThen(old.close, syncFolder))
     return Result.void

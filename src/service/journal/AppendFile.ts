@@ -9,6 +9,7 @@ import type { PlatformError } from "effect/PlatformError"
 import * as Scope from "effect/Scope"
 import { FileChanged, type IoError } from "./JournalError.ts"
 import * as Folders from "./Folders.ts"
+import type { Watch } from "./Watchdog.ts"
 
 /** The identity and size of the file at a path. */
 export interface Stat {
@@ -33,7 +34,7 @@ export const idOf = ({ dev, ino }: FileSystem.File.Info): string => `${dev}:${Op
 /** An open file. */
 export interface AppendFile {
   /** For reading. */
-  readonly handle: FileSystem.File
+  readonly handle: Pick<FileSystem.File, "readAlloc">
   /** The size after the last append that succeeded. One that failed may have left some of its bytes beyond that. */
   readonly size: () => number
   /** The size that the last successful fsync has covered. */
@@ -53,32 +54,36 @@ export interface AppendFile {
 const changed = (message: string) => Effect.fail(new FileChanged({ message }))
 
 /** Opens a file until the scope closes, and creates it if there is none. */
-export const open = Effect.fnUntraced(function* (path: string, fastPath: FastPath | undefined) {
+export const open = Effect.fnUntraced(function* (
+  path: string,
+  { fastPath, watch }: { readonly fastPath: FastPath | undefined; readonly watch: Watch }
+) {
   const fs = yield* FileSystem.FileSystem
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const handle = yield* Scope.provide(fs.open(path, { flag: "a+", mode: Folders.fileMode }), scope)
+  const handle = yield* Scope.provide(watch(fs.open(path, { flag: "a+", mode: Folders.fileMode })), scope)
   const { append, stat, sync }: Syscalls = fastPath?.(handle) ?? {
     append: (bytes) => handle.writeAll(bytes),
     sync: handle.sync,
     stat: (name) => Effect.map(fs.stat(name), (info) => ({ id: idOf(info), size: Number(info.size) }))
   }
-  const opened = yield* stat(path)
+  const opened = yield* watch(stat(path))
   let { size } = opened
   let syncedSize = 0
   // Writes are uninterruptible, because a file must not be closed while the system uses its descriptor.
   const file: AppendFile = {
-    handle,
+    handle: { readAlloc: (length, options) => watch(handle.readAlloc(length, options)) },
     size: () => size,
     syncedSize: () => syncedSize,
-    append: (bytes) => Effect.uninterruptible(Effect.map(append(bytes), () => void (size += bytes.length))),
-    truncate: (length) => Effect.uninterruptible(Effect.map(handle.truncate(length), () => void (size = length))),
+    append: (bytes) => Effect.uninterruptible(Effect.map(watch(append(bytes)), () => void (size += bytes.length))),
+    truncate: (length) =>
+      Effect.uninterruptible(Effect.map(watch(handle.truncate(length)), () => void (size = length))),
     sync: Effect.suspend(() => {
       const covered = size
-      return Effect.uninterruptible(Effect.map(sync, () => void (syncedSize = covered)))
+      return Effect.uninterruptible(Effect.map(watch(sync), () => void (syncedSize = covered)))
     }),
-    close: Scope.close(scope, Exit.void),
+    close: watch(Scope.close(scope, Exit.void)),
     verify: (name) =>
-      Effect.matchEffect(stat(name), {
+      Effect.matchEffect(watch(stat(name)), {
         onFailure: (error): Effect.Effect<void, IoError> =>
           error.reason._tag === "NotFound" ? changed("it or its folder was removed or renamed") : Effect.fail(error),
         onSuccess: (found) => {

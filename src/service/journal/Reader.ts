@@ -22,7 +22,7 @@ export interface Line {
 }
 
 /** Reads the bytes in a range, which must be there. */
-export const read = Effect.fnUntraced(function* (file: FileSystem.File, from: number, to: number) {
+export const read = Effect.fnUntraced(function* (file: Pick<FileSystem.File, "readAlloc">, from: number, to: number) {
   const block = yield* file.readAlloc(to - from, { position: BigInt(from) })
   const bytes = Option.getOrElse(block, () => new Uint8Array())
   if (bytes.length < to - from) return yield* new FileChanged({ message: "another program has truncated it" })
@@ -31,7 +31,11 @@ export const read = Effect.fnUntraced(function* (file: FileSystem.File, from: nu
 })
 
 /** Reads the first lines of a range that is not empty: one at least, and about a block of them. */
-export const readLines = Effect.fnUntraced(function* (file: FileSystem.File, from: number, to: number) {
+export const readLines = Effect.fnUntraced(function* (
+  file: Pick<FileSystem.File, "readAlloc">,
+  from: number,
+  to: number
+) {
   const lines: Array<Line> = []
   for (let size = blockBytes; lines.length === 0; size *= 2) {
     const block = yield* read(file, from, Math.min(to, from + size))
@@ -47,7 +51,7 @@ export const readLines = Effect.fnUntraced(function* (file: FileSystem.File, fro
 
 /** Hands a range of a file to `write`. */
 export const copy = Effect.fnUntraced(function* <E>(
-  file: FileSystem.File,
+  file: Pick<FileSystem.File, "readAlloc">,
   from: number,
   to: number,
   write: (bytes: Uint8Array) => Effect.Effect<void, E>

@@ -13,6 +13,7 @@ import { type JournalError, reasonOf, refusal } from "./JournalError.ts"
 import * as Reader from "./Reader.ts"
 import * as Records from "./Records.ts"
 import * as TornWrite from "./TornWrite.ts"
+import type { Watch } from "./Watchdog.ts"
 
 /** A journal, and who opens it. */
 export interface Target {
@@ -27,6 +28,7 @@ export interface Target {
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean
   readonly fastPath: AppendFile.FastPath | undefined
+  readonly watch: Watch
   /** The free space on its disk; `Infinity` if that is unknown. */
   readonly freeBytes: () => number
 }
@@ -204,12 +206,12 @@ const restrictMode = Effect.fnUntraced(
  * returns.
  */
 export const open = Effect.fnUntraced(function* (target: Target, apply: (record: Entry, bytes: number) => void) {
-  const { bootId, cluster, draftPath, fastPath, folder, path, syncsEachCommit } = target
+  const { bootId, cluster, draftPath, folder, path, syncsEachCommit } = target
   const fs = yield* FileSystem.FileSystem
   // First of all, because a draft that a crash has left may hold the room that recovery needs.
   yield* fs.remove(draftPath, { force: true })
   if (!(yield* fs.exists(path))) yield* create(target)
-  const file = yield* AppendFile.open(path, fastPath)
+  const file = yield* AppendFile.open(path, target)
   const metadata = yield* replay(file, target, apply)
   yield* restrictMode(folder, Folders.folderMode)
   yield* restrictMode(path, Folders.fileMode)

@@ -23,6 +23,7 @@ import * as Records from "./Records.ts"
 import * as Recovery from "./Recovery.ts"
 import * as Compactor from "./compaction/Compactor.ts"
 import { Usage } from "./compaction/Policy.ts"
+import * as Watchdog from "./Watchdog.ts"
 
 /** What differs between a real machine and a simulated one, besides the `FileSystem`. */
 export interface Platform {
@@ -88,6 +89,7 @@ const start = Effect.fnUntraced(function* (
   target: Recovery.Target,
   { cluster, file }: Recovery.Opened,
   usage: Usage,
+  watchdog: Watchdog.Watchdog,
   tickMs: number | undefined
 ) {
   const clock = yield* Clock.Clock
@@ -100,6 +102,8 @@ const start = Effect.fnUntraced(function* (
       ? Effect.void
       : Effect.asVoid(Deferred.failCause(commitQueue.failure, Cause.map(cause, toJournalError)))
   }
+  // The watchdog ends last, so that the log also explains a shutdown that waits for the disk.
+  const watchdogScope = yield* Scope.fork(yield* Effect.scope)
   // A scope closes in reverse order: the fibers end, then the last records are synced, then the files are closed.
   const fileScope = yield* Scope.fork(yield* Effect.scope)
   const active = yield* ActiveFile.make(file, target, {
@@ -142,6 +146,8 @@ const start = Effect.fnUntraced(function* (
     Effect.onError(Effect.forever(Effect.andThen(Queue.take(commitQueue.wakeUp), commitPending)), fail)
   )
   if (tickMs === undefined) return
+  const getCommit = () => commitQueue.inFlight ?? (compactor.isBehind() ? commitQueue.pending : undefined)
+  yield* Effect.forkIn(watchdog.run(target.path, getCommit), watchdogScope)
   // The commit loop is woken for records that nobody waits for, and because live data also shrinks without new records.
   const tick = active.verify.pipe(Effect.andThen(active.flush), Effect.map(wakeUp))
   yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
@@ -158,6 +164,8 @@ const make = Effect.fnUntraced(function* (options: Options) {
     failure: yield* Deferred.make<never, JournalError>()
   }
 
+  const watchdog = yield* Watchdog.make
+
   const open: Journal.Keeper["open"] = (node, initial, restore) => {
     const folder = `${parent}/${NodeFolder.nameOf(node)}`
     return Effect.gen(function* () {
@@ -169,6 +177,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
         bootId: yield* platform.bootId,
         syncsEachCommit,
         fastPath: platform.fastPath,
+        watch: watchdog.watch,
         freeBytes: () => platform.freeBytes?.(folder) ?? Infinity
       }
       yield* Folders.make(folder, { mode: Folders.folderMode })
@@ -180,7 +189,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
         state = restore(state, record)
         usage.add(record, bytes)
       })
-      yield* start(commitQueue, target, opened, usage, platform.tickMs)
+      yield* start(commitQueue, target, opened, usage, watchdog, platform.tickMs)
       return state
     }).pipe(
       Effect.catchTag(["PlatformError", "FileChanged"], (error) =>
@@ -193,6 +202,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
 
   const journal: Journal.Keeper = {
     open,
+    stalls: watchdog.stalls,
     note: (records) => {
       if (records.length === 0) return
       commitQueue.pending ??= { records: [], committed: Deferred.makeUnsafe() }

@@ -16,6 +16,7 @@ import { emptyTable } from "./data/Table.ts"
 import * as Views from "./data/Views.ts"
 import { type State, tableOf, timeOf } from "./State.ts"
 import * as Watchers from "./Watchers.ts"
+import { awaitSyncedOrStalled } from "../../node/runtime/transport/AvailabilityNow.ts"
 
 /** Both wait until the node is awake. */
 export interface Reader {
@@ -41,7 +42,12 @@ export const make = Effect.gen(function* () {
     snapshot: getSnapshot(),
     current: isCurrent(readiness(Ref.getUnsafe(node), nowMs?.(), clock.currentTimeMillisUnsafe()))
   })
-  const follow = yield* Watchers.make(getView, changesOf(self), journal.synced)
+  const follow = yield* Watchers.make(
+    getView,
+    changesOf(self),
+    journal.synced,
+    awaitSyncedOrStalled(self, node, journal)
+  )
 
   return {
     snapshot: Effect.flatMap(started, () => Effect.as(journal.synced, getSnapshot())),

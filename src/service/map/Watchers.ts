@@ -62,7 +62,8 @@ interface Watcher {
 export const make = Effect.fnUntraced(function* (
   getView: () => View,
   changes: Stream.Stream<unknown>,
-  fsynced: Effect.Effect<void>
+  fsynced: Effect.Effect<void>,
+  fsyncedOrStalled: Effect.Effect<"synced" | "stalled">
 ): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
   const byPrefix = new Map<string, Set<Watcher>>()
   let prefixes = Prefixes.make([])
@@ -115,12 +116,22 @@ export const make = Effect.fnUntraced(function* (
           }
         )
         const emit = (advance: Advance) => Effect.as(fsynced, [advance] as const)
+        /** The changes wait for a stalled disk. But the watcher must learn now that its node is not up to date. */
+        const reportStall = (from: View): Advance => {
+          const to = (watcher.behindSince = { ...from, current: false })
+          watcher.wakeUp.openUnsafe()
+          return { from, to }
+        }
         const next = Effect.flatMap(watcher.wakeUp.await, () => {
           const to = refresh()
           const from = watcher.behindSince ?? to
           watcher.behindSince = undefined
           watcher.wakeUp.closeUnsafe()
-          return emit({ from, to })
+          if (!from.current) return emit({ from, to })
+          return Effect.map(
+            fsyncedOrStalled,
+            (outcome) => [outcome === "synced" ? { from, to } : reportStall(from)] as const
+          )
         })
         const pull = Effect.suspend(() => {
           const to = unseen

@@ -117,9 +117,11 @@ export const make = Effect.fnUntraced(function* (
   )
   let summary = summarize(state, nowMs())
   let [hasJoined, hasStoredData, hasBeenReady, connects] = [false, false, false, 0]
+  let isDiskStalled = false
   let onServing: (isServing: boolean) => void = constVoid
 
   const isOnline = (): boolean => hasJoined && connection.isConnected() && connects === connection.connects()
+  const runsTimers = (): boolean => isOnline() && !isDiskStalled
 
   const perform = (output: Output): void => {
     if (output._tag === "Change") return logChange(output.peer, output.change)
@@ -128,6 +130,9 @@ export const make = Effect.fnUntraced(function* (
       return void Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
     }
     const { message, to } = output
+    // With a stalled disk, the node must look like a paused process. A heartbeat would keep its announcements alive at
+    // its peers, while their withdrawals wait for the disk.
+    if (isDiskStalled && message.type !== "gone") return
     const subject =
       to === undefined ? Subjects.toGroup(cluster, Subjects.members, self) : Subjects.to(cluster, to, self)
     // If nobody subscribes to the `who`, the NATS server reports that on this reply subject.
@@ -164,17 +169,17 @@ export const make = Effect.fnUntraced(function* (
 
   const heartbeats = makeTimer(
     nowMs,
-    () => (isOnline() ? Membership.tickDueMs(state) : Infinity),
+    () => (runsTimers() ? Membership.tickDueMs(state) : Infinity),
     Effect.sync(() => apply(Membership.onTick(state, nowMs())))
   )
   const rounds = makeTimer(
     nowMs,
-    () => (isOnline() ? roundDueMs(state) : Infinity),
+    () => (runsTimers() ? roundDueMs(state) : Infinity),
     Effect.gen(function* () {
       const [beganMs, session] = [nowMs(), connects]
       yield* connection.flush
       // `flush` also returns when the session ends. The round must not count then.
-      if (isOnline() && connects === session) apply(Membership.onRound(state, beganMs, nowMs()))
+      if (runsTimers() && connects === session) apply(Membership.onRound(state, beganMs, nowMs()))
     })
   )
 
@@ -276,8 +281,12 @@ export const make = Effect.fnUntraced(function* (
         own.has_data === has_data &&
         own.components === components &&
         components.every((name) => own.revisions?.[name] === revisions[name])
-      if (isSame) return
+      const wasStalled = isDiskStalled
+      isDiskStalled = health.isDiskStalled === true
+      if (isSame && isDiskStalled === wasStalled) return
       describe({ current, stale, initial_sync_done, has_data, components, revisions })
+      // The peers may have declared this node dead during the stall, and nodes that have joined have never heard of it.
+      if (wasStalled && runsTimers()) apply(Membership.onConnect(state, nowMs()))
       updateServing()
     },
     onStoredData: () => {

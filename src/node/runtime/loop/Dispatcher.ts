@@ -158,6 +158,15 @@ export const make = Effect.fnUntraced(function* (
   }
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
 
+  /** The loop and the timer wait for a stalled disk, so a separate fiber reports the stall. */
+  const reportStall = Effect.fnUntraced(function* ({ awaitResponsive, awaitStalled }: Journal.Stalls) {
+    yield* awaitStalled
+    yield* forkStep({ _tag: "Disk", isStalled: true })
+    yield* awaitResponsive
+    yield* forkStep({ _tag: "Disk", isStalled: false })
+  })
+  if (journal.stalls !== undefined) yield* Effect.forkScoped(Effect.forever(reportStall(journal.stalls)))
+
   return {
     dispatch,
     // The timer stops only after the handlers have ended, because a handler may be waiting for a tick. The second wait

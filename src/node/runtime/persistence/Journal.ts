@@ -77,6 +77,19 @@ export interface SnapshotSource {
 }
 
 /**
+ * Tells a node when its disk stalls, which means that one operation has held up `synced` for seconds.
+ *
+ * @category models
+ * @since 0.8.1
+ */
+export interface Stalls {
+  /** Waits until the disk is stalled. During a stall, it completes at once. */
+  readonly awaitStalled: Effect.Effect<void>
+  /** Waits until the disk is not stalled. */
+  readonly awaitResponsive: Effect.Effect<void>
+}
+
+/**
  * A journal writer: replay, append and fsync.
  *
  * @category models
@@ -99,6 +112,12 @@ export interface Keeper {
    * @since 0.3.0
    */
   readonly enableCompaction?: (sources: ReadonlyArray<SnapshotSource>) => void
+  /**
+   * Reports stalls of the disk. During a stall, the node is not ready and sends no heartbeats. Default: no stalls.
+   *
+   * @since 0.8.1
+   */
+  readonly stalls?: Stalls | undefined
 }
 
 /**

@@ -6,6 +6,8 @@
  * A node is not ready while it is starting, disconnected or shutting down. A readable node that is merely behind, or
  * out of memory, **fails the readiness probe only if an up-to-date peer is available**. That peer is itself ready, so
  * this rule cannot take all nodes out of service at once.
+ *
+ * A node whose disk has stalled answers no request. So it is neither readable nor ready, whatever its peers do.
  */
 import * as Readiness from "../transport/Readiness.ts"
 
@@ -22,6 +24,8 @@ export interface Facts {
    * for the node to catch up.
    */
   readonly graceSinceMs: number | undefined
+  /** Whether one operation on the disk has been holding up the node's outputs for seconds. Default: false. */
+  readonly isDiskStalled?: boolean
 }
 
 /** The facts, and what follows from them. */
@@ -29,17 +33,20 @@ export interface Availability extends Facts {
   readonly readiness: Readiness.Readiness
   /**
    * Whether the node answers all reads, even if its data is stale. That requires that the initial sync and the grace
-   * period are over, and that the node is not shutting down.
+   * period are over, that the node is not shutting down, and that its disk has not stalled.
    */
   readonly isReadable: boolean
 }
 
 /** The decision. */
-export const decide = ({ assessed, graceSinceMs, hasBetterPeer, isInitialSyncDone }: Facts): Availability => {
-  const isReadable = isInitialSyncDone && graceSinceMs === undefined && assessed.state !== "shutting-down"
+export const decide = (facts: Facts): Availability => {
+  const { assessed, graceSinceMs, hasBetterPeer, isDiskStalled = false, isInitialSyncDone } = facts
+  const isReadable =
+    isInitialSyncDone && graceSinceMs === undefined && assessed.state !== "shutting-down" && !isDiskStalled
   const isBehind = assessed.state === "catching-up" || assessed.state === "out-of-memory"
-  const readiness = isBehind && isReadable && !hasBetterPeer ? Readiness.stale(assessed.reason) : assessed
-  return { assessed, graceSinceMs, hasBetterPeer, isInitialSyncDone, isReadable, readiness }
+  const ofData = isBehind && isReadable && !hasBetterPeer ? Readiness.stale(assessed.reason) : assessed
+  const readiness = isDiskStalled ? Readiness.diskStalled : ofData
+  return { assessed, graceSinceMs, hasBetterPeer, isDiskStalled, isInitialSyncDone, isReadable, readiness }
 }
 
 /**
@@ -91,7 +98,7 @@ export const dueMs = ({ assessed, graceSinceMs = Infinity }: Pick<Facts, "assess
  * nothing has changed.
  */
 export const advance = (before: Availability, facts: Omit<Facts, "graceSinceMs">, nowMs: number): Availability => {
-  const { assessed, hasBetterPeer, isInitialSyncDone } = facts
+  const { assessed, hasBetterPeer, isDiskStalled = false, isInitialSyncDone } = facts
   const begins = before === starting || isInitialSyncDone !== before.isInitialSyncDone
   const sinceMs = begins ? nowMs : before.graceSinceMs
   const graceSinceMs = nowMs < dueMs({ assessed, graceSinceMs: sinceMs }) ? sinceMs : undefined
@@ -99,12 +106,13 @@ export const advance = (before: Availability, facts: Omit<Facts, "graceSinceMs">
     !begins &&
     graceSinceMs === before.graceSinceMs &&
     hasBetterPeer === before.hasBetterPeer &&
+    isDiskStalled === before.isDiskStalled &&
     Readiness.equals(assessed, before.assessed)
   return isSame ? before : decide({ ...facts, graceSinceMs })
 }
 
 /** Why a node with this readiness refuses a read. */
 export const describeRefusal = ({ reason, state }: Readiness.Readiness): string =>
-  state === "shutting-down"
+  state === "shutting-down" || (state === "disconnected" && reason === Readiness.diskStalled.reason)
     ? reason
     : `this node has not caught up with its cluster yet (${reason ?? "waiting for its disk"})`

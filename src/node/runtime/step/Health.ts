@@ -27,7 +27,7 @@ const isStale = ({ state }: Readiness.Readiness): boolean => state === "isolated
  * Updates the health, the availability and the initial sync in the state. The `health` object is reused while nothing
  * changes, because the transport is notified whenever that object is replaced.
  */
-export const update = (next: Draft, { parts }: Resolved): void => {
+export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean): void => {
   const { availability: before = Availability.starting, health, identity, slices, time } = next.state
   let assessed = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
   let [hasBetterPeer, hasData, isDraining] = [false, false, false]
@@ -54,7 +54,7 @@ export const update = (next: Draft, { parts }: Resolved): void => {
     }
   }
   const isInitialSyncDone = initialSync?.isDone !== false
-  const availability = Availability.advance(before, { assessed, hasBetterPeer, isInitialSyncDone }, time)
+  const availability = Availability.advance(before, { assessed, hasBetterPeer, isDiskStalled, isInitialSyncDone }, time)
   next.state.availability = availability
   next.state.alarm = Math.min(next.state.alarm, Availability.dueMs(availability))
   if (initialSync !== undefined) next.state.initialSync = initialSync
@@ -75,6 +75,7 @@ export const update = (next: Draft, { parts }: Resolved): void => {
     hasData,
     undelivered,
     isDraining,
+    isDiskStalled,
     revisions,
     currentUntilMs,
     currentUntilWallMs

@@ -49,6 +49,12 @@ export interface Drain {
   readonly isDurable: boolean
 }
 
+/** The node's disk has stalled, or answers again. */
+export interface Disk {
+  readonly _tag: "Disk"
+  readonly isStalled: boolean
+}
+
 /** A handler has finished. */
 export interface Done {
   readonly _tag: "Done"
@@ -87,7 +93,19 @@ export interface LocalEvents {
 }
 
 /** The input of a step. A `Defect` input reports an exception thrown outside any step. */
-export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | LocalEvent | LocalEvents | Defect
+export type Input =
+  | Lines
+  | Members
+  | Drain
+  | Disk
+  | Done
+  | Tick
+  | Ended
+  | Ask
+  | Forget
+  | LocalEvent
+  | LocalEvents
+  | Defect
 
 /** The environment of a node's step: everything it may read besides its state and its input. */
 export interface StepEnv extends Omit<Env, "self" | "nodes"> {
@@ -369,6 +387,9 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
     }
     case "Drain":
       return notifyComponents(next, input, env)
+    case "Disk":
+      // Only the availability changes, which is decided after every input.
+      return
     case "Done":
       return onHandlerDone(next, input)
     case "Ask":
@@ -402,7 +423,7 @@ export const step = (state: State, input: Input, env: StepEnv): readonly [state:
   handle(next, input, env)
   const { identity } = next.state
   if (identity?.link !== undefined) {
-    Health.update(next, env.parts)
+    Health.update(next, env.parts, input._tag === "Disk" ? input.isStalled : state.health?.isDiskStalled === true)
     for (const read of EarlyReads.release(next)) {
       const part = env.parts.byType.get(read.message.type)
       if (part !== undefined) deliver(next, part, read, identity, env)

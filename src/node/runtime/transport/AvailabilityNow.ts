@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
-import { Journal } from "../persistence/Journal.ts"
+import { Journal, type Keeper } from "../persistence/Journal.ts"
 import type { Availability } from "../step/Availability.ts"
 import { changesOf, type Running, Self } from "../parts/Self.ts"
 import { availability, NodeState, type State } from "../step/State.ts"
@@ -40,3 +40,22 @@ export const until = (
   holds: (found: Availability) => boolean
 ): Effect.Effect<void> =>
   Stream.runDrain(Stream.takeUntil(changesOf(self), () => holds(availability(Ref.getUnsafe(state)))))
+
+/**
+ * Waits for the fsync of the node's present state, but no longer than until the node's availability shows a stalled
+ * disk. It is for reports on the node's health, which must not hang with the disk.
+ */
+export const awaitSyncedOrStalled = (
+  self: Self["Service"],
+  state: Ref.Ref<State>,
+  { stalls, synced }: Keeper
+): Effect.Effect<"synced" | "stalled"> => {
+  const whenSynced = Effect.as(synced, "synced" as const)
+  if (stalls === undefined) return whenSynced
+  // `until` wakes at every step, so it begins only when the journal has reported a stall.
+  const stalled = Effect.andThen(
+    stalls.awaitStalled,
+    until(self, state, ({ isDiskStalled }) => isDiskStalled === true)
+  )
+  return Effect.raceFirst(whenSynced, Effect.as(stalled, "stalled" as const))
+}

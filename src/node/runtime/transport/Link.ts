@@ -181,6 +181,13 @@ export interface Health {
   /** Whether the part is still handing writes to its peers, after a graceful shutdown has begun. */
   readonly isDraining: boolean
   /**
+   * Whether the node's disk has stalled, so that the transport must send no heartbeats. The node sets this field in the
+   * health that it passes to its transport, and ignores it in the health of a part. Default: false.
+   *
+   * @since 0.8.1
+   */
+  readonly isDiskStalled?: boolean
+  /**
    * For each component, a text that identifies the revision of its ephemeral state: state that ends with this process,
    * such as the map's announcements. The membership protocol carries these texts to all peers, so a component needs no
    * heartbeats of its own. Default: none.

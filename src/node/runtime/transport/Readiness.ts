@@ -13,6 +13,8 @@
  *   contact with its peers, or cannot compare its data with theirs, or all peers are catching up or out of
  *   memory too.
  *
+ * `disconnected` means that the node has no connection, or that its disk has stalled.
+ *
  * @category models
  * @since 0.4.0
  */
@@ -43,6 +45,9 @@ export const starting: Readiness = { state: "starting", reason: "starting" }
 
 /** The transport has no connection. */
 export const disconnected: Readiness = { state: "disconnected", reason: "not connected" }
+
+/** The node's outputs wait for its disk, and it sends no heartbeats. So it is as cut off as without a connection. */
+export const diskStalled: Readiness = { state: "disconnected", reason: "its disk has stalled" }
 
 /** The node refuses writes, and sends its peers the writes that no other node has yet. */
 export const shuttingDown: Readiness = { state: "shutting-down", reason: "shutting down" }

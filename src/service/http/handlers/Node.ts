@@ -19,7 +19,7 @@ const ok = Effect.succeed(text("ok\n"))
 
 /** Makes the handlers. `makeDocument` makes the OpenAPI document. */
 export const make = Effect.fnUntraced(function* ({ getAvailability }: Gate, makeDocument: () => object) {
-  const [local, state, { awake }] = [yield* LocalNode, yield* NodeState, yield* Self]
+  const [local, state, self] = [yield* LocalNode, yield* NodeState, yield* Self]
   const document = yield* Effect.cached(
     Effect.sync(() => {
       const parts = [JSON.stringify(makeDocument())]
@@ -30,7 +30,7 @@ export const make = Effect.fnUntraced(function* ({ getAvailability }: Gate, make
 
   /** These endpoints do not wait for a node that is still replaying its journal. */
   const ifAwake = <A>(call: Effect.Effect<A>): Effect.Effect<A, Unavailable> =>
-    Deferred.isDoneUnsafe(awake) ? call : Effect.fail(new Unavailable({ detail: "this node is starting" }))
+    Deferred.isDoneUnsafe(self.awake) ? call : Effect.fail(new Unavailable({ detail: "this node is starting" }))
 
   return {
     members: () => Effect.map(ifAwake(local.status), ({ members, node }) => json({ node, members })),
@@ -47,7 +47,12 @@ export const make = Effect.fnUntraced(function* ({ getAvailability }: Gate, make
 
     status: () =>
       Effect.map(
-        ifAwake(Effect.provideService(Effect.flatMap(getReadiness, Status.report), NodeState, state)),
+        ifAwake(
+          Effect.flatMap(getReadiness, Status.report).pipe(
+            Effect.provideService(NodeState, state),
+            Effect.provideService(Self, self)
+          )
+        ),
         (status) => json(status)
       ),
 

@@ -113,7 +113,7 @@ export interface Options {
 
 /** Makes a compactor. A compaction that runs when the scope closes is abandoned. */
 export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, onProgress, target, usage }: Options) {
-  const { bootId, draftPath, fastPath, freeBytes, path, syncsEachCommit } = target
+  const { bootId, draftPath, freeBytes, path, syncsEachCommit, watch } = target
   const context = yield* Effect.context<FileSystem.FileSystem | Scope.Scope>()
   const fs = yield* FileSystem.FileSystem
   const clock = yield* Clock.Clock
@@ -165,7 +165,7 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     yield* Metric.update(compactions, 1)
   })
 
-  const removeDraft = fs.remove(draftPath, { force: true })
+  const removeDraft = watch(fs.remove(draftPath, { force: true }))
 
   /** The journal is intact without compaction, so the node continues. */
   const backOff = (cause: Cause.Cause<IoError>) => {
@@ -192,7 +192,7 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
   const execute = (run: Run) => {
     const file = active.current()
     return Effect.acquireUseRelease(
-      Effect.andThen(removeDraft, Scope.provide(AppendFile.open(draftPath, fastPath), fileScope)),
+      Effect.andThen(removeDraft, Scope.provide(AppendFile.open(draftPath, target), fileScope)),
       (draft) => Effect.raceFirst(compact(run, file, draft), Deferred.await(run.abandoned)),
       (draft) => (active.current() === draft ? file.close : Effect.andThen(draft.close, Effect.ignore(removeDraft)))
     ).pipe(Effect.catchCauseIf((cause) => !Cause.hasInterruptsOnly(cause), backOff))

@@ -1,0 +1,94 @@
+/**
+ * Detects a stalled disk: one operation, such as a write or an fsync, that holds up a commit for more than 4 s. The
+ * node's outputs wait for that commit.
+ *
+ * None of these is a stall:
+ * - Many slow operations in a row, as on a slow disk or in a large compaction. Each operation is timed by itself.
+ * - An operation for which no commit waits, such as a read of the replay or a background fsync.
+ * - A pause of the process. The watchdog counts only the time in which the process runs.
+ *
+ * The watchdog samples the running operations at an interval, so that a commit needs no timer.
+ */
+import * as Clock from "effect/Clock"
+import * as Effect from "effect/Effect"
+import * as Latch from "effect/Latch"
+import type { Stalls } from "../../node/runtime/persistence/Journal.ts"
+
+/** This and the default failure timeout of 4.5 s together stay below the 10 s by which a current node may be behind. */
+const stallAfterMs = 4000
+
+const sampleIntervalMs = 200
+
+/** The most that the time between two samples counts for. For the rest of that time, the process was paused. */
+const maxSampleMs = 2 * sampleIntervalMs
+
+/** Runs one operation on the disk under the watchdog. */
+export type Watch = <A, E, R>(operation: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+
+/** The watchdog of one journal. */
+export interface Watchdog {
+  readonly watch: Watch
+  readonly stalls: Stalls
+  /**
+   * Samples the operations for ever. `path` names the journal in the log. `getCommit` returns the oldest commit that
+   * waits for the disk, or undefined if there is none. Only the identity of that object matters.
+   */
+  readonly run: (path: string, getCommit: () => object | undefined) => Effect.Effect<never>
+}
+
+/** An operation that is running. */
+interface Operation {
+  /** The commit that was waiting at the last sample. */
+  commit: object | undefined
+  /** For how long that commit has waited while this operation ran. */
+  heldUpMs: number
+}
+
+/** Makes a watchdog. It detects nothing until it is run. */
+export const make: Effect.Effect<Watchdog> = Effect.map(Clock.Clock, (clock) => {
+  const nowMs = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const operations = new Set<Operation>()
+  const [stalled, responsive] = [Latch.makeUnsafe(false), Latch.makeUnsafe(true)]
+
+  /** Waits for the next sample, and returns the longest time for which one operation has held up a commit. */
+  const sample = Effect.fnUntraced(function* (getCommit: () => object | undefined) {
+    const beganMs = nowMs()
+    yield* Effect.sleep(sampleIntervalMs)
+    const [commit, elapsedMs] = [getCommit(), Math.min(nowMs() - beganMs, maxSampleMs)]
+    for (const operation of operations) {
+      operation.heldUpMs = commit !== undefined && commit === operation.commit ? operation.heldUpMs + elapsedMs : 0
+      operation.commit = commit
+    }
+    return Math.max(0, ...Array.from(operations, ({ heldUpMs }) => heldUpMs))
+  })
+
+  const reportNextStall = Effect.fnUntraced(function* (path: string, getCommit: () => object | undefined) {
+    const heldUpMs = yield* Effect.repeat(sample(getCommit), { until: (ms) => ms >= stallAfterMs })
+    const beganMs = nowMs() - heldUpMs
+    yield* Effect.andThen(responsive.close, stalled.open)
+    yield* Effect.logWarning(
+      `the disk has stalled: an operation on ${path} has taken over ${stallAfterMs / 1000} s; ` +
+        "this node is out of service until the disk answers"
+    )
+    yield* Effect.repeat(sample(getCommit), { until: (ms) => ms < stallAfterMs })
+    yield* Effect.andThen(stalled.close, responsive.open)
+    yield* Effect.logInfo(`the disk answers again, after a stall of ${((nowMs() - beganMs) / 1000).toFixed(1)} s`)
+  })
+
+  const begin = Effect.sync(() => {
+    const operation: Operation = { commit: undefined, heldUpMs: 0 }
+    operations.add(operation)
+    return operation
+  })
+
+  return {
+    watch: (effect) =>
+      Effect.acquireUseRelease(
+        begin,
+        () => effect,
+        (operation) => Effect.sync(() => operations.delete(operation))
+      ),
+    stalls: { awaitStalled: stalled.await, awaitResponsive: responsive.await },
+    run: (path, getCommit) => Effect.forever(reportNextStall(path, getCommit))
+  }
+})
