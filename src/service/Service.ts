@@ -7,6 +7,7 @@ import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import { Gossip, type LocalNode } from "../node/api/Gossip.ts"
 import * as Parts from "../node/api/Parts.ts"
+import { droppedCounts } from "../node/api/Replicas.ts"
 import * as Node from "../node/runtime/loop/Node.ts"
 import { Undelivered } from "../node/runtime/loop/Shutdown.ts"
 import { NodeState } from "../node/runtime/step/State.ts"
@@ -46,6 +47,13 @@ const transportOf = ({ journal, nats, node }: Options) =>
     ? StandaloneTransport.layer(node ?? StandaloneTransport.defaultName)
     : NatsTransport.layer({ ...nats, node, waitForServer: nats.waitForServer ?? journal === undefined })
 
+const logDropped = Effect.gen(function* () {
+  const { keys, values } = droppedCounts(yield* Ref.get(yield* NodeState))
+  if (keys + values === 0) return
+  const data = `${keys} ${keys === 1 ? "key" : "keys"} and ${values} ${values === 1 ? "value" : "values"}`
+  yield* Effect.logInfo(`this node drops ${data}: it has no data folder, and knows of no complete peer that stays`)
+})
+
 /** Runs a node with these further parts until it is interrupted, and then shuts it down gracefully. */
 export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Layer.Layer<never, E, Provided>) {
   const replicas = Layer.provide(
@@ -59,7 +67,7 @@ export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Laye
       (error) => Effect.fail(NatsTransport.reasonOf(error))
     )
   )
-  if (options.journal === undefined) return yield* node
+  if (options.journal === undefined) return yield* Effect.ensuring(node, logDropped)
   const withJournal = FileJournal.keepIn({ ...options.journal, hasDefaultName: options.node === undefined })
   yield* Effect.provide(withJournal(node), files)
 })

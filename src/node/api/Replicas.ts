@@ -4,6 +4,7 @@
  */
 import { name as setName } from "../gossip/Component.ts"
 import type { State } from "../gossip/State.ts"
+import * as LastCopy from "../gossip/transitions/LastCopy.ts"
 import * as Protocol from "../gossip/transitions/Protocol.ts"
 import * as Slices from "../runtime/parts/Slices.ts"
 import type { State as Node } from "../runtime/step/State.ts"
@@ -34,3 +35,11 @@ export const unconfirmedCount = (node: Node): number =>
 /** For how long the oldest unconfirmed write has been waiting, in ms. `nowMs` is a time of `Env.now`. */
 export const lagMs = (node: Node, nowMs: number): number =>
   Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))
+
+/** For a node that has shut down: how many keys and values it drops that may exist nowhere else. */
+export const droppedCounts = (node: Node): { readonly keys: number; readonly values: number } => {
+  const peerCount = (node.identity?.nodes.length ?? 1) - 1
+  const count = (state: State | undefined): number =>
+    state !== undefined && LastCopy.isDropped(state, peerCount) ? state.store.size : 0
+  return { keys: count(mapIn(node)), values: count(setIn(node)) }
+}

@@ -30,6 +30,7 @@ import {
   type Step,
   update
 } from "../State.ts"
+import * as LastCopy from "./LastCopy.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 
@@ -228,8 +229,9 @@ const resend = (state: State, items: ReadonlyArray<Item>, peer: NodeId, env: Env
 const offer = (state: State, peer: NodeId, env: Env): Step => {
   const [ack, unacknowledged] = Unacknowledged.offer(state.delivery.unacknowledged, env.now)
   const leaving = state.delivery.drain?.isDurable === false ? { leaving: true } : {}
-  const output = Legacy.sendOrProbe(state, peer, { type: "gossip_offer", ack, ...leaving })
-  return [updateDelivery(state, { unacknowledged }), [output]]
+  const receivers = LastCopy.mustHandOver(state) ? LastCopy.chooseReceivers(state, env) : [peer]
+  const outputs = receivers.map((to) => Legacy.sendOrProbe(state, to, { type: "gossip_offer", ack, ...leaving }))
+  return [updateDelivery(state, { unacknowledged }), outputs]
 }
 
 /**
@@ -312,7 +314,7 @@ const rescheduleRetry = (before: State, env: Env): State => {
     retryMs: isSettled(unacknowledged) ? undefined : env.now
   })
   // A node that is the last to leave has nobody to deliver to.
-  if (drain === undefined || !alone) return state
+  if (drain === undefined || !alone || LastCopy.mustHandOver(state)) return state
   return endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
 }
 
@@ -325,25 +327,46 @@ const holdsOnlyCopy = (state: State): boolean =>
  *
  * A node without a disk also invites a peer to pull its whole replica, because the peers that acknowledged its writes
  * may have left since. If all remaining peers are still catching up, every item of this node counts as undelivered
- * until that pull is acknowledged.
+ * until that pull is acknowledged. The same holds while any peer is in its initial sync: see LastCopy.ts.
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
   const { delivery, link, store } = before
   const peers = !isDurable && link?.isConnected === true && store.digest.count > 0 ? Outbound.peersOf(env) : []
   const isOnlyCopy = peers.length > 0 && holdsOnlyCopy(before)
-  const handsOff = isOnlyCopy || peers.some((peer) => Legacy.isModern(before, peer))
+  const handsOff =
+    isOnlyCopy ||
+    (!isDurable && LastCopy.isNeededByJoiner(before)) ||
+    peers.some((peer) => Legacy.isModern(before, peer))
   const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
   const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
   const pending = isOnlyCopy ? Unacknowledged.addToOverflow(own, others) : own
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
-  const timeoutMs = !isDurable && Unacknowledged.size(pending) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
-  const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: env.now + timeoutMs } })
-  return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(state, env)
+  const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: undefined } })
+  return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(resetDeadline(state, isDurable, env), env)
 }
 
+/** Sets the deadline of a drain, which depends on whether leaving would lose writes. */
+const resetDeadline = (state: State, isDurable: boolean, env: Env): State => {
+  const timeoutMs = !isDurable && undeliveredCount(state) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
+  return updateDelivery(state, { drain: { isDurable, deadlineMs: env.now + timeoutMs } })
+}
+
+/**
+ * Takes a new link into the state. During a drain, the first joiner may have appeared, or the last joiner may have left
+ * or finished its initial sync. The node then decides again how long it waits.
+ */
+export const onLink = (before: State, link: Link, env: Env): State => {
+  const state = update(before, { link })
+  if (LastCopy.mustHandOver(state) === LastCopy.mustHandOver(before)) return state
+  return updateDelivery(resetDeadline(state, false, env), { retryMs: env.now })
+}
+
+const undeliveredCount = (state: State): number =>
+  Math.max(Unacknowledged.size(state.delivery.unacknowledged), LastCopy.mustHandOver(state) ? state.store.size : 0)
+
 /** How many writes wait for a peer's acknowledgement. At a node that has always been alone, this is 0. */
-export const pendingCount = ({ delivery }: State): number =>
-  delivery.expectsPeersSinceMs === undefined ? 0 : Unacknowledged.size(delivery.unacknowledged)
+export const pendingCount = (state: State): number =>
+  state.delivery.expectsPeersSinceMs === undefined ? 0 : undeliveredCount(state)
 
 /** Since when the oldest unacknowledged write has waited, in ms of `Env.now`; infinite if there is none. */
 export const pendingSinceMs = ({ delivery }: State): number =>

@@ -65,7 +65,11 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
         : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env)),
     gossip_ack: (ack): Step => [Delivery.onAck(state, ack, peer, env), []],
     gossip_offer: (offer) =>
-      AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, peer, env) : state, offer, peer, env),
+      offer.leaving === true
+        ? andThen(AntiEntropy.onOffer(Delivery.onPeerLeaving(state, peer, env), offer, peer, env), (next) =>
+            Pull.sendKeepalive(next, peer)
+          )
+        : AntiEntropy.onOffer(state, offer, peer, env),
     gossip_pull: (request) => PullServer.onRequest(state, request, peer, env),
     gossip_page: (page) => {
       // Any page (pull response) from an up-to-date peer resets the count of timeouts, even a page that comes too late.
@@ -118,14 +122,12 @@ const isSameEpoch = (before: Link | undefined, after: Link): boolean =>
 
 /** The members or the link have changed. */
 export const onMembers = (before: State, env: Env): Step => {
-  if (env.link !== undefined && isSameEpoch(before.link, env.link)) return [update(before, { link: env.link }), []]
+  if (env.link !== undefined && isSameEpoch(before.link, env.link)) return [Delivery.onLink(before, env.link, env), []]
   const isFirstLink = before.link === undefined && env.link !== undefined
   const timed = Meetings.advanceClock(isFirstLink ? Delivery.trackReplayed(before, env) : before, env)
   const selection = timed.selection.withMembers?.(env) ?? timed.selection
-  const state = Meetings.reschedule(
-    update(timed, env.link === undefined ? { selection } : { selection, link: env.link }),
-    env
-  )
+  const linked = env.link === undefined ? timed : Delivery.onLink(timed, env.link, env)
+  const state = Meetings.reschedule(update(linked, { selection }), env)
   return Pull.onMembers(Delivery.onMembers(AntiEntropy.compareNow(state, env), before.link, env), before.link, env)
 }
 

@@ -27,6 +27,7 @@ export const withParticipants = <State, Body>(
       ...link,
       legacyPeers,
       ...(link.peers && { hasReadyPeer, hasCurrentPeer: hasReadyPeer }),
+      ...(link.joiners && { joiners: link.joiners.filter((node) => !others.has(node)) }),
       ...(currentPeers && { currentPeers })
     }
   })

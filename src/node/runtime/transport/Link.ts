@@ -73,6 +73,13 @@ export interface Link {
    * @since 0.7.1
    */
   readonly departedSources?: ReadonlyArray<NodeId>
+  /**
+   * The peers that have said that they are in their initial sync. It includes such peers that were recently declared
+   * dead, because they may only be paused. Default: none.
+   *
+   * @since 0.8.1
+   */
+  readonly joiners?: ReadonlyArray<NodeId>
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
   /**

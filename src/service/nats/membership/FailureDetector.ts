@@ -137,6 +137,17 @@ const roundsMissed = ({ rounds, sinceMs }: Suspect, timeoutMs: number, untilMs: 
   return Math.max(rounds, Math.floor(Math.min((untilMs - sinceMs) / roundMs, maxRounds)))
 }
 
+const declareDead = (state: State, name: NodeId, nowMs: number): State => {
+  const { lost, lostJoiners, members } = state
+  const peer = Members.get(members, name)
+  const loss = { process: peer?.process ?? "", atMs: nowMs }
+  return {
+    ...drop(state, name),
+    lost: HashMap.set(lost, name, loss),
+    lostJoiners: peer?.initial_sync_done === false ? HashMap.set(lostJoiners, name, loss) : lostJoiners
+  }
+}
+
 /**
  * Ends a round. The NATS server has answered a ping that was sent at `beganMs`, so every message that it had queued for
  * this node by then has arrived.
@@ -158,10 +169,7 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
     const peer = Members.get(before.members, name)
     const isProbed = rounds < misses.silent ? watched.includes(name) || rounds > misses.suspected : rounds % 4 < elapsed
     if (heartbeatIntervalMs + rounds * roundMs >= failureTimeoutOf(peer)) {
-      state = {
-        ...drop(state, name),
-        lost: HashMap.set(state.lost, name, { process: peer?.process ?? "", atMs: nowMs })
-      }
+      state = declareDead(state, name, nowMs)
       outputs.push({ _tag: "Change", peer: name, change: "lost" })
       continue
     }

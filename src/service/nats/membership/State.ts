@@ -51,6 +51,12 @@ export interface Source {
   readonly hasLeftWithoutDisk: boolean
 }
 
+/** Which process of a peer was declared dead, and when. */
+export interface Loss {
+  readonly process: string
+  readonly atMs: number
+}
+
 /** The state of the protocol at one node. */
 export interface State {
   readonly members: Members.Members
@@ -61,7 +67,12 @@ export interface State {
   readonly contacts: HashMap.HashMap<NodeId, Contact>
   readonly suspects: HashMap.HashMap<NodeId, Suspect>
   /** The peers that were recently declared dead, without having sent a leave message, and have not returned. */
-  readonly lost: HashMap.HashMap<NodeId, { readonly process: string; readonly atMs: number }>
+  readonly lost: HashMap.HashMap<NodeId, Loss>
+  /**
+   * The peers that were in their initial sync when they were declared dead. Unlike `lost`, this is not cleared when the
+   * last member leaves: this node may then have the only complete copy of the data that these peers need.
+   */
+  readonly lostJoiners: HashMap.HashMap<NodeId, Loss>
   /** The discovery in progress. Undefined once the node may assume that it knows all its peers. */
   readonly discovery: Discovery | undefined
   /**

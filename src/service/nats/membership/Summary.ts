@@ -20,7 +20,7 @@ export interface Summary extends Required<
 
 /** Derives the summary from the state of the membership protocol. */
 export const summarize = (state: State, nowMs: number): Summary => {
-  const { discovery, epoch, lost, members, own, sources } = state
+  const { discovery, epoch, lost, lostJoiners, members, own, sources } = state
   // An unresponsive peer does not count as ready, whatever its last heartbeat said.
   const peers = Members.peers(members).map(
     ([name, peer]) =>
@@ -44,6 +44,10 @@ export const summarize = (state: State, nowMs: number): Summary => {
     awaited: Discovery.awaited(discovery, members),
     sources: new Set([...sources].flatMap(([name, { hasLeftWithoutDisk }]) => (hasLeftWithoutDisk ? [] : [name]))),
     departedSources: [...sources].flatMap(([name, { hasLeftWithoutDisk }]) => (hasLeftWithoutDisk ? [name] : [])),
+    joiners: [
+      ...peers.flatMap(([name, peer]) => (peer.initial_sync_done === false ? [name] : [])),
+      ...HashMap.keys(lostJoiners)
+    ],
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
     peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),
