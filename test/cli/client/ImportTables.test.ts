@@ -46,7 +46,7 @@ describe("the note on columns that differ", () => {
   it.live("the note counts the values of a column in any letter case, and changes neither keys nor exit code", () =>
     Effect.map(dryRun("IP,Blocked,Why\n@1,yes,a\n@2,no,b\n@3, YES ,c\n@4,,d\n@5,yes,e\n@6,no,f\n"), (result) => {
       assert.deepStrictEqual([result.exitCode, result.keys, result.note.length], [0, "@1 @2 @3 @4 @5 @6", 1])
-      assertMentions(result.note[0], "Blocked", "yes (3)", "no (2)", '"" (1)', "--where Blocked=yes")
+      assertMentions(result.note[0], "Blocked", "yes (3)", "no (2)", '"" (1)', "--where Blocked=VALUE")
     })
   )
 
@@ -89,39 +89,42 @@ describe("the note on columns that differ", () => {
     })
   )
 
-  it.live("the note escapes control characters, and advises a value without any", () =>
+  it.live("the note escapes control characters, and gives the number of a column whose heading has any", () =>
     Effect.map(dryRun("IP,A\u009b\n@1,\u001b[2J\u202e\n@2,\u001b[2J\u202e\n@3,x"), ({ note, stderr }) => {
-      assertMentions(note[0], "\\u009b", "\\u001b", "\\u202e", "--where 2=x")
+      assertMentions(note[0], "\\u009b", "\\u001b", "\\u202e", "--where 2=VALUE")
       for (const control of ["\u001b", "\u009b", "\u202e"]) assert.notInclude(stderr, control)
     })
   )
 
   it.live("the note warns that --where would import the allow rules that are now left out", () =>
     Effect.map(dryRun("@1,a,block\n@2,a,block\n@3,b,block\n@4,a,allow"), ({ stderr }) =>
-      assertMentions(stderr, "--where 2=a", "with --where", "allows")
+      assertMentions(stderr, "--where 2=VALUE", "with --where", "allows")
     )
   )
 
-  it.live.each<readonly [string, string, string, Flags?]>([
+  it.live.each<readonly [string, string, string, value?: string, flags?: Flags]>([
     ["a header that is a comment", "#domain,#severity\na.example,x\nb.example,y\nc.example,x", "a.example c.example"],
     ["an open quote in a comment", '# see,"the wiki\nIP,Do\n@1,x\n@2,y\n@3,x', "@1 @3"],
     ["no header", "@1;x\n@2;y\n@3;x", "@1 @3"],
-    ["spaces and the shell's characters", "IP|Is it\n@1|it's $HOME `a`\n@2|y\n@3|it's $HOME `a`", "@1 @3"],
-    ["commas, quotes and = in a value", 'IP,Why\n@1,"a=""b"", c"\n@2,a\n@3,"a=""b"", c"', "@1 @3"],
-    ["a tab or a no-break space beside quotes", 'IP,Why\n@1,\t"a"\n@2,b\n@3,\u00A0"a"', "@1 @3"],
-    ["mostly empty cells", "IP\tExempt\n@1\t\n@2\tx\n@3", "@1 @3"],
+    ["spaces and the shell's characters", "IP|it's $HOME `a`\n@1|x\n@2|y\n@3|x", "@1 @3"],
+    ["commas, quotes and = in a value", 'IP,Why\n@1,"a=""b"", c"\n@2,a\n@3,"a=""b"", c"', "@1 @3", '"a=""b"", c"'],
+    ["a tab or a no-break space beside quotes", 'IP,Why\n@1,\t"a"\n@2,b\n@3,\u00A0"a"', "@1 @3", "a"],
+    ["mostly empty cells", "IP\tExempt\n@1\t\n@2\tx\n@3", "@1 @3", ""],
     ["a heading twice", "IP,A,a\n@1,z,x\n@2,z,y\n@3,z,x", "@1 @3"],
     ["= in a heading", "IP,a=b\n@1,x\n@2,y\n@3,x", "@1 @3"],
     ["a dash before a heading", "IP,-b\n@1,x\n@2,y\n@3,x", "@1 @3"],
     ["a number as a heading", "IP,3,c\n@1,x,z\n@2,y,z\n@3,x,z", "@1 @3"],
     ["DShield's three columns", "@0\t@3\t30\tx\n@4\t@7\t30\ty\n@8\t@11\t30\tx", "@0/30 @8/30"],
     ["the sinks of a hosts file", "0.0.0.0,a.example,x\n::,b.example,y\n0.0.0.0,c.example,x", "a.example c.example"],
-    ["--column", "Do,IP\nx,@1\ny,@2\nx,@3", "@1 @3", ["--column", "ip"]]
-  ])("the note's flag, pasted into a shell, selects the rows of a table with %s", ([, input, keys, flags = []]) =>
-    Effect.gen(function* () {
-      const chosen = yield* dryRun(input, ...flags, ...paste((yield* dryRun(input, ...flags)).note[0]))
-      assert.deepStrictEqual([chosen.exitCode, chosen.keys, chosen.note], [0, keys, []])
-    })
+    ["--column", "Do,IP\nx,@1\ny,@2\nx,@3", "@1 @3", "x", ["--column", "ip"]]
+  ])(
+    "the note's flag, with VALUE filled in, selects rows of a table with %s",
+    ([, input, keys, value = "x", flags = []]) =>
+      Effect.gen(function* () {
+        const advised = paste((yield* dryRun(input, ...flags)).note[0])
+        const chosen = yield* dryRun(input, ...flags, ...advised.map((arg) => arg.replace(/VALUE$/, value)))
+        assert.deepStrictEqual([chosen.exitCode, chosen.keys, chosen.note], [0, keys, []])
+      })
   )
 })
 

@@ -4,12 +4,12 @@
  */
 import { createHash } from "node:crypto"
 import * as Result from "effect/Result"
+import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import type { Outcome } from "../ListLines.ts"
 import * as Columns from "./Columns.ts"
 import type { Cells } from "./Csv.ts"
 import type { Shape } from "./Shape.ts"
-import * as Where from "./Where.ts"
 
 /** A column with more different values has remarks or data, and no choice among a few. */
 const maxValues = 5
@@ -104,12 +104,11 @@ export class Differences {
   }
 
   #describeColumn({ index, values }: Differing): string {
-    const example = values.find(({ text }) => Columns.isPasteable(text))
-    const advice =
-      example === undefined ? "use --where" : `add ${Where.format(Columns.nameOf(this.#shape, index), example.text)}`
+    // Only the user knows which rows are meant. The most frequent value of a column `Blocked` may well be `no`.
+    const condition = Shell.quote(`${Columns.nameOf(this.#shape, index)}=VALUE`)
     return (
       `the imported rows differ in column ${Columns.labelOf(this.#shape, index)}: ` +
-      `${values.map(showValue).join(", ")}. To choose among them, ${advice}`
+      `${values.map(showValue).join(", ")}. To choose among them, add --where ${condition}`
     )
   }
 }

@@ -2,7 +2,6 @@
  * The conditions of `--where NAME=A,B`. The values are written like a row of CSV, so one with a comma goes in quotes.
  */
 import * as Effect from "effect/Effect"
-import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Process from "../../../Process.ts"
 import * as Columns from "./Columns.ts"
@@ -35,10 +34,6 @@ export const parse = (text: string): Effect.Effect<Condition, Process.UsageError
     )
   )
 }
-
-/** The flag that selects the rows with a value, quoted for a shell. */
-export const format = (name: string, value: string): string =>
-  `--where ${Shell.quote(`${name}=${/[",]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value}`)}`
 
 /** A cell that a short row lacks is empty. */
 const valueAt = (cells: Csv.Cells, index: number): string => (cells[index] ?? "").toLowerCase()
