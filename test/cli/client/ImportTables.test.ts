@@ -128,6 +128,39 @@ describe("the note on columns that differ", () => {
   )
 })
 
+describe("allow rules among the rows that --where selects", () => {
+  const tableOf = (actions: ReadonlyArray<string>): string =>
+    `IP,Type,Action\n${rows(actions.length, (at) => `@${at},ip,${actions[at]}`)}n/a,hash,Allow`
+
+  it.live.each<readonly [ReadonlyArray<string>, string]>([
+    [["Block", "Allow", "Block"], "Allow (1)"],
+    [["Block", "Allowed"], "Allowed (1)"],
+    [["", "whitelist", ""], "whitelist (1)"],
+    [["REJECT", "OK our office"], "OK our office (1)"],
+    [["", "nomatch"], "nomatch (1)"],
+    [["Allow", "Allow"], "Allow"],
+    [["a", "b", "c", "d", "e", "f", "g", "permit"], "permit"]
+  ])("rows with the actions %j are all imported, with a note on their column", ([actions, mention]) =>
+    Effect.gen(function* () {
+      for (const flags of [[], ["--column=IP"]]) {
+        const { exitCode, keys, stderr } = yield* dryRun(tableOf(actions), "--where=Type=ip", ...flags)
+        assert.deepStrictEqual([exitCode, keys], [0, actions.map((_, at) => `@${at}`).join(" ")])
+        assertMentions(stderr, mention, "--where Action=VALUE")
+      }
+    })
+  )
+
+  it.live.each<readonly [string, ReadonlyArray<string>, Flags]>([
+    ["a condition asks for the rows that allow", ["Block", "Allow", "Block"], ["--where=3=allow,block"]],
+    ["no imported row allows", ["Block", "not allowed", "Block"], []]
+  ])("--where prints no warning if %s", ([, actions, flags]) =>
+    Effect.map(dryRun(tableOf(actions), "--where=Type=ip", ...flags), ({ keys, stderr }) => {
+      assert.strictEqual(keys, "@0 @1 @2")
+      assert.notInclude(stderr, "warning")
+    })
+  )
+})
+
 describe("--column and --where", () => {
   const table = 'Owner,IP,Blocked,Why\nops,@1,Yes,"a,\n""b"""\nops,@2,no,office\nweb,@3,yes,\n'
   const withTop = (top: string): string => top + table

@@ -1,11 +1,15 @@
 /**
  * The note on columns that differ. A column with only a few different values may say which rows are meant, in words
  * that `import` does not know. The note shows such columns to the user, and needs no vocabulary.
+ *
+ * With `--where`, the user has chosen the rows, and allow rules are imported too. The note then shows only the columns
+ * in which an imported row says `allow` or the like, unless a condition is about that column.
  */
 import { createHash } from "node:crypto"
 import * as Result from "effect/Result"
 import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
+import * as Actions from "../Actions.ts"
 import type { Outcome } from "../ListLines.ts"
 import * as Columns from "./Columns.ts"
 import type { Cells } from "./Csv.ts"
@@ -46,6 +50,9 @@ const showValue = ({ count, text }: Counted): string => {
   return `${isPlain ? text : Columns.show(text)} (${Words.number(count)})`
 }
 
+/** The comma marks the start of a column. Without it, the first word of the cell would be skipped as an address. */
+const mayAllow = (cell: string): boolean => Actions.mayAllow(cell) || (Actions.ofText(`,${cell}`) ?? "deny") !== "deny"
+
 /** Counts the values in each column of the imported rows. Mutable. */
 export class Differences {
   readonly #shape: Shape
@@ -53,11 +60,16 @@ export class Differences {
   readonly #columns: Array<Map<string, Counted>> = []
   /** By column, how many rows have their address there. An indent or a hosts line moves a row's address. */
   readonly #addressCounts = new Map<number, number>()
+  readonly #whereIndices: ReadonlyArray<number>
+  /** With `--where`: by column, the first value that may allow its row. */
+  readonly #allowValues = new Map<number, string>()
   #rowCount = 0
   #hasAllowRules = false
 
-  constructor(shape: Shape) {
+  /** `whereIndices` are the columns that the conditions of `--where` are about. */
+  constructor(shape: Shape, whereIndices: ReadonlyArray<number> = []) {
     this.#shape = shape
+    this.#whereIndices = whereIndices
   }
 
   /** Counts the cells of a row, if the row is imported. `addressIndex` is the cell with its address. */
@@ -69,6 +81,10 @@ export class Differences {
     this.#addressCounts.set(addressIndex, (this.#addressCounts.get(addressIndex) ?? 0) + 1)
     for (let index = 0; index < Math.min(cells.length, maxColumns); index++) {
       const [values, cell = ""] = [(this.#columns[index] ??= new Map<string, Counted>()), cells[index]]
+      const isUnfiltered = this.#whereIndices.length > 0 && !this.#whereIndices.includes(index)
+      if (isUnfiltered && !this.#allowValues.has(index) && mayAllow(cell)) {
+        this.#allowValues.set(index, copy(cell.slice(0, maxKeptLength)))
+      }
       if (values.size > maxValues || cell === "") continue
       const key = keyOf(cell)
       const counted = values.get(key)
@@ -85,7 +101,7 @@ export class Differences {
     const others = differing.slice(maxDescribedColumns).map(({ index }) => index)
     if (others.length > 0) {
       const labels = Columns.listLabels(this.#shape, others)
-      lines.push(`they also differ in ${others.length === 1 ? "column" : "columns"} ${labels}`)
+      lines.push(`also check ${others.length === 1 ? "column" : "columns"} ${labels}`)
     }
     if (lines.length > 0 && this.#hasAllowRules) {
       lines.push("with --where, the rows that the list allows are imported too, unless a condition leaves them out")
@@ -99,6 +115,7 @@ export class Differences {
       const filled = [...counts.values()]
       const empty = { text: "", count: filled.reduce((rest, { count }) => rest - count, this.#rowCount) }
       const values = (empty.count > 0 ? [...filled, empty] : filled).toSorted((a, b) => b.count - a.count)
+      if (this.#whereIndices.length > 0) return this.#allowValues.has(index) ? { index, values } : []
       return values.length > 1 && values.length <= maxValues && values.length < this.#rowCount ? { index, values } : []
     })
   }
@@ -106,9 +123,11 @@ export class Differences {
   #describeColumn({ index, values }: Differing): string {
     // Only the user knows which rows are meant. The most frequent value of a column `Blocked` may well be `no`.
     const condition = Shell.quote(`${Columns.nameOf(this.#shape, index)}=VALUE`)
-    return (
-      `the imported rows differ in column ${Columns.labelOf(this.#shape, index)}: ` +
-      `${values.map(showValue).join(", ")}. To choose among them, add --where ${condition}`
-    )
+    const [label, allowValue] = [Columns.labelOf(this.#shape, index), this.#allowValues.get(index)]
+    const finding =
+      allowValue !== undefined && (values.length === 1 || values.length > maxValues)
+        ? `the imported rows include rows with ${Columns.show(allowValue)} in column ${label}`
+        : `the imported rows differ in column ${label}: ${values.map(showValue).join(", ")}`
+    return `${finding}. To choose among them, add --where ${condition}`
   }
 }

@@ -127,16 +127,16 @@ const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Readin
   const { allRows, column = 0, conditions, shape } = table
   const hasConditions = conditions.length > 0
   const misses = summarises && hasConditions ? new Where.Misses(shape, conditions) : undefined
-  const differences = summarises && !hasConditions ? new Differences(shape) : undefined
+  const whereIndices = conditions.map(({ index }) => index)
+  const differences = summarises ? new Differences(shape, whereIndices) : undefined
   const leaveOutAllowed = ListLines.makeAllowFilter(layout)
   const read = (row: Row): ListLines.Outcome | undefined => {
     if (!Shape.isData(shape, row)) return warnOfSkipped(table, row)
-    if (hasConditions) {
-      const isMatch = Where.matches(conditions, row.cells)
-      misses?.add(row.cells, isMatch)
-      return isMatch ? readAddresses(table, layout, row) : warnOfSkipped(table, row)
-    }
-    const outcome = leaveOutAllowed(withAddressFirst(row, column, shape.separator), readAddresses(table, layout, row))
+    const isMatch = Where.matches(conditions, row.cells)
+    misses?.add(row.cells, isMatch)
+    if (!isMatch) return warnOfSkipped(table, row)
+    const found = readAddresses(table, layout, row)
+    const outcome = hasConditions ? found : leaveOutAllowed(withAddressFirst(row, column, shape.separator), found)
     differences?.add(outcome, row.cells, column)
     return outcome
   }
@@ -146,7 +146,7 @@ const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Readin
       .map((outcome) => ({ lineNumber: row.firstLine, outcome }))
   return {
     outcomes: Stream.map(allRows, (chunk) => chunk.flatMap(readNumbered)),
-    summarise: () => (misses ?? differences)?.describe() ?? []
+    summarise: () => [misses, differences].flatMap((summary) => summary?.describe() ?? [])
   }
 }
 
