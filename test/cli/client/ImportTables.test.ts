@@ -224,6 +224,21 @@ describe("--column and --where", () => {
     })
   )
 
+  it.live.each([
+    ["S.No,Domain\n1,a.example\n2,b.example", "--column Domain"],
+    ["Domain;event.count\na.example;7\nb.example;12", "--column Domain"],
+    ["Owner,Ann\nS.No,Domain\n1,a.example\n2,b.example", "--column Domain"],
+    ["Domain,feed.name\na.example,f.example\nb.example,f.example", "--column Domain"],
+    ["# Free, daily\nDomain,feed.name\na.example,f.example\nb.example,f.example", "--column Domain"],
+    ["S.No,Domain,Do\n1,a.example,x\n2,b.example,x\n3,c.example,y", "--column 2 --where Do=x"],
+    ["id,host.name\n1,a.example\n2,b.example", "--column host.name"]
+  ] as const)("a row with a dotted heading is the header if the user names one of its headings: %j", ([input, flags]) =>
+    Effect.map(dryRun(input, ...flags.split(" ")), ({ keys, stderr }) => {
+      assert.strictEqual(keys, "a.example b.example", stderr)
+      assert.notInclude(stderr, "not imported")
+    })
+  )
+
   const actions = "Who,IP,Action\na,@1,block\nb,@2,allow\na,@3,log\n"
 
   it.live.each<readonly [string, string, string, string]>([
@@ -252,6 +267,7 @@ describe("--column and --where", () => {
     ["conditions that exclude each other", table, "--column 2 --where 1=web --where 3=no", ["no row", "0 keys"]],
     ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
     ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]],
+    ["an address in the header", "a.example,spam\nb.example,x", "--where spam=x", ["a.example", "header", "1 key"]],
     ["rows between stray quotes", 'IP,A\n@1,"x\n@2,y\n@3,19"\n@4,y', "--column IP", ["line 2", "192.0.2.3", "2 keys"]],
     ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header", "1 key"]]
   ])("the user is warned of %s", ([, input, flags, mentions]) =>
@@ -265,7 +281,10 @@ describe("--column and --where", () => {
     ["an unknown heading", withTop("Review\n"), "--where Bloked=yes", ["Bloked", "Owner", "IP", "Blocked", "Why"]],
     ["too high a number", table, "--column 5", ["--column", "5", "Owner", "Why"]],
     ["the number 0", table, "--column 0", ["Owner"]],
-    ["a heading, if there is no header", "a.example,spam\nb.example,x", "--where spam=x", ["no header", "number"]],
+    ["a heading, if there is no header", "a.example,spam\nb.example,spam", "--where spam=x", ["no header", "number"]],
+    ["a heading, if the first row has an IP address", "@1,spam\n@2,x", "--where spam=x", ["no header", "number"]],
+    ["a value in place of a heading", "#Host,#Why\na.example,spam\nb.example,x", "--where spam=x", ["Host", "Why"]],
+    ["a value of the only row in place of a heading", "Host,Why\na.example,spam", "--where spam=x", ["Host", "Why"]],
     ["a heading that occurs twice", "IP,ip\n@1,@2", "--column IP", ["1 and 2"]],
     ["a condition without =", table, "--where Blocked", ["--where", "Blocked", "Blocked=yes"]],
     ["a condition with an open quote", table, '--where Why="a', ["--where", String.raw`Why=\"a`, "quotes"]],

@@ -113,11 +113,6 @@ const findHeader = (
 ): Csv.Row | undefined => {
   const [first, second] = data
   const isAbove = (row: Csv.Row): boolean => row.firstLine < (first?.firstLine ?? 0)
-  // A heading such as `source.ip` looks like a domain, so only the user can tell that its row is the header.
-  const mayBeNamed = (row: Csv.Row): boolean =>
-    isAbove(row) ||
-    !hasAddress(row) ||
-    (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress)))
   const looksLikeHeader = (row: Csv.Row): boolean => {
     // A text without addresses may be an error message, which must not pass for an empty table. It gets a header only
     // if the user has named headings, since these must then be found in it.
@@ -128,6 +123,17 @@ const findHeader = (
     const hasFittingWidth = !isComment(row) || (row.cells.length > 1 && row.cells.length === first.cells.length)
     return isAbove(row) && countHeadings(row) > 0 && hasFittingWidth && !hasMistypedAddress
   }
+  // A heading such as `S.No` looks like a domain, so its row passes for the first row of data until the user names one
+  // of its headings. But the user may have named a value by mistake, so a row that is clearly data remains data.
+  const isClearlyData = (row: Csv.Row): boolean =>
+    (second ?? row).cells.every(
+      (cell, index) => !beginsWithAddress(cell) || beginsWithAddress(row.cells[index] ?? "")
+    ) &&
+    (rows.some(looksLikeHeader) || countHeadings(row, data.slice(1)) === 0)
+  const mayBeNamed = (row: Csv.Row): boolean =>
+    isAbove(row) ||
+    !hasAddress(row) ||
+    (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress) || !isClearlyData(row)))
   // A title may have another width than the table, the commas of a sentence, or empty rows below it.
   const countTitleSigns = (row: Csv.Row): number =>
     first === undefined

@@ -32,6 +32,8 @@ type Rows = TableView["rows"]
 interface Table {
   readonly shape: Shape.Shape
   readonly column: number | undefined
+  /** The columns as the user has named them in the flags. */
+  readonly names: ReadonlyArray<string>
   readonly conditions: ReadonlyArray<Where.Located>
   readonly allRows: Rows
 }
@@ -102,14 +104,18 @@ const detectLayout = Effect.fnUntraced(function* ({ allRows, column, conditions,
 })
 
 /** The warning for a row that is left out although the user may expect it to be imported. */
-const warnOfSkipped = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+const warnOfSkipped = ({ column = 0, conditions, names, shape }: Table, row: Row): ListLines.Outcome | undefined => {
   const { cells, firstLine } = row
   if (Shape.isData(shape, row)) {
     const warning = "is left out by --where, but has more cells than the header, so a separator may have shifted them"
     return Where.matchesIfShifted(conditions, cells, shape) ? Result.succeed({ addresses: [], warning }) : undefined
   }
   const [cell = "", headerLine = 0] = [cells[column], shape.header?.firstLine]
-  if (firstLine === headerLine || !beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
+  if (firstLine === headerLine) {
+    const mayBeData = beginsWithAddress(cell) && !names.some((name) => Shape.isSameHeading(name, cell))
+    return mayBeData ? ListLines.leaveOut([], [cell], "is in the header") : undefined
+  }
+  if (!beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
   return ListLines.leaveOut([], [cell], firstLine < headerLine ? "is above the header" : "is in a comment")
 }
 
@@ -168,7 +174,7 @@ export const open = Effect.fnUntraced(function* (
   const conditions = yield* Effect.forEach(query.conditions, (condition) =>
     Effect.map(locate(shape, allRows, "--where", condition.name), (index) => ({ ...condition, index }))
   )
-  const table: Table = { shape, column, conditions, allRows }
+  const table: Table = { shape, column, names, conditions, allRows }
   const layout = yield* detectLayout(table)
   const rows = filter(allRows, (row) => Shape.isData(shape, row) && Where.matches(conditions, row.cells))
   return {
