@@ -431,3 +431,37 @@ describe("the advice for a table that is refused", () => {
     })
   )
 })
+
+describe("defanged addresses", () => {
+  it.live.each([
+    "a[.]example",
+    "a(.)example",
+    "a[DOT]example",
+    "a [.] example",
+    "192.0.2[.]1:443",
+    "2001[:]db8::1",
+    "ann[at]a.example",
+    "hxxps://a.example/x",
+    "https://a[.]example/x",
+    "0.0.0.0 a[.]example",
+    "7 a{.}example"
+  ])("%s is refused as defanged, in a list and in a table", (text) =>
+    Effect.gen(function* () {
+      const list = yield* dryRun(`0.0.0.0 b.example\n0.0.0.0 c.example\n${text}`)
+      const table = yield* dryRun(`Id,Host\n1,b.example\n2,${text.replace("0.0.0.0 ", "")}`, "--column=Host")
+      for (const { exitCode, stderr } of [list, table]) {
+        assert.strictEqual(exitCode, 2)
+        assertMentions(stderr, "line 3", "defanged")
+      }
+    })
+  )
+
+  it.live.each(["a..example", "^ads[.]example$", "[2001:db8::1]", "https://a.example/x"])(
+    "the invalid address %s is not called defanged",
+    (text) =>
+      Effect.map(dryRun(`b.example\n${text}`), ({ exitCode, stderr }) => {
+        assert.strictEqual(exitCode, 2)
+        assert.notInclude(stderr, "defanged")
+      })
+  )
+})

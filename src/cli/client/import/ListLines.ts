@@ -10,7 +10,17 @@ import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
 import * as ActionColumn from "./ActionColumn.ts"
 import * as Actions from "./Actions.ts"
-import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
+import {
+  addressLike,
+  encloses,
+  hasDefanged,
+  isAddress,
+  isNetwork,
+  isRange,
+  kindOf,
+  networksIn,
+  p2pRangeOf
+} from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
 import { type Layout, word } from "./Layout.ts"
 import { columnSeparator, fieldsOf, type Line } from "./Lines.ts"
@@ -37,6 +47,12 @@ const accept = (addresses: Fields, warning?: string): Outcome => Result.succeed(
 
 const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Outcome =>
   Result.fail(`${quote(text)} is ${what}`)
+
+/** Refuses a field that is no address. If its line has a defanged address, that is the likely cause. */
+const refuseField = (field: string, { text }: Line): Outcome =>
+  Result.mapError(refuse(field), (reason) =>
+    hasDefanged(text) ? `${reason}; this line has a defanged address, so restore its usual spelling first` : reason
+  )
 
 /** Takes some addresses, and names the fields that are left out, if there are any. */
 export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Outcome =>
@@ -83,7 +99,7 @@ const readHosts: Form = (line, { format }) => {
   const names = Arr.takeWhile(fieldsOf(column).filter(Hosts.isForeign), isAddress)
   const remark = rest.filter(Hosts.isForeign).slice(names.length)
   const [next = "-"] = remark
-  if (names.length === 0 && next !== "-" && !word.test(next) && !isAddress(next)) return refuse(next)
+  if (names.length === 0 && next !== "-" && !word.test(next) && !isAddress(next)) return refuseField(next, line)
   if (remark.length > 0) return leaveOut(names, remark)
   if (format !== "hosts")
     return accept(names, `${quote(line.text)} is read as in a hosts file, though the list is none`)
@@ -158,7 +174,7 @@ export const read = (line: Line, layout: Layout): Outcome => {
   }
   if (!isAddress(first)) {
     const isOwnName = Hosts.ownName.test(first) && remark.every((field) => field === "-")
-    return isOwnName ? leaveOut([], [first], "is no domain") : refuse(first || text)
+    return isOwnName ? leaveOut([], [first], "is no domain") : refuseField(first || text, line)
   }
   return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
 }
