@@ -115,7 +115,12 @@ describe("the note on columns that differ", () => {
     ["a dash before a heading", "IP,-b\n@1,x\n@2,y\n@3,x", "@1 @3"],
     ["a number as a heading", "IP,3,c\n@1,x,z\n@2,y,z\n@3,x,z", "@1 @3"],
     ["DShield's three columns", "@0\t@3\t30\tx\n@4\t@7\t30\ty\n@8\t@11\t30\tx", "@0/30 @8/30"],
-    ["the sinks of a hosts file", "0.0.0.0,a.example,x\n::,b.example,y\n0.0.0.0,c.example,x", "a.example c.example"],
+    [
+      "the sinks of a hosts file",
+      "0.0.0.0,a.example,x\n::,b.example,y\n0.0.0.0,c.example,x",
+      "a.example c.example",
+      "0.0.0.0"
+    ],
     ["--column", "Do,IP\nx,@1\ny,@2\nx,@3", "@1 @3", "x", ["--column", "ip"]]
   ])(
     "the note's flag, with VALUE filled in, selects rows of a table with %s",
@@ -268,6 +273,7 @@ describe("--column and --where", () => {
     ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
     ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]],
     ["an address in the header", "a.example,spam\nb.example,x", "--where spam=x", ["a.example", "header", "1 key"]],
+    ["a defanged address in the header", "a[.]example,x\nb.example,y", "--column 1", ["a[.]example", "1 key"]],
     ["rows between stray quotes", 'IP,A\n@1,"x\n@2,y\n@3,19"\n@4,y', "--column IP", ["line 2", "192.0.2.3", "2 keys"]],
     ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header", "1 key"]]
   ])("the user is warned of %s", ([, input, flags, mentions]) =>

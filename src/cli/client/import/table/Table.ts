@@ -6,7 +6,7 @@ import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../../Process.ts"
-import { beginsWithAddress } from "../Addresses.ts"
+import { beginsWithAddress, hasDefanged } from "../Addresses.ts"
 import * as Layout from "../Layout.ts"
 import * as LineList from "../LineList.ts"
 import * as Lines from "../Lines.ts"
@@ -112,7 +112,8 @@ const warnOfSkipped = ({ column = 0, conditions, names, shape }: Table, row: Row
   }
   const [cell = "", headerLine = 0] = [cells[column], shape.header?.firstLine]
   if (firstLine === headerLine) {
-    const mayBeData = beginsWithAddress(cell) && !names.some((name) => Shape.isSameHeading(name, cell))
+    const isNamed = names.some((name) => Shape.isSameHeading(name, cell))
+    const mayBeData = !isNamed && (beginsWithAddress(cell) || hasDefanged(cell))
     return mayBeData ? ListLines.leaveOut([], [cell], "is in the header") : undefined
   }
   if (!beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
