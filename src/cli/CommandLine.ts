@@ -21,7 +21,7 @@ import * as Logging from "./Logging.ts"
 import * as Storage from "./node/Storage.ts"
 import * as Process from "./Process.ts"
 
-/** For the help, and to refuse a wrong value. The process has read the flag before the parser runs. */
+/** Declares `--log-format` only for the help and for validation. `Logging` reads its value before the parser runs. */
 const logFormat = GlobalFlag.Setting("log-format")({
   flag: Flags.last(Flag.Literals("log-format", Logging.formats)).pipe(
     Flag.optional,
@@ -63,8 +63,8 @@ const formatParseError = (error: CliError.CliError): string => {
 }
 
 /**
- * Whether the arguments are those of Maelstrom's `serve`, which has only these flags. Ours has none at all in a
- * container.
+ * Whether the arguments look like Maelstrom's `serve`, which takes only a host and a port. A `serve` without flags does
+ * not count, because our `serve` may be configured by variables alone, as in a container.
  */
 const isMaelstromServe = ([name, ...flags]: ReadonlyArray<string>): boolean =>
   name === "serve" &&
@@ -91,7 +91,7 @@ const fixDashes = (arg: string): string => arg.replace(/^[–—]-?(?=[a-z]{2})/
 const splitShortFlag = (arg: string): string =>
   /^-(nemesis|network|no-ssh|nodes?|workload)\b/.test(arg) ? `-${arg}` : arg.replace(/^(-[wn])(?=[^=])/, "$1=")
 
-/** The commands whose command lines are copied from manuals. The arguments of the others are keys and values. */
+/** The commands whose arguments are normalized. The others take keys and values, which must not be altered. */
 const normalizedCommands = new Set(["simulate", "play", "plan", "test", "search", "judge", "serve"])
 
 /**
@@ -116,7 +116,7 @@ export const run =
   (args: ReadonlyArray<string>) =>
     Command.runWith(commands, { version: manifest.version })(normalizeArgs(args, commands)).pipe(
       Effect.catchIf(isShowHelp, ({ errors: [error] }) =>
-        // Only the first: what follows an unknown flag is mistaken for a subcommand.
+        // Report only the first error. The parser mistakes the word after an unknown flag for a subcommand.
         error === undefined
           ? Effect.void
           : new Process.UsageError({ message: `${formatParseError(error)} (see --help)` })

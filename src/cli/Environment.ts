@@ -1,6 +1,6 @@
 /**
- * Variables and flags as people have them: with a line end, with quotes, or misspelt. Such a value does what was meant,
- * or a message names the cause.
+ * Handles common mistakes in environment variables and flags: stray line ends, spaces or quotes in a value, and
+ * misspelt variable names. Either the value is cleaned, or a message points out the mistake.
  */
 import * as ConfigProvider from "effect/ConfigProvider"
 import * as Config from "effect/Config"
@@ -12,8 +12,8 @@ const prefix = "MAELSTROM_GOSSIP_"
 const variableOf = (flag: string): string => prefix + flag.toUpperCase().replaceAll("-", "_")
 
 /**
- * All variables that any command reads. It is a list, because the plain node does not load the commands; a test holds
- * it against their help.
+ * All variables that any command reads. They are listed by hand, because a node that starts without arguments does not
+ * load the commands. A test compares this list with the help of the commands.
  */
 export const variables: ReadonlyArray<string> = `
   attendance cluster data durability failure-timeout fanout hosts http-host http-port http-token-file log-format log-level max-memory-mb
@@ -23,12 +23,14 @@ export const variables: ReadonlyArray<string> = `
   .split(/\s+/)
   .map(variableOf)
 
-/** Flags that take any text. Nothing fails with a stray character in one: it names another cluster, folder or key. */
+/**
+ * Flags whose values are used verbatim. A stray character causes no error, but selects another cluster, folder or key.
+ */
 const verbatimFlags = ["cluster", "data", "node", "out", "prefix"]
 
 const verbatimVariables = new Set(verbatimFlags.map(variableOf).filter((name) => variables.includes(name)))
 
-/** Strips the values of our variables, other than those that are taken as they are. */
+/** Strips surrounding white space and quotes from the values of our variables, except for `verbatimVariables`. */
 export const stripping = (provider: ConfigProvider.ConfigProvider): ConfigProvider.ConfigProvider =>
   ConfigProvider.make((path) =>
     Effect.map(provider.load(path), (node) => {
@@ -62,13 +64,13 @@ export const warnOfStrays = Effect.fnUntraced(function* (args: ReadonlyArray<str
 })
 
 /**
- * What to add to an error if any other flag has stray characters, which a terminal does not show. It never quotes a
- * value.
+ * A hint to append to an error if a flag has stray characters, which a terminal may not show. `warnOfStrays` covers the
+ * values of `verbatimFlags`. The hint never quotes a value.
  */
 export const hintOf = (args: ReadonlyArray<string>): string =>
   flagsOf(args)
     .flatMap(([name, value = ""]) => {
-      // Quotes belong to JSON.
+      // `--value` takes JSON, in which quotes are intended.
       const isExempt = verbatimFlags.includes(name) || name === "value" || value.startsWith("--")
       const stray = Stray.describe(name) ?? (isExempt ? undefined : Stray.describe(value))
       return stray === undefined ? [] : [`. Note that --${name.trim()} has ${stray}`]
@@ -79,7 +81,7 @@ export const hintOf = (args: ReadonlyArray<string>): string =>
 const isServiceLink = (name: string, value = ""): boolean =>
   /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/.test(name) || /^(tcp|udp|sctp):\/\//.test(value)
 
-/** The variables with a word that begins like one of an unknown one. */
+/** The known variables that resemble `name`: a word in each of the two names begins with the same three letters. */
 const similarTo = (name: string): ReadonlyArray<string> => {
   const stems =
     name

@@ -59,7 +59,10 @@ export const levelOf = (args: ReadonlyArray<string>): Effect.Effect<LogLevel.Log
     ? Effect.map(Config.withDefault(choice(levelNames, variables.level), "info"), (name) => levels[name])
     : Effect.succeed("Info")
 
-/** Writes the log in a format. It quotes peers' names, and both formats leave C1 and bidi controls as they are. */
+/**
+ * Writes the log to standard error, with control characters escaped. Log lines include names that peers choose, and
+ * Effect's formatters do not escape C1 and bidi controls.
+ */
 export const layer = (format: Format) =>
   Logger.layer([
     Logger.withConsoleError(Logger.map(format === "json" ? Logger.formatJson : Logger.formatLogFmt, printable))

@@ -1,5 +1,5 @@
 /**
- * The commands, grouped by their readers as the help lists them.
+ * All subcommands, grouped by audience, in the order of the help.
  */
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"

@@ -74,7 +74,7 @@ const report = (cause: Cause.Cause<unknown>, format: Logging.Format, args: Reado
     error instanceof Failed ||
     error instanceof NoResult
   ) {
-    // A terminal would print the rest of the message over its beginning.
+    // Escape carriage returns, or a terminal would print the rest of the message over its beginning.
     const message = error.message.replaceAll("\r", "\\r") + Environment.hintOf(args)
     return format === "json" ? Effect.logFatal(message) : Console.error(`maelstrom-gossip: ${message}`)
   }
@@ -210,8 +210,8 @@ const runMain = Runtime.makeRunMain(({ fiber, teardown }) => {
 })
 
 /**
- * Ignores SIGHUP from now on, unless a standard stream is a terminal. That is how `nohup` leaves a process. It also
- * makes the process ignore the signal, but Node undoes that when it starts.
+ * Makes `nohup` work. `nohup` sets SIGHUP to be ignored, but Node resets that when it starts. `nohup` also redirects
+ * the standard streams away from the terminal, so this ignores SIGHUP if none of them is a terminal.
  */
 export const outliveTerminal = (): void => {
   if ([0, 1, 2].some((fd) => isatty(fd))) return

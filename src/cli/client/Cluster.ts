@@ -31,7 +31,10 @@ export const flags = Flags.parsers({
   tokenFile: NatsFlags.text("http-token-file", "file", "A file with the token of that port", variables.tokenFile)
 })
 
-/** A switch beside arguments. Unlike `Flags.toggle`, it never takes a following `1` or `on` for its own value. */
+/**
+ * A boolean flag for a command with positional arguments. Unlike `Flags.toggle`, it never takes a following `1` or `on`
+ * for its own value.
+ */
 export const toggle = (name: string, description: string): Flag.Flag<boolean> =>
   Flags.last(Flag.withOptionalValue(Flag.Boolean(name), "true")).pipe(
     Flag.withDefault(false),
@@ -94,7 +97,7 @@ const escaping = (logger: Logger.Logger<unknown, unknown>) =>
     })
   )
 
-/** Runs the work of a command. An error becomes one line; that of a request has exit code 1. */
+/** Runs a client command, and turns any error into a one-line message. A failed request has exit code 1. */
 export const runCommand = <A, E extends Failure, R>(work: Effect.Effect<A, E, R>) =>
   checkEncoding.pipe(
     Effect.andThen(work),

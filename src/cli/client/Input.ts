@@ -43,10 +43,10 @@ const decodeKey = Schema.decodeEffect(Key)
 export const checkKey = (key: string): Effect.Effect<string, Process.UsageError> =>
   Effect.mapError(decodeKey(key), ({ issue }) => Process.usage(Issue.format(issue, ["KEY"])))
 
-/** Quotes a string as JSON, and that for the shell. */
+/** Formats a text as a JSON string, and quotes the result for the shell. */
 const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
 
-/** Parses an argument as a JSON value. `alternative` ends the advice for one that is not JSON. */
+/** Parses an argument as a JSON value. If it is not JSON, `alternative` is appended to the error message. */
 export const parseArgument = (
   text: string,
   alternative = "",
@@ -56,7 +56,7 @@ export const parseArgument = (
   return Effect.mapError(Effect.fromResult(readValue(fromUser(text), name, hint)), Process.usage)
 }
 
-/** What messages call a file, or `-`. */
+/** The name of an input in messages: its path, or "standard input" for `-`. */
 export const nameOf = (file: string): string => (file === "-" ? "standard input" : file)
 
 /** The bytes of a file, or of standard input for `-`. */
@@ -99,9 +99,7 @@ export const maxTextLength = ({ bytes }: Client["limit"]): number => Math.max(ma
 export const tooLarge = ({ bytes, source }: Client["limit"]): string =>
   `is larger than the ${Words.number(bytes)} bytes that a request may have (${source})`
 
-/**
- * Whether a text is JSON that no request can carry. Checking its numbers takes many times as long, so this comes first.
- */
+/** Whether a JSON text is too large for a request. This runs before the check of its numbers, which is much slower. */
 const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
   if (text.length <= limit.bytes) return false
   if (text.length > maxTextLength(limit)) return true

@@ -15,7 +15,7 @@ import * as Process from "../Process.ts"
 /** Formats JSON on one line. It also escapes DEL, C1 and bidi controls, which JSON allows and a terminal would obey. */
 export const json = (value: unknown): string => printable(forUser(JSON.stringify(value)))
 
-/** Formats a key as it is, or as a JSON string if it has a control character or begins like one. */
+/** Formats a key as it is, or as a JSON string if it has a control character or begins with a double quote. */
 export const key = (text: string): string => (/^"|[\t\n]/.test(text) || printable(text) !== text ? json(text) : text)
 
 /** Escapes control characters if standard output is a terminal. A program gets the text as it is. */

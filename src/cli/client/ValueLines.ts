@@ -2,7 +2,7 @@
  * Reads a sequence of JSON values: one a line, or indented over several lines as jq prints them.
  *
  * A bad line spoils only its own value. But a line that could be a part of the value before it is never taken as a
- * value of its own, because the set cannot take a fragment back.
+ * value of its own, because nothing that is added to the set can be removed again.
  */
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
@@ -94,7 +94,7 @@ export class Reader {
     if (typeof line === "string" && line.trim() === "") return []
     const isCutOff = this.#pending !== undefined && typeof line === "string" && standsAlone(this.#pending, line)
     const before = isCutOff ? this.#finish() : []
-    // The brackets of an invalid value prove nothing about where it ends.
+    // An invalid value may have unbalanced brackets, so use the indentation to tell whether this line belongs to it.
     const mayBeFragment = typeof line === "string" && indentOf(line) > this.#refusedIndent
     const pending = (this.#pending ??= {
       first: number,
@@ -107,7 +107,8 @@ export class Reader {
     })
     pending.last = number
     if (typeof line !== "string") {
-      // Nobody knows how this line ends. Within brackets, assume that a value follows; otherwise the next line tells.
+      // The line is unreadable, so its last character is unknown. Within brackets, assume a comma. Otherwise,
+      // `standsAlone` decides whether the next line begins a new value.
       pending.flaw ??= line.reason || "not UTF-8"
       pending.end = pending.open.length > 0 ? "," : ""
       return before

@@ -52,7 +52,7 @@ export const broadcast = Command.make(
   "broadcast",
   {
     ...Cluster.flags,
-    // 0.4.0 needed it to restore large floats.
+    // Kept so that old scripts still run: 0.4.0 needed `--floats` to restore large floats.
     floats: Flag.withHidden(Cluster.toggle("floats", "Has no effect")),
     text: Argument.String("VALUE").pipe(Argument.withDescription("Any JSON, or - to read values from standard input"))
   },

@@ -35,7 +35,7 @@ interface Options extends Rules {
 
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
 
-/** The pause between two batches is short beside the time that one takes. */
+/** Batches are large, so that the pause between two batches is short compared with the time to write a batch. */
 const maxBatch = { entries: 10_000, bytes: 8 * 1024 * 1024 }
 
 /** The entries of an input that has been checked, in batches. */
@@ -117,7 +117,7 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
   const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
   const takeNewKeys = (batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<string> =>
     selection.select(batch).flatMap(({ key }) => (printed.add(key) ? key : []))
-  // It is part of the stream, because the count would be wrong after a reader such as `head` has left.
+  // The summary is printed only if the stream ends. If `head` closes the pipe early, the count would be too low.
   const summary = Effect.suspend(() =>
     Effect.andThen(selection.printSkipped(), Output.note(`would import ${keys(printed.size)}; nothing was written`))
   )
@@ -128,7 +128,7 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
   const { keepsExisting, template, ttlMs } = options
   const input = yield* openInput(options, client.limit)
   let unsent = yield* check(input, options)
-  // These grow with the keys of the cluster, not with the input.
+  // The two sets keep a fingerprint of each distinct key, so they grow with the map, and not with the input's size.
   const salt = String(yield* Random.next)
   const [existing, written] = [new Fingerprints(salt), new Fingerprints(salt)]
   if (keepsExisting) {

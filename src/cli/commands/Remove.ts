@@ -56,7 +56,7 @@ const named = <const Name extends string>(name: Name) =>
         return yield* Cluster.withClient(options, (client) => removeKey(client, key))
       }
       if (prefix === undefined && !all) return yield* Process.usage("KEY: is missing; give it, or --prefix")
-      // An unset shell variable expands to "".
+      // An unset shell variable expands to "", and such a mistake must not remove every key.
       if (prefix === "" && !all) return yield* Process.usage("--prefix: is empty; to remove every key, add --all")
       yield* Cluster.withClient(options, (client) => removePrefix(client, prefix ?? ""))
     })
@@ -69,5 +69,5 @@ const named = <const Name extends string>(name: Name) =>
 /** The subcommand. */
 export const remove = named("remove")
 
-/** The same under the names that other stores' tools have. Effect allows a command only one alias. */
+/** Hidden copies of `remove`, under the names that other stores use. Effect allows a command only one alias. */
 export const removeAliases = (["del", "delete", "rm"] as const).map((name) => Command.unlisted(named(name)))

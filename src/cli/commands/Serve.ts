@@ -68,7 +68,7 @@ const serve = Command.withHandler(
       yield* Effect.logWarning("without --http-port, no client reaches this node")
     yield* disableInspectorSignal
     const api = http === undefined ? Layer.empty : Layer.effectDiscard(Http.serve(http))
-    // The node's log says how many writes it has lost.
+    // Exit with 1 if the shutdown loses writes. No message is needed here, because the node has logged their number.
     const markIfUndelivered = Effect.catch(Service.checkDelivered(options), () => Process.markFailed)
     yield* Monitor.withMetrics({ host: metricsHost, port: metricsPort }, name, (monitor) =>
       Node.withReports(
@@ -88,7 +88,7 @@ const serve = Command.withHandler(
 /** Runs a command line of `serve`. */
 export const command = CommandLine.run(Command.withSubcommands(CommandLine.root, [serve]))
 
-/** Runs it as this process. */
+/** Runs `serve` as this process. */
 export const main = (): void => {
   CommandLine.runAsProcess(command)
   Process.outliveTerminal()

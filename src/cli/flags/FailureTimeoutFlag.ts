@@ -6,7 +6,7 @@ import * as Flag from "effect/cli/Flag"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Flags from "./Flags.ts"
 
-/** The timeout in ms, or what is wrong with it. Other flags count in seconds, so a bare number does here too. */
+/** Parses the timeout to ms, or fails with the reason. A number without a unit means seconds, as in other flags. */
 export const parseMs = (text: string): Effect.Effect<number, string> => {
   const ms = FailureTimeout.parseMs(text) ?? FailureTimeout.parseMs(`${Number(text)}s`)
   if (ms !== undefined) return Effect.succeed(ms)

@@ -55,7 +55,7 @@ export const choice = <const Names extends ReadonlyArray<string>>(
 const none = "none"
 const splitFaults = (text: string) => (text === none ? [] : text.split(",").flatMap((fault) => fault.trim() || []))
 
-/** What to use instead of a fault that only the other of `simulate` and `test` has. */
+/** The error messages for a fault of `test` that is given to `simulate`, and the reverse. */
 const counterparts = new Map([
   ["kill", "kill is a fault of test; here it is crash, or amnesia if the nodes are to lose their disks too"],
   ["crash", "crash is a fault of simulate; here it is kill, which sends SIGKILL and leaves the node's files"],
@@ -95,8 +95,8 @@ export const nemesis = <const Kind extends string>(
 }
 
 /**
- * Evaluates a ratio such as `1/2`, and leaves other text alone. Maelstrom reads some numbers as Clojure, which has
- * them.
+ * Evaluates a ratio such as `1/2`, and leaves other text alone. Maelstrom accepts ratios in some flags, because it
+ * parses their values as Clojure.
  */
 const evaluateRatio = (text: string): string =>
   text.replace(/^(\d+)\/(\d+)$/, (_, dividend, divisor) => String(Number(dividend) / Number(divisor)))
@@ -237,10 +237,10 @@ export const nonDefault = (
     .filter(([name, value]) => defaultValue[name] !== value)
     .map(([name, value]) => [name, Predicate.isNumber(value) ? value / (msPerUnit[name] ?? 1) : value])
 
-/** A list stands on a command line with commas. */
+/** Joins an array with commas, as it is written on a command line. */
 const asWritten = (value: unknown): unknown => (Array.isArray(value) ? value.join() : value)
 
-/** Those of the given values that differ from what their flags yield on an empty command line. */
+/** The given values that differ from the defaults of their flags. */
 export const changed = Effect.fnUntraced(function* <Name extends string>(
   described: Readonly<Record<NoInfer<Name>, Flags.Described<unknown>>>,
   given: Readonly<Record<Name, unknown>>
@@ -253,7 +253,7 @@ export const changed = Effect.fnUntraced(function* <Name extends string>(
   return nonDefault(Record.map(given, asWritten), unset)
 })
 
-/** Fails if flags were given for settings, which a JSON script has itself. Naming its own workload does no harm. */
+/** Refuses flags for settings, because a JSON script has its own. `--workload` is allowed if it matches the script. */
 export const refuseBesideScript = (flags: FlagValues, scripted: string): Effect.Effect<void, Process.UsageError> => {
   const [name] = flags.find(([flag, value]) => flag !== "workload" || value !== scripted) ?? []
   return name === undefined

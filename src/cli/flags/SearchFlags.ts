@@ -1,5 +1,5 @@
 /**
- * The flags of `search`. A setting that has no flag on the command line is drawn anew for each run.
+ * The flags of `search`. A setting that the command line does not fix is chosen at random for each run.
  */
 import * as Flag from "effect/cli/Flag"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
@@ -31,7 +31,7 @@ const optionalNumber = (
   )
 })
 
-/** A setting that each run draws, unless the flag fixes it. */
+/** A numeric setting that is chosen at random for each run, unless its flag is given. */
 const drawn = (name: string, description: string, range: Range.Range) =>
   optionalNumber(name, description, range, "drawn")
 

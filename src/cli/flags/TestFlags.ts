@@ -73,7 +73,7 @@ const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
 
 const positive = Range.integer(1, 1_000_000)
 
-/** It has no upper limit, because a huge number is the way to keep keys for ever. */
+/** `--max-writes-per-key` has no upper limit, because users give a huge number so that keys are never replaced. */
 const maxWritesPerKey = (): Flags.Described<number> => {
   const description = "The number of writes to a key after which clients replace it with a new key"
   const [name, accepts] = ["max-writes-per-key", "1 or more"]

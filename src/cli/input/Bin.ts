@@ -36,7 +36,7 @@ const toAbsolute = Effect.fnUntraced(function* (arg: string) {
 const formatFlags = (program: string, args: ReadonlyArray<string>): string =>
   ["--bin", program, ...(args.length === 0 ? [] : ["--", ...args])].map(quote).join(" ")
 
-/** What to write instead, if `bin` is no file but a command; otherwise undefined. */
+/** Advice for a `bin` that is a shell command, such as `python3 node.py`, and not a path; otherwise undefined. */
 export const adviseOnCommand = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
   if (yield* exists(bin)) return undefined
   const [first = "", ...words] = bin.trim().split(/\s+/)
@@ -72,7 +72,7 @@ const readHead = (path: string) =>
     Effect.orElseSucceed(() => undefined)
   )
 
-/** How to get an executable, by the extension of a file that is none. */
+/** By file extension, the advice for a source file or an archive, which cannot be executed directly. */
 const builds: ReadonlyMap<string, string> = new Map([
   [".go", "is Go source; run go build -o node, and use --bin ./node"],
   [".rs", "is Rust source; run cargo build --release, and use the executable in target/release"],
@@ -88,7 +88,7 @@ export const adviseOnSource = Effect.fnUntraced(function* (bin: string) {
   return head === undefined || head.startsWith("#!") ? undefined : `--bin: ${quote(bin)} ${advice}`
 })
 
-/** What to use instead of real time, if `bin` is WebAssembly; otherwise undefined. */
+/** Advice for a `bin` that is WebAssembly, which cannot run in real time; otherwise undefined. */
 export const adviseOnWebAssembly = Effect.fnUntraced(function* (bin: string) {
   return (yield* readHead(bin))?.startsWith("\0asm") === true
     ? `--bin: ${quote(bin)} is WebAssembly, which runs only in virtual time; use test --virtual-time or search, or for real time a native build`

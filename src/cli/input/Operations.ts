@@ -1,5 +1,5 @@
 /**
- * Loads the history that `judge` is given: a file, a run's folder or standard input. `history/` has the formats.
+ * Loads the history for `judge` from a file, a run's folder or standard input. `harness/readers` parses the formats.
  */
 import { createReadStream } from "node:fs"
 import * as NodeStream from "@effect/platform-node/NodeStream"
@@ -24,7 +24,7 @@ export interface Loaded extends Restore.Restored {
   readonly source: string
   /** What is odd about it. */
   readonly warnings: ReadonlyArray<string>
-  /** The run that made it, if its folder was given and says so. */
+  /** The run that produced the history, if the user gave a folder that describes that run. */
   readonly run: RunFolder.Run | undefined
 }
 
@@ -70,7 +70,7 @@ const openPath = Effect.fnUntraced(
     const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
     const isFolder = type === "Directory"
     const file = isFolder ? yield* RunFolder.findHistory(path) : path
-    // A file is judged by itself. But an empty one does not show its workload.
+    // If the user names a file, ignore its folder, unless the file is empty: only the folder then shows the workload.
     const usesFolder = isFolder || (type === "File" && size === 0n)
     const run = usesFolder ? yield* RunFolder.readRun(file) : undefined
     const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)

@@ -48,7 +48,7 @@ export const readJson = Effect.fnUntraced(function* <Name extends string>(
   const fs = yield* FileSystem.FileSystem
   const refuse = (reason: string) => refusal(path, reason)
   const { size, type } = yield* Effect.mapError(fs.stat(path), () => refuse("cannot be read"))
-  // A pipe can be read only once, so it is left for the lines of actions.
+  // A pipe can be read only once, so leave it unread: the caller may still read it as a script of actions.
   if (type !== "File") return undefined
   if (size > maxJsonBytes) return yield* refuse(`is longer than ${number(maxJsonBytes)} bytes`)
   const text = (yield* readLines(path, maxJsonBytes)).join("\n").trim()

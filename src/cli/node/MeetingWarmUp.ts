@@ -1,5 +1,5 @@
 /**
- * Warms a node up by running one meeting on a throwaway node with a stub transport.
+ * Warms a node up by running one meeting (a gossip round) on a throwaway node with a stub transport.
  *
  * The first message of each type takes several times as long as later ones, because its schemas are compiled then. All
  * nodes go to their first meeting at the same moment. If they share a machine, that meeting would be late, and hosts
@@ -23,7 +23,10 @@ import { printer } from "../../node/protocol/Wire.ts"
 
 const names = Array.from({ length: 25 }, (_, index) => `n${index}`)
 
-/** The throwaway node's input: one script as a guest, one as a host. At the end of its input it sends what is due. */
+/**
+ * The throwaway node's input: one script in which it is a guest of a meeting, and one in which it is the host
+ * (coordinator). When its input ends, the node sends its pending messages.
+ */
 const scripts = (meeting: number) =>
   [
     [

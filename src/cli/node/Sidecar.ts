@@ -31,8 +31,8 @@ export const readToken = Effect.fnUntraced(function* (file: string) {
 })
 
 /**
- * The address to listen on. One of IPv6 may be in brackets. An unset shell variable expands to "", which Node takes for
- * all addresses.
+ * The address to listen on, without the brackets of an IPv6 address. An empty address is refused: an unset shell
+ * variable expands to "", and Node would then listen on all addresses.
  */
 export const addressOf = (flag: string, given = defaultHost): Effect.Effect<string, Process.UsageError> => {
   const host = given.replace(/^\[(.*)\]$/, "$1")

@@ -1,11 +1,14 @@
-/** Finds the one column in which a table has its actions. The same words in other columns are remarks. */
+/**
+ * Finds the column of a table that holds the actions: words such as `allow` and `deny`, which say what to do with the
+ * address of their row. The same words in other columns are treated as free text.
+ */
 import * as Actions from "./Actions.ts"
 import { columnSeparator, type Line, separators } from "./Lines.ts"
 
 /** A column with actions. Mutable. */
 export interface Column {
   readonly index: number
-  /** Whether several tabs are one separator, which aligns the next cell. Otherwise they enclose empty cells. */
+  /** Whether a run of tabs counts as one separator, as in aligned text. If not, each tab begins a cell. */
   readonly isAligned: boolean
   /** How many cells the rows with an action here have. In a row of another width, the columns may have shifted. */
   readonly widths: Set<number>
@@ -13,14 +16,14 @@ export interface Column {
   readonly words: Map<string, Actions.Action | undefined>
   actionCount: number
   commandCount: number
-  /** Whether each of its actions may just as well be a reason or a source. */
+  /** Whether every action in the column could also be free text, such as `blocked by fail2ban` or `relay`. */
   mayBeRemarks: boolean
 }
 
 /** What is known of the columns so far. Mutable. */
 export interface Tally {
   readonly columns: Map<string, Column>
-  /** The cells without a letter or digit, in the rows that have an action somewhere. */
+  /** By column, how many cells have no letter or digit. Only rows with an action are counted. */
   readonly emptyCountByIndex: Array<number>
 }
 
@@ -29,7 +32,10 @@ const cellPatterns: ReadonlyMap<string, RegExp> = new Map(
   separators.map((sep) => [sep, new RegExp(String.raw`(?:^|[${sep}])(?:"[^"]*"|\s[01];$|[^${sep}])*`, "g")])
 )
 
-/** The cells after the address, each with its separator. An action that follows the address after a space is one. */
+/**
+ * The cells after the address, each with its separator. The first cell is included if it has an action too, as in
+ * `192.0.2.1 deny`.
+ */
 const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string> => {
   const pattern = cellPatterns.get(columnSeparator.exec(text)?.[0] ?? ",")
   const row = isAligned ? text.replaceAll(/\t+/g, "\t") : text + (/[^;\t](\t+)$/.exec(raw)?.[1] ?? "")
@@ -40,7 +46,7 @@ const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string>
 
 const emptyColumn = { actionCount: 0, commandCount: 0, mayBeRemarks: true }
 
-/** Adds the actions of a line to their columns, for both readings of its tabs. */
+/** Counts the actions of a line by column. It does so twice: with runs of tabs collapsed, and without. */
 export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void => {
   for (const isAligned of [false, true]) {
     cellsOf(line, isAligned).forEach((cell, index, cells) => {
@@ -58,27 +64,32 @@ export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void =
   }
 }
 
-/** How many rows a column decides. Among clear words, an empty cell stands for the default. */
+/**
+ * The number of rows for which a column gives an action. An empty cell counts as the default action, unless the column
+ * is aligned with tabs, or has a vague word such as `OK`.
+ */
 const coverage = ({ emptyCountByIndex }: Tally, { actionCount, index, isAligned, words }: Column): number =>
   actionCount + (isAligned || [...words.values()].includes("vagueAllow") ? 0 : (emptyCountByIndex[index] ?? 0))
 
 /**
- * A source often sounds like a denial, and a status like a permission. So an action counts twice only if it is a
- * command, or if its column both denies and allows, with a single word for allowing. Each further one costs a point.
+ * Scores how likely a column is to hold the actions. Other columns have similar words: a source may be `blacklist`, and
+ * a status `OK`. So each action scores one point, and a second point only with better evidence: it is a command such as
+ * `block`, or its column has words for denying and exactly one word for allowing. Each further word for allowing costs
+ * a point.
  */
 const score = (table: Tally, column: Column): number => {
   const { actionCount, commandCount, mayBeRemarks, words } = column
   if (mayBeRemarks) return 0
   const [allowing, ...others] = [...words].flatMap(([word, action]) => (action === "deny" ? [] : word))
   const doesBoth = allowing !== undefined && !Actions.isNoun(allowing) && others.length === 0 && words.size > 1
-  // Rare remarks stand among empty cells too, so those score only beside commands.
+  // A column of occasional remarks is mostly empty too. So empty cells score only if all actions are commands.
   const rowCount = commandCount === actionCount ? coverage(table, column) : actionCount
   return rowCount + (doesBoth ? actionCount : commandCount) - others.length
 }
 
 /**
- * The best of the columns that decide more than half of the rows. A tie goes to the one with more actions, then with
- * any command, then with fewer different row widths, then with more words.
+ * Chooses the column with the highest score among those that give an action for more than half of the rows. A tie goes
+ * to the column with more actions, then with any command, then with fewer row widths, then with more words.
  */
 export const choose = (table: Tally, rowCount: number): Column | undefined =>
   [...table.columns.values()]
@@ -92,11 +103,14 @@ export const choose = (table: Tally, rowCount: number): Column | undefined =>
         b.words.size - a.words.size
     )[0]
 
-/** The part of a line that may have its action: its cell in the column, or all of it if that cannot decide. */
+/**
+ * The text in which to look for a line's action: its cell in the action column. It is the whole line if there is no
+ * such column, or if the line has an unusual number of cells.
+ */
 export const select = (column: Column | undefined, line: Line): string => {
   const cells = column === undefined ? [] : cellsOf(line, column.isAligned)
   if (!column?.widths.has(cells.length)) return line.text
   const cell = cells[column.index] ?? ""
-  // A column that may be remarks overrules no command, and decides only the rows in which it has an action.
+  // If the column may be free text, use its cell only if that cell has an action, and no cell has a command.
   return column.mayBeRemarks && (!Actions.ofText(cell) || cells.some(Actions.isCommand)) ? line.text : cell
 }

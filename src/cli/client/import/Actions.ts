@@ -1,5 +1,6 @@
 /**
- * Recognises the lines that allow something. Lists of rules have them among their blocks, and in the same form.
+ * Recognises the action of a line: whether it allows or denies its address. A blocklist may contain allow rules that
+ * look like its other lines, and their addresses must not be blocked.
  */
 import type { Line } from "./Lines.ts"
 
@@ -41,8 +42,9 @@ const exceptions: ReadonlyArray<RegExp> = [
 ]
 
 /**
- * An `exception` has the syntax of one in a known format. `allow` is a column or a section of that name.
- * `vagueAllow` is a word such as `OK`, which is an action only in a list whose other lines have actions too.
+ * `exception` is an allow rule in the syntax of a known format, such as ipset's `nomatch`. `allow` is a clear word in a
+ * cell or in the heading of a section. `vagueAllow` is a word such as `OK`, which counts as an action only if most
+ * lines of the list have actions.
  */
 export type Action = "exception" | "allow" | "vagueAllow" | "deny"
 
@@ -50,7 +52,7 @@ export type Action = "exception" | "allow" | "vagueAllow" | "deny"
 export const ofText = (text: string): Action | undefined => {
   if (allowColumn.test(text)) return "allow"
   if (denyColumn.test(text)) return "deny"
-  // What follows an action is a remark.
+  // The first action wins: in `OK, blocked last year`, the text after `OK` is a remark.
   const allowIndex = vagueAllow.exec(text)?.index
   if (deny.test(text.slice(0, allowIndex))) return "deny"
   return allowIndex === undefined ? undefined : "vagueAllow"
@@ -60,7 +62,7 @@ export const ofText = (text: string): Action | undefined => {
 export const wordOf = (cell: string): string | undefined =>
   (deny.exec(cell) ?? vagueAllow.exec(cell) ?? allowColumn.exec(cell) ?? denyColumn.exec(cell))?.[1]?.toLowerCase()
 
-/** Whether a cell has nothing but a command, such as `block`. `blocked` and `blacklist` may only describe. */
+/** Whether a cell is just an imperative, such as `block`. `blocked` and `blacklist` may be mere descriptions. */
 export const isCommand = (cell: string): boolean => command.test(cell)
 
 /** Whether a cell reads like a reason, such as `blocked by fail2ban`, or like a source, such as `blacklist`. */
@@ -90,6 +92,6 @@ export const makeReader = (): ((line: Line, actionText?: string) => Action | und
 
 const anyAllowWord = new RegExp(String.raw`^(?:${vagueAllowWords}|\+d|direct|resolve|forward|return|nomatch)$`, "i")
 
-/** Whether a field might allow its line. A doubt is enough to withhold advice, so this knows more words. */
+/** Whether a field might mean "allow". This affects only advice and warnings, so it takes more words than `ofText`. */
 export const mayAllow = (field: string): boolean =>
   anyAllowWord.test(field) || (/^[\w:=-]+$/.test(field) && isAllowHeading(field))

@@ -16,7 +16,7 @@ export const isNetwork = (text: string): boolean => {
 
 const toInteger = (address: string): bigint => {
   if (isIP(address) === 4) return BigInt(address.split(".").reduce((sum, byte) => 256 * sum + Number(byte), 0))
-  // A URL has the canonical form, in which no IPv4 address is embedded. It takes no zone, such as `%eth0`.
+  // The URL parser rewrites an embedded IPv4 address as hex groups. It refuses a zone such as `%eth0`, so drop that.
   const canonical = new URL(`http://[${address.replace(/%.*/, "")}]`).hostname.slice(1, -1)
   const [head = "", tail = ""] = canonical.split("::").map((half) =>
     half
@@ -61,7 +61,7 @@ export const isRange = (text: string): boolean => networksIn(text).length > 0
 export const p2pRangeOf = (text: string): string | undefined =>
   /:(\d+(?:\.\d+){3})\s*-\s*(\d+(?:\.\d+){3})$/.exec(text)?.slice(1).join("-")
 
-/** Addresses as integers. Those of IPv4 are where IPv6 maps them, in ::ffff:0:0/96. */
+/** A network as a range of 128-bit integers. IPv4 addresses are mapped into ::ffff:0:0/96. */
 interface Span {
   readonly first: bigint
   readonly last: bigint
@@ -107,7 +107,7 @@ export const isLocal = (text: string): boolean => {
   return localSpans.some((local) => first <= local.last && local.first <= last)
 }
 
-/** What a text has if it is a mistyped IPv4 address or domain, or contains one. */
+/** Matches text that resembles an IPv4 address or a domain, even if it is mistyped. */
 export const addressLike = /\d(?:\.\d+){3}|\.\p{L}{2}/u
 
 /** A domain, perhaps with a wildcard, or an e-mail address. */

@@ -31,7 +31,7 @@ export const refuseCompressed = (source: Source, { file }: Rules): Effect.Effect
     advice === undefined ? Effect.void : Effect.fail(refuse(file, Advice.describe(advice)))
   )
 
-/** Returns how many valid entries there are, if they may be written. */
+/** Checks the whole input, and prints its warnings. Returns the number of valid entries, or refuses the input. */
 export const check = Effect.fnUntraced(function* (
   { list, source, summarisingPass }: Recognised,
   { failsIfEmpty, file, skipsInvalid, template }: Rules
@@ -55,7 +55,8 @@ export const check = Effect.fnUntraced(function* (
   // succeed with those.
   const isSkippable = isList && invalid.count <= entryCount
   const advise = Effect.gen(function* () {
-    // The values of a listing may look like a dump, so a format is named for JSON only if no entry is valid.
+    // The values in the output of `list` may look like a dump of etcd or Consul. So JSON gets advice on its format only
+    // if no entry is valid.
     if (!isList && entryCount > 0) return ""
     const advice = yield* Advice.find(source, list)
     const skipping = isSkippable ? "; --skip-invalid imports the good lines and reports the others" : ""

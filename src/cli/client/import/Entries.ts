@@ -32,7 +32,7 @@ export type Placed = typeof Entry.Type & { readonly place: string }
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
 const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error" })
 
-/** What a pass finds in its input. A message begins with its place, but a `Summary` is about all lines. */
+/** A result of reading the input. Each message begins with its position, such as `line 7`, except in a `Summary`. */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }
   | { readonly _tag: "Invalid"; readonly message: string }
@@ -51,7 +51,7 @@ const toFinding = ({ place, value }: Parsed, advice = ""): Finding => {
     : { _tag: "Invalid", message: `${place}: ${entry.failure}` }
 }
 
-/** Reads JSON, as lines or as an array. Both get the blank chunks at the beginning, because they count lines. */
+/** Reads JSON Lines or a JSON array. Leading blank chunks go to both parsers, to keep their line numbers right. */
 const readJson = (source: Source, limit: Client["limit"]): Pass =>
   Stream.suspend(() => {
     const [lines, array] = [new ValueLines.Reader(limit), new JsonArray(limit)]
@@ -69,7 +69,7 @@ const readJson = (source: Source, limit: Client["limit"]): Pass =>
     )
   })
 
-/** What every address of a list becomes. */
+/** How an address becomes an entry: the key is `prefix` plus the address, and the value is `value`. */
 export interface Template {
   readonly prefix: string
   readonly value: Value
@@ -104,8 +104,8 @@ export interface Recognised {
 }
 
 /**
- * With a template, the input is a list of addresses, and is read ahead to find its layout. With a query too, it is read
- * as a table.
+ * Detects the format of the input. Without `template` (`--value`), the input is JSON entries. With it, the input is a
+ * list of addresses, which is read as a table if there is also a `query` (`--column` or `--where`).
  */
 export const recognise = Effect.fnUntraced(function* (
   source: Source,

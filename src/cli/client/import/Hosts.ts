@@ -5,16 +5,16 @@ import { isIP } from "node:net"
 import { kindOf } from "./Addresses.ts"
 import type { Line } from "./Lines.ts"
 
-/** Where a hosts file sends the names that it blocks. */
+/** Matches a sink: an address such as `0.0.0.0`, to which a hosts file maps the names that it blocks. */
 export const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
 
-/** The sinks that are no machine's address. After a loopback address, a name may be a remark. */
+/** The all-zero sinks. Loopback is left out, because `127.0.0.1,a.example` may be an address with a remark. */
 const nullSink = /^[0.:]+$/
 
 /** The names that every machine has for itself. */
 export const ownName = /^(?:local|localhost[46]?(?:\.localdomain[46]?)?|broadcasthost|ipv?6-[a-z]+)$/i
 
-/** Loopback, broadcast, link-local and multicast. Another address is an entry even if its name is `localhost`. */
+/** The addresses of a hosts file's standard lines: loopback, broadcast, link-local and multicast. */
 const ownAddress = /^(?:127\.|255\.255\.255\.255$|f[ef]..::)/i
 
 /** Debian gives this address to the machine's host name. */
@@ -34,12 +34,12 @@ export const roleOf = ({ fields: [address = "", ...names], text }: Line): Role |
   if (names.length === 0 || (isIP(address) === 0 && !sink.test(address))) return undefined
   const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
   const isBlock = sink.test(address) && kindOf(name ?? "") === "domain"
-  // `0` is no entry, and a second address is no remark.
+  // The line may be an address with a remark, unless it begins with `0`, or its second field is an IP address.
   const mayBeEntry = address !== "0" && isIP(names[0] ?? "") === 0
   if (isCsv && mayBeEntry) return isBlock && nullSink.test(address) ? "csvBlock" : undefined
   if (isBlock) return "block"
   if (address === hostNameAddress) return "own"
   if (name === undefined && (sink.test(address) || ownAddress.test(address))) return "own"
-  // A count or a date has no letter.
+  // A host name has a letter, unlike a count or a date.
   return !isCsv && !sink.test(address) && /\p{L}/u.test(names[0] ?? "") ? "mapping" : undefined
 }

@@ -37,7 +37,7 @@ interface Pending {
   bytes: number
 }
 
-/** Mutable. */
+/** An incremental parser: `push` returns the elements that a chunk completes. Mutable. */
 export class JsonArray {
   readonly #limit: Client["limit"]
   #line = 1
@@ -47,7 +47,7 @@ export class JsonArray {
   #isInString = false
   #isEscaped = false
   #isAfterComma = false
-  /** After a mistake outside the elements, nobody knows where the next one begins. */
+  /** Set by a syntax error between elements. Parsing then stops, because the start of the next element is unknown. */
   #hasFailed = false
   #pending: Pending | undefined
 

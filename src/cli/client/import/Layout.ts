@@ -1,6 +1,6 @@
 /**
- * Decides once, from all lines, what a list is. No single line can tell: `192.0.2.7 gateway` is an entry with a remark
- * in one list, and blocks nothing in a hosts file.
+ * Detects the format of a list from all its lines. A single line can be ambiguous: `192.0.2.7 gateway` is an address
+ * with a remark (trailing text) in a plain list, but blocks nothing in a hosts file.
  */
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
@@ -10,7 +10,7 @@ import { isAddress, isLocal, kindOf, p2pRangeOf } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
-/** What a list is, by most of its lines. */
+/** The format of a list. `p2p` is PeerGuardian's format, and `drop` is Spamhaus's DROP as JSON. */
 export type Format = "plain" | "hosts" | "p2p" | "drop" | "html"
 
 /** What holds for all lines of a list. */
@@ -18,7 +18,7 @@ export interface Layout {
   readonly format: Format
   readonly header: Line | undefined
   readonly actionColumn: ActionColumn.Column | undefined
-  /** Whether no line denies and most allow. The lines are then the entries of the list, and no exceptions. */
+  /** Whether no line denies and most lines allow. Lines that say `allow` are then imported instead of skipped. */
   readonly isAllowlist: boolean
   /** The actions whose lines are left out. */
   readonly excluded: ReadonlyArray<Actions.Action>
@@ -33,14 +33,21 @@ export const plain: Layout = {
   excluded: []
 }
 
-/** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
+/**
+ * What a line looks like. An `idleSink` begins with an address such as `0.0.0.0` but blocks no domain, so it is no
+ * evidence for any format. A `preamble` is a line that only a system's hosts file has, such as the line for
+ * `broadcasthost`.
+ */
 type Appearance = "line" | "bare" | "heading" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
 type Trait = Appearance | Hosts.Role | Actions.Action
 
 /** How many lines have a trait. */
 type Count = (trait: Trait) => number
 
-/** What a mapping looks like. One word after a public address may be either, as `web1` and `scanner` are. */
+/**
+ * Whether the words after an IP address name a machine, or are a remark. Undefined for a single word after a public
+ * address, which may be either: compare `web1` and `scanner`.
+ */
 const classifyMapping = ({ fields: [address = "", ...names] }: Line): "machine" | "remark" | undefined => {
   if (isLocal(address) || names.slice(0, 2).some((name) => kindOf(name) === "domain")) return "machine"
   return names.length > 1 ? "remark" : undefined
@@ -61,19 +68,22 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   ]
 }
 
-/** A lone hosts line is easily pasted into another list, so it explains only the few machines of a small hosts file. */
+/**
+ * A file with only one line like `0.0.0.0 a.example` is a plain list if it has more than this many lines like
+ * `192.0.2.7 gateway`. The limit is low, because one hosts line is easily pasted into another list.
+ */
 const maxMappingsOfLoneLine = 3
 
-/** Several hosts lines are hardly an accident, so it takes an order of magnitude more mappings to outweigh them. */
+/** The same limit per hosts line, if there are several. It is higher, because several are hardly an accident. */
 const maxMappingsPerLine = 10
 
 /**
- * Whether the lines of a hosts file are strays among addresses with remarks, such as their reverse lookups. In doubt
- * they are not, since the machines that a hosts file names would be blocked.
+ * Whether the file is a plain list of addresses with remarks, into which a few hosts lines were pasted. In doubt the
+ * answer is no: reading a hosts file as a plain list would block the machines that it names.
  */
 const areStrays = (count: Count, first: Line | undefined): boolean => {
   const hostsLines = count("block") + count("own")
-  // A system's hosts file begins with its own names, and may then name any number of machines.
+  // A system's hosts file begins with a name such as `localhost`, and may then name any number of machines.
   const machines = first !== undefined && Hosts.roleOf(first) === "own" ? count("machine") : 0
   const maxMappings = hostsLines === 1 ? maxMappingsOfLoneLine : maxMappingsPerLine * hostsLines
   return count("remark") >= hostsLines || count("mapping") - machines > maxMappings
@@ -95,7 +105,7 @@ const formatOf = (count: Count, first: Line | undefined): Format => {
 
 const policyOf = (count: Count, rowCount: number): Pick<Layout, "excluded" | "isAllowlist"> => {
   const allowing = count("allow") + count("vagueAllow")
-  // A hosts line denies without a word, and so does an address outside the sections that allow.
+  // A list can deny without saying `deny`: with a hosts line, or with an address outside its `[allow]` sections.
   const denies = count("deny") + count("block") + count("heading") > 0 && allowing < rowCount
   if (!denies && 2 * allowing > rowCount) return { isAllowlist: true, excluded: ["exception"] }
   const hasActions = count("deny") > 0 && 2 * (allowing + count("deny")) > rowCount
@@ -110,7 +120,7 @@ const isHeader = ({ fields, text }: Line): boolean => {
   return word.test(first) && !isAddress(second) && p2pRangeOf(text) === undefined
 }
 
-/** Reads all lines of a list. If most rows have an action in one column, it reads them again to count only those. */
+/** Detects the layout from all lines. If it finds an action column, a second pass counts the actions by that column. */
 export const detect = Effect.fnUntraced(function* <E>(
   lines: Stream.Stream<ReadonlyArray<Line>, E>,
   actionColumn?: ActionColumn.Column

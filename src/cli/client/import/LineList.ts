@@ -18,13 +18,13 @@ import * as Shape from "./table/Shape.ts"
 const mayHaveColumns = ({ format }: Layout.Layout, { separator }: Shape.Shape): boolean =>
   format === "plain" || (format === "hosts" && separator !== "\t")
 
-/** A line begins with its address, perhaps after an indent, or after the sink of a hosts file. */
+/** The cell with the address: the first cell that is not empty, or the cell after the `0.0.0.0` of a hosts line. */
 const addressIndexOf = (cells: Csv.Cells, { format }: Layout.Layout): number =>
   format === "hosts" && Hosts.sink.test(cells[0] ?? "") ? 1 : cells.findIndex((cell) => cell !== "")
 
 /** Decides whether a separator makes columns, or is only punctuation in remarks and comments. Mutable. */
 class ColumnEvidence {
-  /** The lines in which the separator follows the address, less those in which a word does. */
+  /** The number of lines like `192.0.2.1,spam`, minus the number of lines like `192.0.2.1 spam, seen twice`. */
   #balance = 0
   #isInAllLines = true
 

@@ -37,7 +37,8 @@ export const withoutComment = (text: string): string => text.trim().replace(comm
 
 /** Returns undefined for a blank line or a comment. */
 export const parse = (whole: string, number: number): Line | undefined => {
-  // The rest of a longer line becomes a field that is no address, so that it is never taken for a complete list.
+  // A line that is too long is cut, and gets `…` as its last field, so that it cannot pass for a complete line of
+  // addresses.
   const raw = whole.length > maxLineLength ? `${whole.slice(0, maxLineLength)} …` : whole
   const text = withoutComment(raw)
   const fields = fieldsOf(text)

@@ -1,6 +1,6 @@
 /**
- * What a line of a list means. It is its first address and a remark, unless it has one of a few forms, which
- * docs/internals/IMPORT.md lists. An address in a remark is named in a warning.
+ * Parses one line of a list. By default, the first field is the address, and the rest is a remark, which is not
+ * imported. An address in a remark gets a warning. docs/COMMANDS.md lists the forms that are read differently.
  */
 import { isIP } from "node:net"
 import * as Arr from "effect/Array"
@@ -54,7 +54,7 @@ const refuseField = (field: string, { text }: Line): Outcome =>
     hasDefanged(text) ? `${reason}; this line has a defanged address, so restore its usual spelling first` : reason
   )
 
-/** Takes some addresses, and names the fields that are left out, if there are any. */
+/** Accepts `addresses`, with a warning that `fields` are not imported, if there are any. */
 export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Outcome =>
   accept(addresses, fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`)
 
@@ -88,7 +88,7 @@ const readDrop: Form = ({ raw, text }) => {
 const readHosts: Form = (line, { format }) => {
   const [role, [address = "", ...rest]] = [Hosts.roleOf(line), line.fields]
   if (format !== "hosts" && role !== "block") {
-    // `0.0.0.0 0.0.0.0` and `0 localhost` have no other reading.
+    // `0.0.0.0 0.0.0.0` and `0 localhost` can only be hosts lines, so they are skipped in other lists too.
     const isStray = role === "own" && (address === "0" || isIP(rest[0] ?? "") !== 0)
     return isStray ? leaveOut([], line.fields, "belongs in a hosts file") : undefined
   }
@@ -106,7 +106,10 @@ const readHosts: Form = (line, { format }) => {
   return names.length > 1 && column.includes("\t") ? acceptColumns(names) : accept(names)
 }
 
-/** `Some name:192.0.2.0-192.0.2.255`. Only among other such lines is a domain at its start no entry. */
+/**
+ * Reads `Some name:192.0.2.0-192.0.2.255`. If the line begins with a domain, that domain is part of the name in a P2P
+ * list, but is the address to import in any other list.
+ */
 const readP2p: Form = ({ fields, text }, { format }) => {
   const range = p2pRangeOf(text)
   if (range === undefined || kindOf(fields[0] ?? "") === "ip") return undefined
@@ -131,7 +134,10 @@ const readSpacedRange: Form = ({ fields, text }) => {
   return isRange(range) ? withRemark(range, fieldsOf(remark)) : refuse(range)
 }
 
-/** Nothing but addresses of one kind. A column beside a domain is often its source, a range its provider's. */
+/**
+ * Reads a line of several addresses of one kind. It does not apply if the later addresses probably describe the first:
+ * a column after a domain is often its source, and a range after an IP address is often its provider's network.
+ */
 const readSeveral: Form = ({ fields, text }, { header }) => {
   const [first = "", ...others] = fields
   if (others.length === 0 || (header !== undefined && header.fields.length > 1)) return undefined
@@ -144,7 +150,10 @@ const readSeveral: Form = ({ fields, text }, { header }) => {
   return hasColumns || others.some(isProvider) ? acceptColumns(fields) : accept(fields)
 }
 
-/** `192.0.2.0 192.0.2.255 24`. Without DShield's third column, the length of the prefix, it is anyone's guess. */
+/**
+ * Reads DShield's `192.0.2.0 192.0.2.255 24`. Without the matching prefix length, the line is refused, because it could
+ * mean two addresses or a range.
+ */
 const readTwoAddresses: Form = ({ fields, text }) => {
   const [first = "", last = "", bits] = fields.filter((field) => field !== "-")
   if (isIP(last) === 0 || isIP(first) === 0) return undefined
@@ -158,13 +167,13 @@ const forms: ReadonlyArray<Form> = [readDrop, readHosts, readP2p, readSpacedRang
 /** Adblock's `example.com##.banner` hides a part of a page. It looks like a domain with a comment. */
 export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 
-/** After an IP address: what may complete a range or a network, as `- 20` and `/24` do. */
+/** Matches a line's end that may be the detached rest of a range or a network, such as `- 20` or `/24`. */
 const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
 
 /** Reads the addresses of a line, whether the line allows or denies them. */
 export const read = (line: Line, layout: Layout): Outcome => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
-  // A page may well have lines with nothing but an address, so none of it counts.
+  // Refuse every line of an HTML page, even a line that happens to be just an address.
   if (layout.format === "html") return refuse(text, "HTML")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
   if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
@@ -179,7 +188,7 @@ export const read = (line: Line, layout: Layout): Outcome => {
   return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
 }
 
-/** Makes a function that leaves out what a list allows. It is given all lines in their order, and what was read. */
+/** Makes a filter that skips allow rules, with a warning. Call it for every line in order: it tracks sections. */
 export const makeAllowFilter = (layout: Layout): ((line: Line, outcome: Outcome) => Outcome) => {
   const actionOf = Actions.makeReader()
   return (line, outcome) => {
@@ -190,7 +199,7 @@ export const makeAllowFilter = (layout: Layout): ((line: Line, outcome: Outcome)
       const allowed = leaveOut([], addresses, "is allowed by the list, not blocked")
       return Result.map(allowed, (accepted) => ({ ...accepted, isAllowRule: true }))
     }
-    // The action column is a guess, so `allow` in another one is not passed over in silence.
+    // The action column is a guess, so a row that says `allow` in another column gets a warning.
     const isInDoubt = action === "vagueAllow" || (layout.actionColumn && Actions.ofText(line.text) === "allow")
     const doubt = `is imported, though its remark may mean that it is allowed${warning ? `; ${warning}` : ""}`
     return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, doubt) : outcome

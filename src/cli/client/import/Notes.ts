@@ -1,4 +1,6 @@
-/** Remarks on the lines of an input, which may be millions. */
+/**
+ * Collects messages about the lines of an input in bounded memory, since there may be millions.
+ */
 import * as Effect from "effect/Effect"
 import * as Words from "../../../node/text/Words.ts"
 import * as Output from "../Output.ts"

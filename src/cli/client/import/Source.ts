@@ -17,7 +17,7 @@ const maxUnspooledMiB = 256
 
 const chunkBytes = 64 * 1024
 
-/** The same bytes, each time that it is run. */
+/** A stream of the input that can be run repeatedly, and yields the same bytes each time. */
 export type Source = Stream.Stream<Uint8Array, Process.UsageError>
 
 const unreadable =
@@ -25,7 +25,7 @@ const unreadable =
   ({ message }: Error): Process.UsageError =>
     Process.usage(`${name} cannot be read (${message})`)
 
-/** The first bytes of an open file. */
+/** Streams the first `sizeBytes` bytes of an open file. */
 const readFile = (name: string, handle: FileSystem.File, sizeBytes: number): Source =>
   Stream.paginate(0, (position) =>
     Effect.gen(function* () {
@@ -70,8 +70,8 @@ const readPipe = Effect.fnUntraced(function* (file: string) {
 })
 
 /**
- * Opens a file until the scope closes, or reads all of a pipe. A file that is replaced or appended to meanwhile stays
- * as it was.
+ * Opens a file until the scope closes, or spools all of a pipe. If the file is replaced or appended to in the meantime,
+ * every pass still reads the original content.
  */
 export const open = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem

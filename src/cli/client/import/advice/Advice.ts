@@ -1,6 +1,6 @@
 /**
- * What to do about an input that `import` has refused. A command will end up in a daily job, so the input is read once
- * more, to see that the command fits all of it.
+ * Advises the user how to import an input that was refused. The user may put a suggested shell command into a daily
+ * job, so the input is read once more, to check that the command is right for every line.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -26,7 +26,7 @@ const html: Advice = {
 const headOf = (source: Source): Effect.Effect<Buffer, Process.UsageError> =>
   Effect.map(Stream.runHead(source), (chunk) => Buffer.from(Option.getOrElse(chunk, () => new Uint8Array())))
 
-/** awk takes a byte order mark and a carriage return for parts of a line. */
+/** Builds awk commands that first strip a byte order mark and carriage returns, which awk would treat as text. */
 const awkFor =
   (head: string): Awk =>
   (program, separator) =>
@@ -40,7 +40,7 @@ const awkFor =
 export const forCompressed = (source: Source): Found =>
   Effect.map(headOf(source), (head) => (head.toString("hex", 0, 2) === "1f8b" ? gzip : undefined))
 
-/** The advice for an input. There is a list if the input was read as a list of addresses. */
+/** Finds the advice for a refused input. `list` is undefined if the input was read as JSON entries. */
 export const find: (source: Source, list: List | undefined) => Found = Effect.fnUntraced(function* (source, list) {
   if (list?.layout.format === "html") return html
   const bytes = yield* headOf(source)

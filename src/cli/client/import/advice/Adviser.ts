@@ -1,7 +1,7 @@
 /** What the advice for all formats has in common. */
 import type { Line } from "../Lines.ts"
 
-/** A format that `import` does not read, and the way to one that it reads. */
+/** The name of a format that `import` refuses, and what the user can do about it. */
 export interface Advice {
   readonly format: string
   readonly remedy: string
@@ -12,7 +12,7 @@ export interface Advice {
 /** Makes the command that runs a program of awk on the file at hand. */
 export type Awk = (program: string, separator?: string) => string
 
-/** Sees every line of a refused list, and then has advice or none. Mutable. */
+/** Recognises one format. Call `add` with every line of a refused list, and then `advise`. Mutable. */
 export interface Adviser {
   readonly add: (line: Line) => void
   readonly advise: (awk: Awk) => Advice | undefined

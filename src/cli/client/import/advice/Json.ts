@@ -11,7 +11,10 @@ import { isNetwork } from "../Addresses.ts"
 import type { Source } from "../Source.ts"
 import type { Advice } from "./Adviser.ts"
 
-/** jq replaces bytes that are not UTF-8, so only text survives a round trip. `debug` writes to standard error. */
+/**
+ * Builds the jq command that converts a dump. jq would corrupt bytes that are not UTF-8, so the command skips a value
+ * that changes in a base64 round trip. It prints the skipped keys to standard error, with `debug`.
+ */
 const convertDump = (entries: string, key: string, isKept: string): string =>
   `jq -c 'def text: . == (@base64d | @base64); ${entries} | (.value // .Value // "") as $v | (${key}) as $k | ` +
   `if ${isKept} and ($v | text) then {key: $k, value: ($v | @base64d)} else "left out " + $k | debug | empty end' FILE`
@@ -28,7 +31,7 @@ const etcd: Advice = {
   command: convertDump(".kvs[]", ".key | @base64d", '(.lease // 0 | tostring) == "0" and (.key | text)')
 }
 
-/** A dump may be too large to be parsed, so its beginning tells. */
+/** Recognises a dump of etcd or Consul by its first chunk, because the whole dump may be too large to parse. */
 export const forDump = (head: string): Advice | undefined => {
   if (/"kvs":\s*\[/.test(head)) return etcd
   return /^\s*\[/.test(head) && /"key":/i.test(head) && /"flags":\s*\d/i.test(head) ? consul : undefined
@@ -40,7 +43,10 @@ const networks: Advice = {
   command: `jq -r '.. | strings | select(test("^([0-9]+([.][0-9]+){3}|[0-9a-f]*:[0-9a-f:.]+)/[0-9]+$"; "i"))' FILE`
 }
 
-/** Whether a document has networks, but no single address, which the command would miss, and no exception. */
+/**
+ * Whether the jq command is right for a document. The document must have CIDR networks, no bare IP address, which the
+ * command would miss, and nothing that looks like an allow rule.
+ */
 const hasOnlyNetworks = (text: string): boolean => {
   let [hasNetworks, isDoubtful] = [false, false]
   const visit = (name: string, value: unknown): undefined => {

@@ -1,5 +1,6 @@
 /**
- * Advice for the rules of other programs. A command picks those that block, so an unknown one never becomes a key.
+ * Advice for the rule files of other programs, such as Adblock and dnsmasq: an awk command that prints the blocked
+ * addresses. Each command selects the rules that are known to block, so an unknown rule never becomes a key.
  */
 import { isIP } from "node:net"
 import * as Actions from "../Actions.ts"
@@ -14,9 +15,9 @@ interface Converter {
   readonly remedy: string
   /** Whether a line has the syntax of this format. */
   readonly isRule: (line: Line) => boolean
-  /** Whether the program takes something from a line. Default: from every rule. */
+  /** Whether the awk program prints an address for a line. Default: `isRule`. */
   readonly isTaken?: (line: Line) => boolean
-  /** Whether the program would get a line wrong. Default: if it has an address, but is no rule. */
+  /** Whether the awk program would get a line wrong. Default: the line has an address, but is not a rule. */
   readonly isMisread?: (line: Line) => boolean
   readonly program: string
   readonly separator?: string
@@ -27,7 +28,7 @@ const matches =
   ({ raw }: Line): boolean =>
     pattern.test(raw.trimEnd())
 
-// The patterns that go into programs mean the same to JavaScript and to awk.
+// These patterns are also embedded in awk programs, so they use only syntax that JavaScript and awk read alike.
 
 const hostStart = /^[ \t]*(\|\|?|:\/\/|(0\.0\.0\.0|127\.0\.0\.1)[ \t]+)?/
 const hostEnd = /[/^]?\|?([$,](popup,)?(all|doc|document|important|third-party|3p)(,popup)?)*([ \t]+#.*)?$/
@@ -35,7 +36,7 @@ const letter = "[^[:punct:][:space:]]"
 const domain = String.raw`(${letter}(${letter}|[_-])*\.)+[^[:punct:][:space:]0-9](${letter}|-)*${letter}`
 const network = String.raw`([0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-f]+:[0-9a-f]*:[0-9a-f:]*)(\/[0-9]+)?`
 
-/** A slash ends a pattern of awk even between brackets. */
+/** Formats a regular expression for awk, in which a slash must be escaped even within a character class. */
 const toAwk = ({ source }: RegExp): string => `/${source.replaceAll(/\\?\//g, String.raw`\/`)}/`
 
 const adblock: Converter = {
@@ -43,7 +44,7 @@ const adblock: Converter = {
   remedy: "import the hosts that it blocks as a whole or as third parties, and does not allow again",
   isRule: ({ raw, text }) => /^(?:\|\||@@|\[Adblock)/i.test(text) || cosmeticRule.test(raw),
   isTaken: ({ raw }) => isAddress(raw.trim().replaceAll(/\s+/g, " ").replace(hostStart, "").replace(hostEnd, "")),
-  // Nearly any text is a rule, but not an entry with further fields.
+  // Nearly any text is a valid Adblock rule. But the program would drop a range, or an address with more words.
   isMisread: ({ fields: [first = "", ...rest], raw, text }) =>
     isRange(first) ||
     (isAddress(first) && /\s/.test(text) && !cosmeticRule.test(raw) && !(Hosts.sink.test(first) && rest.length === 1)),
@@ -58,7 +59,7 @@ const adblock: Converter = {
     "hosts[h] += (p in allowed); if (!hosts[h]) print h } }"
 }
 
-/** `#` is the null address after `address`, but the usual servers after `server`. */
+/** Matches a dnsmasq rule that blocks. The target `#` blocks in `address=`, but forwards as usual in `server=`. */
 const dnsmasqBlock =
   /^[ \t]*(address=\/[^ ]+\/(#|0\.0\.0\.0|127\.0\.0\.1|::1?)?|(server|local)=\/[^ ]+\/(0\.0\.0\.0)?)([ \t]+#.*)?$/
 
@@ -86,7 +87,7 @@ const unbound: Converter = {
   program:
     String.raw`{ n = tolower($2); gsub(/["\047]/, "", n); sub(/\.$/, "", n) } ` +
     `${toAwk(unboundBlock)} { if ($3 ~ /static/) zones[n] = 1; else print n; next } ` +
-    // A static zone with real addresses in it is one's own.
+    // A static zone with records of real addresses serves the user's own hosts, so it is not printed.
     String.raw`$1 == "local-data:" && /[ \t](A|AAAA)[ \t]/ { do { served[n] = 1 } while (sub(/^[^.]*[.]/, "", n)) } ` +
     "END { for (n in zones) if (!(n in served)) print n }"
 }
@@ -101,12 +102,15 @@ const webServer: Converter = {
   program: `${toAwk(denial)} { sub(/[;#].*/, ""); print $NF }`
 }
 
-/** As in eMule's ipfilter.dat. Some programs read such numbers as octal, so the user decides. */
+/**
+ * Addresses such as `192.000.002.001`, as in eMule's ipfilter.dat. Some programs read such numbers as octal, so
+ * `import` does not drop the zeros by itself.
+ */
 const zeroPadded: Converter = {
   format: "a list of addresses or ranges with leading zeros",
   remedy: "if its numbers are decimal, drop the zeros, and the ranges that a level above 127 allows",
   isRule: matches(/^(?=[\d.]*\b0\d)\d+(?:\.\d+){3}(?![\w.:])/),
-  // A domain must keep its zeros, in a hosts file too.
+  // The program would also strip the zeros from a domain such as `a01.example`, alone or in a hosts line.
   isMisread: ({ fields: [first = ""], text }) =>
     Hosts.sink.test(first) || (addressLike.test(text) && !/^[\d./-]+$/.test(first)),
   separator: ",",

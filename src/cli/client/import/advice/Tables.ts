@@ -20,9 +20,9 @@ import type { Advice, Adviser } from "./Adviser.ts"
 interface Column {
   readonly index: number
   readonly first: string
-  /** Up to `sampleSize`. A column with few different addresses has the sources of the list, or its tags. */
+  /** Up to `sampleSize` distinct addresses. A column with only a few probably names the list's sources or tags. */
   readonly distinct: Set<string>
-  /** Otherwise the first is a heading that looks like a domain, such as `source.ip`. */
+  /** Whether a later address is of the same kind as `first`. If not, `first` may be a heading such as `source.ip`. */
   repeatsKind: boolean
 }
 
@@ -30,7 +30,10 @@ const sampleSize = 100
 
 const format = "CSV or another table"
 
-/** What follows a URL is about that URL: its reporter, or a host of which only one file is listed. */
+/**
+ * The columns of a row that may hold the list's addresses. Columns after a URL are left out, because they usually
+ * describe that URL: who reported it, or its host, which need not be bad as a whole.
+ */
 const candidatesOf = (cells: Cells, indices: ReadonlyArray<number>): ReadonlyArray<Column> => {
   const url = cells.findIndex((cell) => cell.includes("://"))
   return indices
@@ -57,13 +60,13 @@ class AddressColumns {
     this.#columns = this.#columns?.filter(({ index }) => isKept.has(index)) ?? candidatesOf(cells, indices)
   }
 
-  /** Their indices. There are none if most rows have no address, as `otherCount` rows have. */
+  /** The indices of the address columns. Empty if the `otherCount` rows without an address are the majority. */
   find(otherCount: number): ReadonlyArray<number> {
     const rowCount = this.#rowCount
     const fits = ({ distinct, first, repeatsKind }: Column): boolean =>
       2 * distinct.size > Math.min(rowCount, sampleSize) && (rowCount === 1 || repeatsKind || kindOf(first) === "ip")
     const indices = (this.#columns ?? []).filter(fits).map(({ index }) => index)
-    // If the first column with addresses does not fit, a later one is no substitute.
+    // Advise nothing if the leftmost column with addresses was ruled out: later columns may only describe it.
     return indices[0] === this.#leftmostIndex && rowCount >= otherCount ? indices : []
   }
 }
@@ -85,7 +88,7 @@ class AllowSuspicion {
     else this.#undeniedLine ??= lineNumber
   }
 
-  /** Where most rows say that they block, one that does not may allow, by whatever word. */
+  /** The first line that may allow. If at least half of the rows deny, a row that does not deny is suspect too. */
   findLine(): number | undefined {
     return this.#allowingLine ?? (2 * this.#denyCount >= this.#rowCount ? this.#undeniedLine : undefined)
   }
@@ -140,7 +143,7 @@ export const adviseColumn = Effect.fnUntraced(function* ({
     const remedy = "if one column has the addresses, name it with --column"
     return mayHelp ? { format, remedy, fitsAllRows: false } : undefined
   }
-  // The lines of the first column were read already, so a bad one among them is the reason for the refusal.
+  // `--column` would not help if `import` has already read this column: the refusal is then due to an invalid row.
   if (indices.includes(column ?? -1) || (index === 0 && badLine !== undefined)) return undefined
   const [flag, allowingLine] = [`--column ${Shell.quote(Columns.nameOf(shape, index))}`, suspicion.findLine()]
   const labels = Columns.listLabels(shape, indices)
@@ -165,13 +168,13 @@ const wordsOf = (text: string): Cells =>
 /** The adviser for columns between spaces. It splits lines as awk will, which knows no quotes and no allow rules. */
 export const makeWordAdviser = (): Adviser => {
   const [actionOf, columns, suspicion] = [Actions.makeReader(), new AddressColumns(), new AllowSuspicion()]
-  /** By column: a line without an address, of which the command would print something all the same. */
+  /** By column, a line that has no address, but whose cell the awk command would print anyway. */
   const badLines = new Map<number, number>()
   const addressCounts = new Set<number>()
   let otherCount = 0
 
   const add = (line: Line): void => {
-    // Without real columns, a further address may be a further entry.
+    // If lines differ in their number of addresses, one column may miss entries, so there will be no advice.
     if (addressCounts.size > 1) return
     const [cells, action] = [wordsOf(line.raw), actionOf(line)]
     const indices = cells.flatMap((cell, index) => (isAddress(cell) ? index : []))

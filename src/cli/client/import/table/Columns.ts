@@ -37,8 +37,9 @@ export const describeUnknown = ({ firstRow, header }: Shape, name: string): stri
 }
 
 /**
- * The index of a column, or why the name means none. Digits are a number, unless they are a heading and too high for a
- * number, as `2026` is. A number may be beyond `shape.width`, since later rows may be wider.
+ * Resolves a name to the index of its column, or fails with a message. Digits mean a column number, even beyond
+ * `shape.width`, since later rows may be wider. But digits beyond that width that match a heading, such as `2026`, mean
+ * that heading.
  */
 export const find = (shape: Shape, name: string): Result.Result<number, string> => {
   const number = isNumber(name) ? Number(name) : 0
@@ -56,7 +57,7 @@ const uniqueHeadingOf = (shape: Shape, index: number): string | undefined => {
   return heading !== "" && Result.getOrUndefined(find(shape, heading)) === index ? heading : undefined
 }
 
-/** What a sentence calls a column: `"Blocked"`, or `2`. */
+/** The label of a column in a message: its quoted heading, such as `"Blocked"`, or else its number. */
 export const labelOf = (shape: Shape, index: number): string => {
   const heading = uniqueHeadingOf(shape, index)
   return heading === undefined ? `${index + 1}` : show(heading)
@@ -64,10 +65,10 @@ export const labelOf = (shape: Shape, index: number): string => {
 
 /** Lists the first few of these columns, and counts the rest. */
 export const listLabels = (shape: Shape, indices: ReadonlyArray<number>): string =>
-  // A label takes a search of the header, so those that are not shown get none.
+  // `labelOf` searches the whole header, so call it only for the columns that are printed.
   Words.shortList(indices.map((index, at) => (at < Words.maxListed ? labelOf(shape, index) : "")))
 
-/** What a flag calls a column: its heading if a command line can carry that, and otherwise its number. */
+/** The name of a column in a suggested flag: its heading if that can be pasted into a shell, or else its number. */
 export const nameOf = (shape: Shape, index: number): string => {
   const heading = uniqueHeadingOf(shape, index)
   return heading !== undefined && isPasteable(heading) && !/^-|=/.test(heading) ? heading : `${index + 1}`

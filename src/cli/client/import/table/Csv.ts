@@ -17,7 +17,7 @@ export type Cells = ReadonlyArray<string>
 export interface Row {
   readonly firstLine: number
   readonly lastLine: number
-  /** As it is written. */
+  /** The text of the row, with its quotes and separators. */
   readonly raw: string
   readonly cells: Cells
 }

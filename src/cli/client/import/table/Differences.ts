@@ -15,7 +15,7 @@ import * as Columns from "./Columns.ts"
 import type { Cells } from "./Csv.ts"
 import type { Shape } from "./Shape.ts"
 
-/** A column with more different values has remarks or data, and no choice among a few. */
+/** A column with more distinct values than this is probably free text or data, and not a category to filter by. */
 const maxValues = 5
 
 /** The most columns that a spreadsheet has. Further cells are ignored, so that memory is bounded. */

@@ -1,6 +1,6 @@
 /**
- * Finds the separator and the header of a table from its first lines. The note on columns that differ, the advice and
- * the flags all rely on this, so a column that one of them names is the column that the others mean.
+ * Finds the separator and the header of a table from its first lines. The warnings, the advice, `--column` and
+ * `--where` all use this module, so a column name that a message prints means the same column in a flag.
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
@@ -25,7 +25,7 @@ export interface Shape {
 /** Whether the name of a column is a number rather than a heading. */
 export const isNumber = (name: string): boolean => /^\s*\d+\s*$/.test(name)
 
-/** A heading without the `#` before it, and on one line. A `#` alone is a heading. */
+/** Removes the leading `#` and the quotes of a heading, and collapses its white space. A lone `#` is kept. */
 export const cleanHeading = (cell: string): string =>
   cell
     .trim()
@@ -47,7 +47,10 @@ const commentStart = /^[\s"']*(?:[#;!]|\/\/|sep=)/
 /** If `;` is the separator, a row that begins with it may just have an empty first cell. */
 const isComment = (row: Csv.Row): boolean => commentStart.test(row.raw) && (row.cells[0] !== "" || !hasAddress(row))
 
-/** A row such as `;192.0.2.999;yes` has no address, but is as wide as the table. It is a bad row, and no comment. */
+/**
+ * Whether a leading `;` ends an empty first cell, and does not begin a comment. `;192.0.2.999;yes` has no valid
+ * address, but is as wide as the table, so it must be reported as an invalid row.
+ */
 const lacksFirstCell = ({ separator, width }: Shape, { cells, raw }: Csv.Row): boolean =>
   separator === ";" && cells.length === width && /^;\S/.test(raw)
 
@@ -62,7 +65,10 @@ const bestOf = <A>(items: ReadonlyArray<A>, rankOf: (item: A) => ReadonlyArray<n
 const countNames = (row: Csv.Row | undefined, names: ReadonlyArray<string>): number =>
   names.filter((name) => row?.cells.some((cell) => isSameHeading(name, cell))).length
 
-/** A heading has a letter before any digit, unlike a date or a count, and is no value of its column in `data`. */
+/**
+ * Counts the cells that look like headings. Such a cell has a letter before any digit, unlike a date or a count. It
+ * does not look like an address, and does not occur in the same column of `data`.
+ */
 const countHeadings = ({ cells }: Csv.Row, data: ReadonlyArray<Csv.Row> = []): number =>
   cells.filter(
     (cell, index) =>
@@ -75,7 +81,7 @@ const hasIp = (row: Csv.Row | undefined): boolean =>
 /** Whether each comma of a row, if it has any, is followed by a space. */
 const hasSpacedCommas = ({ raw }: Csv.Row): boolean => !/,(?! )/.test(raw)
 
-/** Where and how a row has its first address. A title differs in this from the rows of its table. */
+/** A signature of the row's first address, such as its column. A title's signature differs from those of the data. */
 const addressFormOf = ({ cells }: Csv.Row): string => {
   const index = cells.findIndex(beginsWithAddress)
   return [index, cells[index]?.includes("@"), cells[index]?.includes(" "), cells.length > 1].join()
@@ -153,7 +159,7 @@ const findHeader = (
   )
 }
 
-/** The size of the sample. Comments and blank lines are no content, because a list may begin with a licence. */
+/** The limits of the sample. `contentLines` skips comments and blank lines, since a long licence may come first. */
 const maxSample = { contentLines: 200, lines: 2000, chars: 2 * Lines.maxLineLength }
 
 const readSample = (source: Source): Effect.Effect<ReadonlyArray<string>, Process.UsageError> =>
@@ -168,7 +174,10 @@ const readSample = (source: Source): Effect.Effect<ReadonlyArray<string>, Proces
     )
   })
 
-/** From an unclosed quote on, each line is a row, so that the right separator does not lose because of the quote. */
+/**
+ * Splits the sample into rows. After an unclosed quote, it goes on line by line. Otherwise the right separator would
+ * yield few rows, and `detect` might prefer a wrong separator.
+ */
 const splitSample = Effect.fnUntraced(function* (lines: ReadonlyArray<string>, separator: string) {
   const rows = yield* Csv.read(Stream.make(lines.join("\n")), separator).pipe(
     Stream.ignore,
@@ -211,7 +220,7 @@ export const detect = Effect.fnUntraced(function* (
   return (bestOf([comma, ...(yield* Effect.forEach(others, tryOut))], ({ rank }) => rank) ?? comma).shape
 })
 
-/** All rows of a table, also those that are no data. */
+/** All rows of a table, including titles, the header, comments and empty rows. */
 export const readRows = (
   source: Source,
   { separator }: Shape

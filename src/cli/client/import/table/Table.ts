@@ -19,7 +19,7 @@ import { Differences } from "./Differences.ts"
 import * as Shape from "./Shape.ts"
 import * as Where from "./Where.ts"
 
-/** What the user says about a table. */
+/** The values of `--column` and `--where`. */
 export interface Query {
   /** The name of the column with the addresses. Without it, a row is read like a line of a list. */
   readonly column: string | undefined
@@ -90,7 +90,10 @@ const readAddresses = ({ column, shape }: Table, layout: Layout.Layout, row: Row
   return outcome ?? Result.fail(`has no address in column ${Columns.labelOf(shape, column ?? 0)}`)
 }
 
-/** With `--column`, only the words that allow and deny are left to detect. With `--where`, only the format is. */
+/**
+ * Detects what the flags leave open. `--column` says where the addresses are, so the format is not detected. `--where`
+ * chooses the rows, so allow rules are not detected.
+ */
 const detectLayout = Effect.fnUntraced(function* ({ allRows, column, conditions, shape }: Table) {
   if (column !== undefined && conditions.length > 0) return Layout.plain
   const toLine = (row: Row) => (column === undefined ? asLine(row) : withAddressFirst(row, column, shape.separator))
@@ -120,7 +123,10 @@ const warnOfSkipped = ({ column = 0, conditions, names, shape }: Table, row: Row
   return ListLines.leaveOut([], [cell], firstLine < headerLine ? "is above the header" : "is in a comment")
 }
 
-/** A stray quote and a later one, as in `rack 19"`, are valid CSV, and make one cell of the rows between them. */
+/**
+ * Warns of rows that have become part of a quoted cell. If a stray quote opens a cell, and a later quote such as that
+ * in `rack 19"` closes it, the file is still valid CSV.
+ */
 const warnOfSwallowed = ({ column = 0, shape }: Table, row: Row): ListLines.Outcome | undefined => {
   if (row.lastLine === row.firstLine || shape.width === 1 || row.cells[column]?.includes("\n")) return undefined
   const lines = row.raw.split("\n").map((line) => splitLine(line, shape.separator))
@@ -168,7 +174,7 @@ export const open = Effect.fnUntraced(function* (
 ): Effect.fn.Return<List, Process.UsageError> {
   const names = [query.column ?? [], query.conditions.map(({ name }) => name)].flat()
   const shape = yield* Shape.detect(source, names)
-  // An error page is refused as such, whatever columns it lacks.
+  // The line reader refuses an HTML page as HTML, which helps more than an error about a missing column.
   if (Layout.beginsHtml(shape.firstRow?.raw.trim() ?? "")) return yield* LineList.open(source)
   const allRows = Shape.readRows(source, shape)
   const column = query.column === undefined ? undefined : yield* locate(shape, allRows, "--column", query.column)

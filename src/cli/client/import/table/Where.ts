@@ -35,7 +35,7 @@ export const parse = (text: string): Effect.Effect<Condition, Process.UsageError
   )
 }
 
-/** A cell that a short row lacks is empty. */
+/** The cell in lower case, or "" if the row is too short to have it. */
 const valueAt = (cells: Csv.Cells, index: number): string => (cells[index] ?? "").toLowerCase()
 
 /** Whether a row meets all conditions. */
