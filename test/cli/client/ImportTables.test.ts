@@ -255,6 +255,7 @@ describe("--column and --where", () => {
     ["a cell may have a range, or lines", 'a,@0 - @3\nb,"@8\n@9"', "--column 2", "@0/30 @8 @9"],
     ["other columns of addresses are ignored", "From,To\n@1,@2\n@3,@4", "--column To", "@2 @4"],
     ["a heading may look like a domain", "id,source.ip\n1,@1\n2,@2", "--column source.ip", "@1 @2"],
+    ["a title may contain a heading", "Host,corp.example\nHost,#\na.example,1", "--column Host", "a.example"],
     ["a heading may be a high number", "IP,2026\n@1,x\n@2,y", "--where 2026=x", "@1"],
     ["# makes a low number a heading", "IP,3,2\n@1,x,y\n@2,y,x", "--where #2=x", "@2"],
     ["a row may begin with a no-break space", "IP,Do\n\u00A0@1,x\n\u3000# @2,x", "--where Do=x", "@1"],

@@ -136,10 +136,17 @@ const findHeader = (
       (cell, index) => !beginsWithAddress(cell) || beginsWithAddress(row.cells[index] ?? "")
     ) &&
     (rows.some(looksLikeHeader) || countHeadings(row, data.slice(1)) === 0)
+  // A title such as `Domain,corp.example` may have the user's name too. The true header then follows it.
+  const isTitle = (row: Csv.Row): boolean =>
+    rows
+      .filter(({ firstLine }) => firstLine > row.firstLine && firstLine <= (second?.firstLine ?? Infinity))
+      .some((next) => countNames(next, names) > 0 && (!hasAddress(next) || next.cells.length > row.cells.length))
   const mayBeNamed = (row: Csv.Row): boolean =>
     isAbove(row) ||
     !hasAddress(row) ||
-    (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress) || !isClearlyData(row)))
+    (row === first &&
+      !hasIp(row) &&
+      (hasIp(second) || names.some(beginsWithAddress) || !(isClearlyData(row) || isTitle(row))))
   // A title may have another width than the table, the commas of a sentence, or empty rows below it.
   const countTitleSigns = (row: Csv.Row): number =>
     first === undefined
