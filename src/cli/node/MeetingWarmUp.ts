@@ -30,7 +30,7 @@ const names = Array.from({ length: 25 }, (_, index) => `n${index}`)
 const scripts = (meeting: number) =>
   [
     [
-      // With a single host, the throwaway node might be that host.
+      // With a single host, the throwaway node might be that host, and would then not act as a guest.
       { type: "configure", hosts: 2 },
       { type: "gossip", messages: [1], meeting, wait: 0, needed: 1, ago: 1, count: 0, sum: 0 },
       { type: "broadcast", message: 2 },

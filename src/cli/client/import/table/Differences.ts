@@ -95,7 +95,7 @@ export class Differences {
 
   /** The lines of the note. There are none if no column differs. */
   describe(): ReadonlyArray<string> {
-    // A choice between two values is the most likely to be one between blocking and allowing.
+    // Fewest values first: a column with only two is the most likely to say whether a row blocks or allows.
     const differing = this.#findDiffering().toSorted((a, b) => a.values.length - b.values.length)
     const lines = differing.slice(0, maxDescribedColumns).map((column) => this.#describeColumn(column))
     const others = differing.slice(maxDescribedColumns).map(({ index }) => index)

@@ -136,7 +136,7 @@ const findHeader = (
       (cell, index) => !beginsWithAddress(cell) || beginsWithAddress(row.cells[index] ?? "")
     ) &&
     (rows.some(looksLikeHeader) || countHeadings(row, data.slice(1)) === 0)
-  // A title such as `Domain,corp.example` may have the user's name too. The true header then follows it.
+  // A title such as `Domain,corp.example` may contain a heading that the user gave. The true header then follows it.
   const isTitle = (row: Csv.Row): boolean =>
     rows
       .filter(({ firstLine }) => firstLine > row.firstLine && firstLine <= (second?.firstLine ?? Infinity))
