@@ -1,8 +1,9 @@
 /**
  * Announcements that last as long as their scopes.
  *
- * A node announces one value for a key, but several callers may hold it, as while a service restarts. The latest shows.
- * When that one lets go, the one before is announced again, so the key stays for as long as any of them holds it.
+ * A node announces one value for a key, but several callers may announce the same key, for example while a service
+ * restarts. The key has the value of the latest caller. When that caller's scope closes, the previous caller's value is
+ * announced again. So the key exists for as long as any caller holds it.
  */
 import * as Effect from "effect/Effect"
 import type * as Scope from "effect/Scope"
@@ -25,13 +26,13 @@ interface Holder<E> extends Claim<E> {
 export interface Announcer<E> {
   /** Announces a key until the scope closes, and returns its first version. */
   readonly hold: (key: string, claim: Claim<E>) => Effect.Effect<string, E, Scope.Scope>
-  /** Withdraws a key whoever holds it, and tells each holder the reason. */
+  /** Withdraws a key regardless of who holds it, and calls each holder's `onLost` with the reason. */
   readonly end: (key: string, reason: E) => Effect.Effect<void, E>
 }
 
-/** Makes the announcer of a node. Given a version, `withdraw` must do nothing if that has been replaced. */
+/** Makes the announcer of a node. Given a version, `withdraw` must do nothing if that version has been replaced. */
 export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effect<unknown, E>): Announcer<E> => {
-  /** By key, the latest last. */
+  /** The holders of each key, oldest first. */
   const stacks = new Map<string, Array<Holder<E>>>()
   const mutex = Semaphore.makeUnsafe(1)
 
@@ -43,7 +44,7 @@ export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effe
     return holder
   })
 
-  /** Announces the latest value that the node accepts, and drops the holders of those that it refuses. */
+  /** Announces the value of the latest holder. If the node refuses it, drops that holder and tries the previous one. */
   const announceLatest = Effect.fnUntraced(function* (stack: Array<Holder<E>>) {
     for (let holder = stack.pop(); holder !== undefined; holder = stack.pop()) {
       const again = yield* Effect.result(holder.announce)
@@ -62,7 +63,7 @@ export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effe
     if (index === -1) return
     stack.splice(index, 1)
     if (index < stack.length) return
-    // First the successor, so that watchers see no gap.
+    // Overwrite the value without withdrawing it first, so that watchers never see the key disappear in between.
     yield* announceLatest(stack)
     if (stack.length > 0) return
     stacks.delete(key)
@@ -79,7 +80,7 @@ export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effe
   return {
     hold: (key, claim) =>
       Effect.acquireRelease(mutex.withPermit(acquire(key, claim)), (holder) =>
-        // It is interrupted if the node has ended, and then the key has gone with it.
+        // The release is interrupted if the node has stopped. That is harmless: its announcements have ended with it.
         Effect.exit(mutex.withPermit(release(key, holder)))
       ).pipe(Effect.map(({ version }) => version)),
     end: (key, reason) => mutex.withPermit(end(key, reason))

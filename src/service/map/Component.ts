@@ -1,8 +1,8 @@
 /**
  * The replicated map as a component: one pure step on one state.
  *
- * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or
- * publishing, meetings, repair and acknowledgements from there, and adds what its deltas mean.
+ * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. That protocol provides
+ * forwarding or publishing, gossip rounds, repair and acknowledgements. The map defines only what its deltas mean.
  */
 import type { Configure } from "../../node/gossip/Messages.ts"
 import { mapName } from "../../node/api/Replicas.ts"
@@ -27,13 +27,13 @@ import * as Writes from "./Writes.ts"
 
 type Env = Component.Env
 
-/** A delta takes several times as long to merge as a value of the set. */
+/** Caps the deltas per message, because a delta takes several times as long to merge as a value of the set. */
 const bound = (settings: SettingsShape): SettingsShape => ({
   ...settings,
   message_values: Math.min(settings.message_values, batchSize)
 })
 
-/** `configure`. At a node with the set, that answers it. */
+/** Handles `configure`. If the node also runs the set, the client gets the set's reply, and this reply is dropped. */
 const onConfigure = (state: State, message: typeof Configure.Type, env: Env): Step => {
   if (!state.gossip.options.isConfigurable)
     return [state, [reply({ type: "error", ...Protocol.configureRefusal, kind: "invalid" })]]
@@ -59,7 +59,7 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
     gossip_announced_ask: () => Own.onAsk(state, received.from),
     gossip_map: ({ message }) => {
       const merged = lift(state, Protocol.onMessage(state.gossip, message, received.from, env))
-      // A small repair is complete in the step of its last page.
+      // Apply a pull's removals right after its last page, so that a small repair need not wait for a tick.
       return message.type === "gossip_page"
         ? andThen(merged, (next) => [Upkeep.applyPendingRemovals(next), []])
         : merged
@@ -89,7 +89,7 @@ const handle = (state: State, input: Component.Input<Request>, env: Env): Step =
   }
 }
 
-/** The first step of a process goes on from the uptime that the last one has stored. */
+/** Runs at the first step of a process: picks its id, and resumes the uptime that the previous process has stored. */
 const start = (state: State, env: Env): State =>
   Own.markSent({
     ...state,
@@ -105,7 +105,10 @@ const advanceClocks = (before: State, env: Env): State => {
   return update(state, { gossip: Gossip.update(gossip, { store }) })
 }
 
-/** Takes a transition among the nodes that have a map, and then sends what need not wait any longer. */
+/**
+ * Runs a transition with a membership list of only the nodes that have a map. Then it sends the gossip and the replies
+ * to long polls that are due.
+ */
 const runStep = (before: State, cluster: Env, transition: (state: State, env: Env) => Step, isTick = false): Step =>
   withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) =>
@@ -116,7 +119,7 @@ const runStep = (before: State, cluster: Env, transition: (state: State, env: En
 
 /** When the map wants its next tick, in ms of `Env.now`. */
 const due = (state: State, awakeMs: number): number | undefined => {
-  // Countdowns from the journal run from the first step on.
+  // Tick at once, because the TTL timers that were restored from the journal only resume with the first step.
   if (state.process === undefined) return awakeMs
   const dueMs = Math.min(
     Protocol.dueMs(state.gossip, awakeMs),

@@ -1,5 +1,5 @@
 /**
- * The messages of the map: those of clients, those of the gossip protocol in an envelope of the map's own, and
+ * The messages of the map: clients' requests and their replies, gossip messages wrapped in `gossip_map`, and
  * announcements.
  */
 import * as Schema from "effect/Schema"
@@ -12,7 +12,7 @@ import * as Message from "../../node/protocol/Message.ts"
 import { Value } from "../../node/protocol/Value.ts"
 import { maxTtlMs } from "./data/Deltas.ts"
 
-/** What a request may have at most. A value may also be no larger than one message of the transport. */
+/** The limits of a request. In addition, a value must fit into one message of the transport. */
 export const limits = {
   keyBytes: 1024,
   valueDepth: 512,
@@ -21,11 +21,11 @@ export const limits = {
   /** Entries in one page of a list. */
   pageSize: 1000,
   waitMs: 60_000,
-  /** All keys and values that one process announces. They travel in one message. */
+  /** The total size of the keys and values that one process may announce. They must fit into one message. */
   announcedBytes: 64 * 1024
 } as const
 
-/** A key. Half of a surrogate pair would not survive a URL or a command line. */
+/** A key. Lone surrogates are refused, because they cannot be passed in a URL or on a command line. */
 export const Key = Schema.String.check(
   Schema.makeFilter(
     (key) =>
@@ -34,7 +34,7 @@ export const Key = Schema.String.check(
   )
 )
 
-/** The value of a key. It leaves room for the nesting of the messages that carry it. */
+/** The value of a key. Its depth is limited, because the messages that carry it add further levels of nesting. */
 const MapValue = Value.check(
   Schema.makeFilter(
     (value) => nestsWithin(value, limits.valueDepth) || `must be nested at most ${limits.valueDepth} levels deep`
@@ -61,12 +61,12 @@ export const Entry = Schema.Struct({
 /** A key with one of its values. */
 export type Entry = typeof Entry.Type
 
-/** A change of what a key shows. */
+/** A change of a key as readers see it: the key has a new value, was removed, or has expired. */
 export const Change = Schema.Union([
   Schema.Struct({ type: Schema.tag("put"), ...Entry.fields }),
   Schema.Struct({ type: Schema.Literals(["remove", "expire"]), key: Schema.String })
 ])
-/** A change of what a key shows. */
+/** A change of a key as readers see it. */
 export type Change = typeof Change.Type
 
 /** Sets a key. */
@@ -76,12 +76,12 @@ export const Put = Message.body("map_put", {
   ttl_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.ttlMs }))),
   replaces
 })
-/** The node has the write, on disk if it has one. */
+/** The node has stored the write (on disk, if it has a journal). */
 export const PutOk = Message.body("map_put_ok", { version: Schema.String })
 
 /** Removes the versions of a key that the node holds or the request names. */
 export const Remove = Message.body("map_remove", { key: Key, replaces })
-/** The node has the removal, on disk if it has one. */
+/** The node has stored the removal (on disk, if it has a journal). */
 export const RemoveOk = Message.body("map_remove_ok", {})
 
 /** Removes a page of the keys with a prefix, each as `map_remove` does. Nodes before 0.5.0 do not know it. */
@@ -90,9 +90,9 @@ export const RemovePrefix = Message.body("map_remove_prefix", {
   /** The page begins after this key. */
   after: Schema.optionalKey(Schema.String)
 })
-/** The node has these removals, on disk if it has one. */
+/** The node has stored these removals (on disk, if it has a journal). */
 export const RemovePrefixOk = Message.body("map_remove_prefix_ok", {
-  /** Those that showed a value that was put. */
+  /** The removed keys. Keys that were only announced, or had expired, are not listed. */
   keys: Schema.Array(Schema.String),
   /** The `after` of the next page; absent in the last one. */
   next: Schema.optionalKey(Schema.String)
@@ -103,21 +103,22 @@ export const Announce = Message.body("map_announce", { key: Key, value: MapValue
 /** The node has the announcement. */
 export const AnnounceOk = Message.body("map_announce_ok", { version: Schema.String })
 
-/** Ends the node's announcement of a key; with a `version`, only if it is still that one. */
+/** Ends the node's announcement of a key. With `version`, it does so only if the announcement has that version. */
 export const Withdraw = Message.body("map_withdraw", { key: Key, version: Schema.optionalKey(Schema.String) })
-/** The node does not announce that any more. */
+/** The node no longer announces the key, or the given version of it. */
 export const WithdrawOk = Message.body("map_withdraw_ok", {})
 
 /** What every reply to a read has. Nodes before 0.4.0 send neither field. */
 const readFields = {
-  /** Whether the node has caught up with its cluster, and has not lost all its peers since. */
+  /** Whether the node is up to date with its cluster. If false, the reply may be stale. */
   current: Schema.optionalKey(Schema.Boolean),
   /** The keys whose entries are left out, because no message can carry their values. */
   too_large: Schema.optionalKey(Schema.Array(Schema.String))
 }
 
 /**
- * Whether a node in its initial sync should answer with what it holds. A writer asks so for the versions to replace.
+ * Whether a node in its initial sync should answer from its incomplete data instead of refusing the read. A client sets
+ * this before a write, to learn which versions the write must replace.
  */
 const partial = Schema.optionalKey(Schema.Boolean)
 
@@ -125,11 +126,14 @@ const partial = Schema.optionalKey(Schema.Boolean)
 export const Get = Message.body("map_get", { key: Key, partial })
 /** What the node has for a key. */
 export const GetOk = Message.body("map_get_ok", {
-  /** What it shows; null if nothing. */
+  /** The winning version of the key; null if there is none, or if its value is too large for a message. */
   entry: Schema.NullOr(Entry),
   /** The concurrent values, as many as fit into the message. */
   conflicts: Schema.Array(Entry),
-  /** All replicated versions that it holds, hidden ones included: what a write elsewhere should name in `replaces`. */
+  /**
+   * The ids of the key's versions at this node, including expired and masked versions, but no announcements. A write at
+   * another node should pass them in `replaces`.
+   */
   versions: Schema.Array(Schema.String),
   /** How many concurrent values did not fit. */
   omitted: Schema.optionalKey(Schema.Natural),
@@ -149,7 +153,7 @@ export const ListOk = Message.body("map_list_ok", {
   entries: Schema.Array(Entry),
   /** The `after` of the next page; absent in the last one. */
   next: Schema.optionalKey(Schema.String),
-  /** From where `map_watch` tells what has changed since this page. */
+  /** Pass this to `map_watch` to get the changes since this page was read. */
   cursor: Schema.String,
   ...readFields
 })
@@ -158,24 +162,30 @@ export const ListOk = Message.body("map_list_ok", {
 export const Watch = Message.body("map_watch", {
   prefix: Schema.optionalKey(Schema.String),
   cursor: Schema.String,
-  /** The `current` of the last reply. The poll ends as soon as that is no longer so. Default: what it is now. */
+  /**
+   * The `current` of the last reply that the client got. The poll is answered as soon as the node's `current` differs
+   * from it. Default: the node's `current` when the request arrives.
+   */
   current: Schema.optionalKey(Schema.Boolean),
   wait_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.waitMs })))
 })
 /** Changes, oldest first. */
 export const WatchOk = Message.body("map_watch_ok", {
   changes: Schema.Array(Change),
-  /** From where to go on. Null if the cursor was too old or of another process: list the keys again. */
+  /**
+   * The cursor for the next poll. Null if the request's cursor was too old or came from another process. The client
+   * must then list the keys again.
+   */
   cursor: Schema.NullOr(Schema.String),
   ...readFields
 })
 
-/** The same as a node sends it: the stored texts of the values go into it as they are. */
+/** {@link WatchOk} as a node sends it. `changes` is already JSON text, so that stored values need not be parsed. */
 const PrintedWatchOk = Schema.Struct({ ...WatchOk.fields, changes: Schema.instanceOf(Printed) })
 
 /**
- * The keys that a process announces: after a change, and when a peer has asked. Without `entries` it is the heartbeat
- * of a lease.
+ * The keys that a process announces. It sends them after each change, and when a peer asks. Without `entries`, the
+ * message is a heartbeat that renews the lease on those keys.
  */
 export const Announced = Message.body("gossip_announced", {
   process: Schema.String.check(Schema.isMaxLength(32)),

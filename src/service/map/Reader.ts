@@ -1,6 +1,6 @@
 /**
- * Reads the map of this node as it is stored, for those in this process who copy or print it. It shows nothing before
- * it is on disk.
+ * Gives code in this process direct access to the stored map, without copying values. A read waits for the journal, so
+ * that it never returns a write that has not been committed.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
@@ -18,20 +18,20 @@ import { type State, tableOf, timeOf } from "./State.ts"
 import * as Watchers from "./Watchers.ts"
 import { awaitSyncedOrStalled } from "../../node/runtime/transport/AvailabilityNow.ts"
 
-/** Both wait until the node is awake. */
+/** Reads of the local map. `snapshot` and `follow` both wait until the node has started. */
 export interface Reader {
   readonly snapshot: Effect.Effect<Views.Snapshot>
-  /** The map as it is, and then whenever a key with a prefix has changed. */
+  /** Emits the map as it is now, and again whenever a key with the prefix changes. */
   readonly follow: (prefix: string) => Stream.Stream<Watchers.Advance>
 }
 
-/** Makes a reader for the node that this is a part of. */
+/** Makes a reader of the local node's map. */
 export const make = Effect.gen(function* () {
   const [self, node, journal, clock] = [yield* Self, yield* NodeState, yield* Journal, yield* Clock.Clock]
   let nowMs: (() => number) | undefined
   const started = Effect.map(running(self, "a read of the map"), (found) => (nowMs = found.nowMs))
 
-  /** The map at this moment, which may be long after its last step. */
+  /** The map with its uptime advanced to now, because keys may have expired since its last step. */
   const getSnapshot = (): Views.Snapshot => {
     const state = Slices.get<State | undefined>(Ref.getUnsafe(node).slices, { name: mapName, initial: undefined })
     if (state === undefined) return emptyTable

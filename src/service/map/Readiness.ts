@@ -1,5 +1,5 @@
 /**
- * Whether the map has caught up: with its deltas, with the removals among them, and with its peers' announcements.
+ * Whether the map has caught up: it has its peers' deltas and announcements, and has no pending removals.
  */
 import { assess } from "../../node/gossip/transitions/Assessment.ts"
 import * as Readiness from "../../node/runtime/transport/Readiness.ts"
@@ -8,7 +8,10 @@ import { type State, tableOf } from "./State.ts"
 
 const applyingRemovals = Readiness.catchingUp("applying removals")
 
-/** The readiness that the map would have if another node did better. */
+/**
+ * The map's readiness, on the assumption that an up-to-date peer is available. If there is no such peer,
+ * Availability.ts may keep the node ready although it is behind.
+ */
 export const readinessOf = (state: State): Readiness.Readiness => {
   const own = Readiness.worse(assess(state.gossip), OfPeers.assess(state))
   return tableOf(state).hasPendingRemovals ? Readiness.worse(own, applyingRemovals) : own

@@ -18,7 +18,7 @@ import { type Get, limits, type List, reply, type Sent, type Watch } from "./Mes
 import { isCurrent } from "./Readiness.ts"
 import { type State, type Step, tableOf, timeOf, update } from "./State.ts"
 
-/** A page ends after this many keys, even if none of them shows anything. */
+/** Bounds the work for a page of a list when most of the scanned keys are expired or masked, and yield no entry. */
 export const maxScannedKeys = 20_000
 
 /** Collects the entries or changes of one reply. */
@@ -36,11 +36,11 @@ class Page<A extends { readonly key: string }> {
   }
 
   /**
-   * Adds an element, or only its key if no message can carry it. Returns false if the page is full; an empty one never
-   * is.
+   * Adds an element, or only its key if no message can carry it. Returns false if the page is full; the first element
+   * is always accepted.
    */
   add(element: A, elementBytes = Admission.wireBytesOf(this.#state.gossip, printCompact(element))): boolean {
-    // The key may be repeated as the page's `next`.
+    // Count the key a second time, because the reply may repeat it as `next`.
     const keyBytes = byteLength(JSON.stringify(element.key))
     const bytes = elementBytes + keyBytes + 2
     const isTooLarge = bytes > this.#maxElementBytes
@@ -51,7 +51,10 @@ class Page<A extends { readonly key: string }> {
     return true
   }
 
-  /** Names the keys that exist, but whose values cannot reach this node, as far as there is room. */
+  /**
+   * Adds to `too_large` the keys that a peer has, but whose values are too large to be sent to this node. It adds as
+   * many as fit into the reply.
+   */
   addUnreachable(matches: (key: string) => boolean): void {
     const table = tableOf(this.#state)
     for (const key of tooLargeLabels(this.#state.gossip)) {
@@ -69,15 +72,18 @@ class Page<A extends { readonly key: string }> {
 
 const cursorOf = ({ process }: State, next: number): string => `${process?.id}-${next}`
 
-/** The process that a cursor is of, and the number of its next change; undefined if the text is no cursor. */
+/** The process that issued a cursor, and the cursor's position in the change log; undefined if it is malformed. */
 export const parseCursor = (cursor: string): { readonly process: string; readonly next: number } | undefined => {
   const [, process, digits] = /^(\w+)-(\d{1,15})$/.exec(cursor) ?? []
   return process === undefined ? undefined : { process, next: Number(digits) }
 }
 
 /**
- * Whether a reply may say that a key is absent. The commands before 0.7.0, whose sender is `cli`, do not say `partial`.
- * They ask every node before a write, and fail if one refuses. An address over NATS is a sender and its inbox.
+ * Whether a reply may report a key as not found. During the initial sync, it may only if the request sets `partial`.
+ *
+ * For requests from the CLI, `partial` defaults to true. Before 0.7.0 the CLI does not send that field, reads from
+ * every node before a write, and fails if any node refuses. Over NATS, `from` is the sender's name, a space and its
+ * inbox.
  */
 const mayDeny = ({ gossip }: State, partial: boolean | undefined, { from }: Header): boolean =>
   gossip.initialSync.isDone || (partial ?? from.startsWith("cli "))
@@ -116,7 +122,7 @@ export const onList = (state: State, list: typeof List.Type, request: Header): S
   if (after === undefined) page.addUnreachable((key) => key.startsWith(prefix))
   let [next, scanned] = ["", 0]
   for (const [key, entry] of Views.scan(table, prefix, after)) {
-    // Only a key with an entry is sure to have room as the page's `next`.
+    // `next` should be the key of an entry, because `page.add` has reserved space in the reply only for those keys.
     const isFull = entry === undefined ? scanned >= maxScannedKeys : page.elements.length === limit || !page.add(entry)
     if (isFull) return [state, [reply({ ...body, next, ...page.fields })]]
     if (entry !== undefined || page.elements.length === 0) next = key
@@ -147,7 +153,7 @@ const replyWith = (state: State, page: Page<ChangeLog.Change>, bytes: number, ne
 
 const noChanges = (state: State, next: number | undefined): Polled => replyWith(state, new Page(state), 0, next)
 
-/** The changes of the keys with a prefix, from a number on. */
+/** The changes of the keys with a prefix, starting at position `from` of the change log. */
 const poll = (state: State, from: number, prefix: string): Polled => {
   const { keys, uptimeMs } = tableOf(state)
   const logged = keys.changes.since(from)
@@ -165,7 +171,7 @@ const poll = (state: State, from: number, prefix: string): Polled => {
   return replyWith(state, page, bytes, next)
 }
 
-/** `map_watch`. If it may wait, it is answered by {@link answerDue}. */
+/** Handles `map_watch`. A poll that is allowed to wait is queued, and {@link answerDue} answers it. */
 export const onWatch = (
   state: State,
   { current = isCurrent(state), cursor, prefix = "", wait_ms = 0 }: typeof Watch.Type,
@@ -176,7 +182,7 @@ export const onWatch = (
   if (from === undefined || from.process !== state.process?.id)
     return [state, [reply(noChanges(state, undefined).body)]]
   const isFull = state.pendingPolls.length + state.idlePolls.polls.length >= LongPolls.maxWaiting
-  // No key has a longer prefix, and each poll that waits keeps its own in memory.
+  // A prefix that is longer than any key can never match. Answer at once, rather than keep that prefix in memory.
   if (isFull || prefix.length > limits.keyBytes) return [state, [reply(poll(state, from.next, prefix).body)]]
   const deadlineMs = LongPolls.deadlineOf(request, wait_ms, env)
   const watcher = { request, prefix, next: from.next, current, deadlineMs, notBeforeMs: -Infinity }
@@ -184,13 +190,13 @@ export const onWatch = (
 }
 
 /**
- * Whether a poll ends whatever its prefix: the node is shutting down, or `current`, which its client has last heard, is
- * no longer true.
+ * Whether a poll must be answered even if none of its keys has changed: the node is shutting down, or its `current`
+ * differs from the `current` that the client last saw.
  */
 const endsAll = (state: State, current: boolean): boolean =>
   current !== isCurrent(state) || state.gossip.delivery.drain !== undefined
 
-/** Whether polls have been checked against the node as it is. */
+/** Whether a poll at position `next` has nothing to report: it is at the end of the log, and need not end early. */
 const isChecked = (state: State, next: number, current: boolean): boolean =>
   next === tableOf(state).keys.changes.next && !endsAll(state, current)
 
@@ -198,7 +204,7 @@ const isChecked = (state: State, next: number, current: boolean): boolean =>
 export const dueMs = (state: State): number => {
   const { deadlineMs, next, polls } = state.idlePolls
   const nowMs = timeOf(state, tableOf(state).uptimeMs)
-  // The idle polls all agree on whether the node is current.
+  // All idle polls have the same `current`, so it is enough to check the first.
   const idleMs = polls[0] === undefined || isChecked(state, next, polls[0].current) ? deadlineMs : nowMs
   return LongPolls.resumeMs(state.pendingPolls) ?? (state.pendingPolls.length > 0 ? Math.min(nowMs, idleMs) : idleMs)
 }
@@ -210,7 +216,7 @@ export const answerDue = (state: State, nowMs: number, isTick = true): Step => {
   const [first] = state.idlePolls.polls
   const wakesAll = first !== undefined && endsAll(state, first.current)
   const [idle, woken] = IdlePolls.wake(state.idlePolls, log, wakesAll ? Infinity : nowMs)
-  // Watchers that are level share one body, which is printed once.
+  // Polls with the same position and prefix share one reply body, so that it is serialized only once.
   const shared = new Map<string, Polled>()
   const pollOnce = ({ next, prefix }: IdlePolls.LongPoll): Polled => {
     const polled = shared.get(`${next} ${prefix}`) ?? poll(state, next, prefix)

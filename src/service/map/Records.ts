@@ -1,6 +1,7 @@
 /**
- * The map in the journal. Each record has deltas, and the uptime at which they were written: a countdown goes on from
- * the last of these, so a restart does not renew it. Announced keys, masks and the writer's id are not stored.
+ * The map in the journal. Each record has deltas, and the uptime at which they were written. After a restart, the
+ * uptime resumes from the last record, so TTL timers continue instead of starting again. Announced keys, masks and the
+ * writer's id are not stored.
  */
 import * as Schema from "effect/Schema"
 import type { JournalRecord, Persistence } from "../../node/runtime/parts/Component.ts"
@@ -23,7 +24,10 @@ const recordOf = (state: State, deltas: ReadonlyArray<Value>): JournalRecord => 
   facts: deltas
 })
 
-/** Takes the deltas and not the state, of which a compaction would keep all alive for as long as it lasts. */
+/**
+ * Yields a copy of `record` for each batch. It does not take the state as an argument, because the generator would keep
+ * the whole state in memory until the compaction ends.
+ */
 function* recordsLike(record: JournalRecord, batches: Iterable<ReadonlyArray<Value>>): Iterable<JournalRecord> {
   for (const facts of batches) yield { ...record, facts }
 }

@@ -249,7 +249,7 @@ function* shownEntries(
 
 const isRefused = Schema.is(Messages.Refused)
 
-/** The change log is shared by all watchers, so each gets a copy. */
+/** Copies a change for one watcher, because all watchers share the change log. */
 const copyChange = (change: ChangeLog.Change, { to }: Watchers.Advance): Change =>
   change.type === "put"
     ? { type: "put", ...fromWire(Views.entryOf(change.version, to.snapshot.uptimeMs, Copies.valueOf(change.version))) }
@@ -269,7 +269,7 @@ const decodeRequest = Compiled.decode(Messages.Request)
 
 type Body = { readonly type: string; readonly [field: string]: unknown }
 
-/** Validates a request, and takes over its value. */
+/** Validates a request, and copies its value if the caller could change the original later. */
 const requestOf = (body: Body): Effect.Effect<Messages.Request, MapError> =>
   Effect.suspend((): Effect.Effect<Messages.Request, MapError> => {
     const request = decodeRequest(body)
@@ -280,7 +280,7 @@ const requestOf = (body: Body): Effect.Effect<Messages.Request, MapError> =>
     )
   })
 
-/** A node that shuts down withdraws all its keys anyway. */
+/** Warns that an announcement has ended early, except during a shutdown, which withdraws all keys anyway. */
 const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void> =>
   code === ErrorCode.temporarilyUnavailable
     ? Effect.void
@@ -299,7 +299,7 @@ const make = Effect.gen(function* () {
   const { ask } = yield* Component.register(made)
   const { follow, snapshot } = yield* Reader.make
 
-  /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
+  /** Sends a request to the component as if it came from a client, and returns the `version` of the reply. */
   const submit = (request: Messages.Request): Effect.Effect<string, MapError> =>
     Effect.flatMap(ask(request), (answer) =>
       answer?.type === "error" && isRefused(answer)
@@ -422,7 +422,7 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
   if (prefix === "" && !all)
     return yield* invalid("prefix: is empty, which would remove every key; pass all: true to do that")
   const removeKey = Effect.fnUntraced(function* (entry: Pick<Entry<A>, "key" | "node">) {
-    // An announcement may cover a value that was put.
+    // An announcement may hide a value that was put under the same key. Removing that value counts.
     const entries = entry.node === undefined ? [entry] : yield* map.entries(entry.key)
     yield* map.remove(entry.key)
     return Number(entries.some(({ node }) => node === undefined))

@@ -1,6 +1,6 @@
 /**
- * The state of the map at one node: that of the gossip protocol, whose replica is a Table, and what only the map needs.
- * Times are in ms of `Env.now`.
+ * The state of the map at one node: the state of the gossip protocol, whose replica is a Table, plus the fields that
+ * only the map needs. Times are in ms of `Env.now`.
  */
 import type { MapState } from "../../node/api/Replicas.ts"
 import * as Gossip from "../../node/gossip/State.ts"
@@ -12,11 +12,11 @@ import { asTable, type Table } from "./data/Table.ts"
 import type { Dot, Version } from "./data/Version.ts"
 import { send, type Sent } from "./Messages.ts"
 
-/** What is fixed at the first step of a process. */
+/** The values that are set once, at the first step of a process. */
 export interface Process {
-  /** Random. It is in announcements and in cursors, which mean nothing to the next process. */
+  /** A random id. Announcements and cursors carry it, because they are not valid after a restart. */
   readonly id: string
-  /** When the uptime was 0, had the node never been down. */
+  /** The offset between the two clocks: `Env.now` = `originMs` + uptime. */
   readonly originMs: number
 }
 
@@ -29,9 +29,9 @@ export interface Announcement {
 /** A peer's announcement. */
 export interface PeerAnnouncement extends Announcement {
   readonly owner: NodeId
-  /** When its lease runs out; infinite if the membership carries its revision instead. */
+  /** When its lease expires; infinite if it needs no lease, because the membership protocol tracks its owner. */
   readonly expiresMs: number
-  /** How often its owner was asked in vain since the lease ran out. */
+  /** How many requests the owner has left unanswered since the lease expired. */
   readonly unansweredAsks: number
 }
 
@@ -40,21 +40,21 @@ export interface Announcements {
   readonly own: Announcement
   /** The revision whose entries were last sent to all. */
   readonly sentRevision: number
-  /** That revision in the form in which the membership carries it. */
+  /** `sentRevision`, encoded for the heartbeats of the membership protocol; see `Own.advertise`. */
   readonly revisions: Readonly<Record<string, string>> | undefined
-  /** When entries are sent next, or a heartbeat for leases; infinite if there is nothing to send. */
+  /** When to send the changed entries or the next lease heartbeat; infinite if there is nothing to send. */
   readonly sendMs: number
-  /** By process. */
+  /** The peers' announcements, by process id. */
   readonly ofPeers: ReadonlyMap<string, PeerAnnouncement>
-  /** When the peers are asked again whose entries are missing; infinite if none are. */
+  /** When to ask peers again for entries that this node lacks; infinite if it lacks none. */
   readonly askMs: number
-  /** Since when this node has lacked some; infinite if it has all. */
+  /** Since when this node has lacked entries of some peer; infinite if it lacks none. */
   readonly missingSinceMs: number
-  /** Until when the entries that it has lacked ever since it connected are part of its catch-up. */
+  /** After a connect, the node reports `catching-up` while it fetches its peers' entries, but only until this time. */
   readonly catchUpUntilMs: number
-  /** The silent members' processes whose keys this node shows. The membership carries them with the revision. */
+  /** The process ids of unresponsive members whose keys this node still serves. Peers get them in `revisions`. */
   readonly silent: ReadonlyArray<string>
-  /** The last processes whose announcements have ended here. */
+  /** The ids of the processes whose announcements this node has dropped most recently. */
   readonly ended: ReadonlyArray<string>
   /** Whether entries were dropped for lack of memory. */
   readonly isFull: boolean
@@ -66,20 +66,22 @@ export interface Announcements {
 export interface State extends MapState {
   /** Undefined before the first step. */
   readonly process: Process | undefined
-  /** The members at their last change. */
+  /** The membership list as of its last update, to detect new members. */
   readonly nodes: ReadonlyArray<NodeId>
-  /** The dot of the next write; undefined if that takes a new writer id. */
+  /** The dot (id) of the next write; undefined if that write must pick a new writer id. */
   readonly nextDot: Dot | undefined
-  /** The time of the last step, and how far the wall clock was ahead of it. */
+  /**
+   * The time of the last step, and the wall clock's offset from it, to detect pauses and clock jumps (see Writer.ts).
+   */
   readonly lastStep: { readonly nowMs: number; readonly wallLeadMs: number }
-  /** The uptime that was last written to the journal for its own sake. */
+  /** The uptime at the last checkpoint. Changing it writes a journal record even if there are no new deltas. */
   readonly checkpointMs: number
-  /** No batch of background work begins earlier, so that other inputs get their turn. */
+  /** The earliest time for the next batch of background work. The pause lets the node handle other inputs. */
   readonly nextBatchMs: number
-  /** Expired versions are not removed earlier. */
+  /** The earliest time for the next removal of expired versions. */
   readonly nextReapMs: number
   readonly announcements: Announcements
-  /** The long polls that may have news. */
+  /** The long polls that have yet to be checked against the change log. */
   readonly pendingPolls: ReadonlyArray<IdlePolls.LongPoll>
   readonly idlePolls: IdlePolls.IdlePolls
 }
@@ -87,7 +89,7 @@ export interface State extends MapState {
 /** The next state, and what is to be sent. */
 export type Step = Component.Step<State, Sent>
 
-/** A process that starts with this state of the protocol. */
+/** The initial state of the map, given the initial state of the gossip protocol. */
 export const initial = (gossip: Gossip.State): State => ({
   gossip,
   process: undefined,
@@ -154,7 +156,7 @@ export const update = (state: State, changes: Partial<State>): State => {
 /** The replica. */
 export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)
 
-/** The state with a table that has changed otherwise than by new deltas. */
+/** Replaces the table after a local change that is not gossiped, such as the hiding of expired keys. */
 export const withTable = (state: State, table: Table): State =>
   table === state.gossip.store ? state : update(state, { gossip: Gossip.update(state.gossip, { store: table }) })
 
@@ -162,7 +164,7 @@ export const withTable = (state: State, table: Table): State =>
 export const updateAnnouncements = (state: State, changes: Partial<Announcements>): State =>
   update(state, { announcements: { ...state.announcements, ...changes } })
 
-/** The time at which the node has this uptime. */
+/** Converts an uptime to a time of `Env.now`. */
 export const timeOf = ({ process }: State, uptimeMs: number): number => (process?.originMs ?? 0) + uptimeMs
 
 /** Takes a further step, and keeps the outputs of both. */
@@ -171,7 +173,7 @@ export const andThen = ([state, outputs]: Step, next: (state: State) => Step): S
   return [after, more.length === 0 ? outputs : [...outputs, ...more]]
 }
 
-/** A step of the protocol as one of the map: its messages go into the map's envelope. */
+/** Turns a step of the gossip protocol into a step of the map, by wrapping its messages in `gossip_map`. */
 export const lift = (state: State, [gossip, outputs]: Gossip.Step): Step => {
   const next = gossip === state.gossip ? state : update(state, { gossip })
   if (outputs.length === 0) return [next, []]

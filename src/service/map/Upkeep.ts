@@ -14,21 +14,27 @@ import * as Version from "./data/Version.ts"
 import { lift, type State, type Step, tableOf, timeOf, withTable, update } from "./State.ts"
 
 /**
- * While there are countdowns, the uptime goes into the journal at this interval. A restart renews them by no more than
- * that.
+ * While any key has a TTL, the uptime is written to the journal at this interval. So a crash sets the TTL timers back
+ * by about this much at most.
  */
 const checkpointIntervalMs = 1000
 
-/** Every node hides what has expired. In each such span of the meeting clock, one host removes it for all. */
+/**
+ * Every node hides expired versions from its own readers. In each such interval of the cluster's shared clock, one node
+ * is the coordinator (host), and gossips a delta that removes them at all nodes.
+ */
 const reapIntervalMs = 1000
 
-/** The most that a range takes in a message. */
+/** The maximum size of a range of dots in a message. */
 const rangeBytes = 60
 
-/** How long a mask lasts. A node that has missed a write is repaired well within this time, if it reaches a peer. */
+/**
+ * How long a mask (a local tombstone) lasts. A node that has missed a write is repaired well within this time, if it
+ * reaches a peer.
+ */
 export const maskMs = 5000
 
-/** Of the first elements, those that satisfy a condition, up to a limit. */
+/** The leading elements that satisfy `holds`, at most `limit` of them. */
 const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => boolean): ReadonlyArray<A> => {
   const taken: Array<A> = []
   for (const element of all) {
@@ -41,7 +47,7 @@ const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => bo
 const removalsDueMs = (state: State): number =>
   tableOf(state).hasPendingRemovals && !Pull.isMergingRemovals(state.gossip) ? -Infinity : Infinity
 
-/** Applies a batch of the removals that a pull has brought, once they are all there. */
+/** Applies a batch of the pending removals, unless a pull is still merging further removals. */
 export const applyPendingRemovals = (state: State): State =>
   removalsDueMs(state) === Infinity ? state : withTable(state, tableOf(state).applyPendingRemovals())
 
@@ -53,7 +59,7 @@ const reap = (state: State, env: Env): Step => {
   const table = tableOf(state)
   const spanMs = Math.floor(gossip.clock.timeMs / reapIntervalMs) * reapIntervalMs
   const waiting = update(state, { nextReapMs: env.now + spanMs + reapIntervalMs - gossip.clock.timeMs })
-  // A node without a connection would take turns with peers that it does not reach.
+  // A disconnected node cannot receive a coordinator's removals, so it always acts as the coordinator itself.
   const isHost = gossip.link?.isConnected === false || Hosts.of(env.nodes, spanMs, 1)[0] === env.self
   if (!isHost || gossip.delivery.drain !== undefined) return [waiting, []]
   const limit = Math.min(batchSize, Math.floor(Batches.roomBytes(boundsOf(gossip)) / rangeBytes))
@@ -76,7 +82,7 @@ const hideDueMs = (state: State): number => timeOf(state, tableOf(state).keys.ne
 const checkpointDueMs = (state: State): number =>
   tableOf(state).keys.countdowns.size === 0 ? Infinity : timeOf(state, state.checkpointMs + checkpointIntervalMs)
 
-/** Has the uptime written to the journal, if a countdown depends on it. */
+/** Makes this step write the uptime to the journal, if any key has a TTL. */
 export const checkpoint = (state: State): State =>
   checkpointDueMs(state) === Infinity ? state : update(state, { checkpointMs: tableOf(state).uptimeMs })
 

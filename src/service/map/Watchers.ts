@@ -17,13 +17,16 @@ export interface View {
   readonly current: boolean
 }
 
-/** A move from one view to a later one. A watcher's first has no `from`. */
+/** A move from one view to a later one. A watcher's first advance has no `from`. */
 export interface Advance {
   readonly from: View | undefined
   readonly to: View
 }
 
-/** The changes of an advance for the watcher of a prefix. Undefined stands for work that has found nothing. */
+/**
+ * The changes in an advance of the keys with a prefix. It yields undefined for each key that it skips, so that the
+ * caller can bound its work.
+ */
 export const changesOf = ({ from, to }: Advance, prefix: string): Iterable<Change | undefined> =>
   changesBetween(from?.snapshot, to.snapshot, prefix)
 
@@ -34,8 +37,8 @@ export interface Synced {
 }
 
 /**
- * The same with `synced`. A watcher hears that its node is no longer current before the changes that this brings, and
- * that it is current again after them.
+ * Like {@link changesOf}, plus `synced` events. `current: false` comes before the changes of its advance, so that the
+ * watcher knows not to trust them. `current: true` comes after the changes, as does a watcher's first `synced`.
  */
 export function* eventsOf(advance: Advance, prefix: string): Iterable<Change | Synced | undefined> {
   const { from, to } = advance
@@ -48,8 +51,8 @@ export function* eventsOf(advance: Advance, prefix: string): Iterable<Change | S
 
 interface Watcher {
   /**
-   * The view before the first change that it has not taken; undefined while there is none, so that it keeps no old
-   * table alive.
+   * The view just before the first change that the watcher has not consumed. Undefined while the watcher has caught up,
+   * so that an idle watcher keeps no old table in memory.
    */
   behindSince: View | undefined
   readonly wakeUp: Latch.Latch
@@ -77,7 +80,7 @@ export const make = Effect.fnUntraced(function* (
     const log = view.snapshot.keys.changes
     const logged = before?.current === view.current ? log.since(before.snapshot.keys.changes.next) : undefined
     const woken = [...Prefixes.concernedBy(prefixes, logged)].flatMap((prefix) => [...(byPrefix.get(prefix) ?? [])])
-    // A woken watcher runs at once and calls this again, so all must be marked first.
+    // A woken watcher runs at once and re-enters `refresh`, so set every `behindSince` before waking any watcher.
     for (const watcher of woken) watcher.behindSince ??= before
     for (const { wakeUp } of woken) wakeUp.openUnsafe()
     return view
@@ -102,7 +105,8 @@ export const make = Effect.fnUntraced(function* (
         const watcher: Watcher = { behindSince: undefined, wakeUp: Latch.makeUnsafe() }
         // The first view, until it is emitted.
         let unseen: View | undefined
-        // It must not be the resource, which the scope would keep alive for as long as the watch lasts.
+        // The acquire step must not return the view, or the scope would keep it in memory for as long as the watch
+        // lasts.
         yield* Effect.acquireRelease(
           Effect.suspend(() => {
             unseen = refresh()

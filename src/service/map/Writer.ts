@@ -1,24 +1,24 @@
 /**
- * The writer id of a process, which keeps the ids of its versions apart from all others.
+ * The writer id of a process, which makes the ids of its versions unique.
  *
- * A machine that is set back to a snapshot with its memory would count on from an old number, and use ids twice. Such a
- * return looks like a gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer,
- * with an id from `Env.entropy`.
+ * A virtual machine that is restored from a memory snapshot would resume from an old sequence number, and reuse ids.
+ * The process sees such a restore as a gap: a clock jumps, or the connection breaks. So after any gap it picks a new
+ * writer id from `Env.entropy`.
  */
+import { hashText } from "../../node/gossip/data/Digest.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
 import { type State, tableOf, update } from "./State.ts"
-import { hashText } from "../../node/gossip/data/Digest.ts"
 
-/** A writer takes a step at this interval at least, so that it can tell a gap from being idle. */
+/** A process with a writer id ticks at least this often, so that it does not mistake idle time for a gap. */
 const tickIntervalMs = 500
 
 /** A longer time between two steps, or a larger jump of the wall clock, is a gap. */
 const maxGapMs = 1000
 
 /**
- * Retires the writer id if there has been a gap since the last step. Nodes without a link run in tests, and keep
- * theirs.
+ * Retires the writer id if there has been a gap since the last step. A node whose transport reports no `link`, as in
+ * tests, keeps its id.
  */
 export const checkForGap = (state: State, { link, now, wall = now }: Env): State => {
   const { gossip, lastStep } = state
@@ -47,8 +47,8 @@ export const drawId = (state: State, { now, random, entropy = random, self }: En
   drawWriter(entropy, hashText(`${self} ${now} ${tableOf(state).digest.sum}`))
 
 /**
- * The dot of the next write. If a client has named that as replaced already, the write would be lost, so the process
- * becomes another writer.
+ * The dot (id) of the next write. If a client has already listed that dot in `replaces`, the write would count as
+ * removed from the start. So in that case the process picks a new writer id.
  */
 export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, env: Env): Dot => {
   const { nextDot } = state

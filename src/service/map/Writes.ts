@@ -1,6 +1,7 @@
 /**
  * `map_put`, `map_remove` and `map_remove_prefix`. A write removes every version of its key that the node holds, in the
- * same delta that has its own. Nothing else destroys a version but expiry, so a put survives a concurrent remove.
+ * same delta that adds the new version. Apart from expiry, only a write that knows a version can remove it, so a put
+ * survives a concurrent remove.
  */
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
@@ -25,15 +26,15 @@ export const refuse = (state: State, refusal: Admission.Refusal): Step => [
 ]
 
 /**
- * The stamp of a new version of a key. It is above all that the node has for the key, so that the node shows its own
- * write, whatever its clock says.
+ * The timestamp for a new version of a key. It is later than every timestamp that the node has for the key, so that the
+ * node reads its own write even if its clock is behind.
  */
 export const nextStamp = (state: State, key: string): number => {
   const slot = tableOf(state).keys.slots.get(key)
   return Math.max(state.gossip.clock.timeMs, (slot?.versions[0]?.at ?? 0) + 1, (slot?.mask?.at ?? 0) + 1)
 }
 
-/** The dots that a write replaces, or the text that is no version of its key. */
+/** The dots that a write replaces. If an element of `named` is not a version of this key, returns that element. */
 const replacedDots = (state: State, key: string, named: ReadonlyArray<string>): ReadonlyArray<Version.Dot> | string => {
   const dots: Array<Version.Dot> = [...heldVersions(tableOf(state), key)]
   for (const text of named) {
@@ -54,8 +55,8 @@ const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone">
   dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Deltas.encodeRange) }
 
 /**
- * What replacing these dots adds to the heap. Each that this node has never heard of leaves a range; the key's versions
- * are freed.
+ * The net growth of the heap when these dots are replaced. Each dot that this node does not know adds a removed range,
+ * and the key's present versions are freed.
  */
 const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
   const table = tableOf(state)
@@ -71,12 +72,12 @@ const commit = (before: State, after: State, delta: Deltas.Delta, addedBytes: nu
   return andThen(lift(after, Protocol.write(after.gossip, [delta], env)), (next) => [next, [reply(ok)]])
 }
 
-/** What a message needs besides a value and its key, which a page of a list has twice. */
+/** The bytes that are reserved in a message for everything but the key and the value. */
 const reservedBytes = 1024
 
 /**
- * The one rule for size. Whatever it accepts fits into a delta, and into the replies to `map_get`, `map_list` and
- * `map_watch`.
+ * Refuses a value that is too large. The key counts twice, because a page of a list may repeat it as `next`. An
+ * accepted value fits into a delta, and into the replies to `map_get`, `map_list` and `map_watch`.
  */
 export const checkValueSize = ({ gossip }: State, key: string, packed: Packed.Packed): Admission.Refusal | undefined =>
   Admission.checkSize(gossip, packed, maxSharedBytes(gossip) - reservedBytes - 2 * byteLength(JSON.stringify(key)))
@@ -92,7 +93,7 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
   const delta: Deltas.Delta = {
     put: [writer, seq, nextStamp(state, key), key],
     value,
-    // The uptime is rounded down, and the countdown must not be early by that.
+    // Add 1 ms, because the uptime is rounded down and a key must never expire early.
     ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
     ...removalOf(replaced)
   }
@@ -116,7 +117,7 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
   return commit(state, state, removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
 }
 
-/** `map_remove_prefix`. A page ends after as many keys as one of a list, or when its reply is full. */
+/** Handles `map_remove_prefix`. A page ends after `limits.pageSize` keys, or when the reply is full. */
 export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePrefix.Type, env: Env): Step => {
   const table = tableOf(state)
   const [keys, deltas]: [Array<string>, Array<Deltas.Delta>] = [[], []]
@@ -124,7 +125,7 @@ export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePre
   let [last, next]: ReadonlyArray<string | undefined> = []
   for (const slot of slotsWith(table, prefix, after)) {
     const keyBytes = Batches.bytesOf(slot.key)
-    // The key may be repeated as the page's `next`.
+    // Leave space for the key twice, because the reply may repeat it as `next`.
     if (last !== undefined && (scanned === limits.pageSize || 2 * keyBytes > leftBytes)) {
       next = last
       break

@@ -1,6 +1,7 @@
 /**
- * Announcements where the membership does not carry their revision: those of peers of 0.3.0, and all under a transport
- * without a membership, such as Maelstrom's. The owner sends heartbeats, which renew a lease at each peer.
+ * Leases, for announcements that the membership protocol does not track. The owner of the keys sends heartbeats, which
+ * renew a lease at each peer. This is needed with peers that run 0.3.0, and on transports without a membership
+ * protocol, such as Maelstrom's.
  */
 import { mapName } from "../../../node/api/Replicas.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -11,13 +12,16 @@ import { type PeerAnnouncement, type State, updateAnnouncements } from "../State
 /** The time between two heartbeats of an owner. */
 export const heartbeatIntervalMs = ({ nodes }: Env): number => Heartbeats.intervalMs(nodes.length)
 
-/** By then the membership would have given up on a silent owner. So the name now belongs to another process. */
+/**
+ * A lease ends after this many unanswered requests. An unresponsive owner would have been declared dead by then. So if
+ * its name is still in the membership, that name belongs to a new process.
+ */
 const maxUnansweredAsks = 30
 
 /** How often leases are checked. */
 const checkIntervalMs = 250
 
-/** Whether the membership says nothing of a node's announcements. */
+/** Whether a node needs leases, because the membership protocol carries no revision of its announcements. */
 export const isNeededFor = (node: NodeId, { link }: Env): boolean =>
   link?.peers?.get(node)?.revisions?.[mapName] === undefined
 
@@ -31,8 +35,8 @@ export const expiryMs = (env: Env): number => env.now + Heartbeats.timeoutMs(env
 export const dueMs = ({ announcements }: State): number => announcements.checkedMs + checkIntervalMs
 
 /**
- * What a check has found: the processes whose leases are over, and the members to ask instead, because only the
- * membership judges them.
+ * The result of a check. `ended` has the processes whose leases have expired. `toAsk` has the owners that are still
+ * members although their leases have expired. They keep their keys for now, and are asked for their entries.
  */
 export interface Checked {
   readonly state: State
@@ -46,7 +50,7 @@ const isWorthAsking = ({ owner, unansweredAsks, versions }: PeerAnnouncement, en
   env.link?.peers?.has(owner) === true &&
   isNeededFor(owner, env)
 
-/** Checks the leases. Time does not count in which this node could not listen: it was paused, or had no connection. */
+/** Checks the leases. If this node was paused or disconnected, and so missed heartbeats, it extends the leases. */
 export const check = (state: State, env: Env): Checked => {
   const elapsedMs = env.now - state.announcements.checkedMs
   const wasDeaf = env.link?.isConnected === false || elapsedMs > heartbeatIntervalMs(env)

@@ -1,9 +1,9 @@
 /**
- * The keys that this process announces, for service discovery: they belong to it, and go with it.
+ * The keys that this process announces, for service discovery. They are removed when the process ends.
  *
- * Unlike deltas, they are never journalled and never relayed, because a peer that passed them on would keep a dead
- * process alive. The owner sends all its entries after each change, and the membership carries their revision, by which
- * a peer finds that it has missed one.
+ * Unlike deltas, they are never journalled and never relayed, because a peer that passed them on would keep the keys of
+ * a dead process alive. The owner sends all its entries after each change. The membership protocol carries their
+ * revision number, from which a peer can tell that it has missed a change.
  */
 import { mapName } from "../../../node/api/Replicas.ts"
 import * as Admission from "../../../node/gossip/Admission.ts"
@@ -22,7 +22,7 @@ import { type State, type Step, tableOf, updateAnnouncements, withTable } from "
 import { checkValueSize, nextStamp, refuse } from "../Writes.ts"
 import * as Leases from "./Leases.ts"
 
-/** Changes within this time share a message, which has all entries. */
+/** Changes within this time are batched, because each message carries all entries. */
 const debounceMs = 5
 
 type Entry = NonNullable<(typeof Announced.Type)["entries"]>[number]
@@ -37,7 +37,7 @@ const roomBytes = ({ gossip }: State): number => Batches.roomBytes({ message_byt
 const totalBytes = (state: State, versions: ReadonlyArray<Version.Version>): number =>
   versions.reduce((sum, version) => sum + bytesOf(state, version), 0)
 
-/** What it takes to name an entry that is left out. */
+/** The size of one element of a message's `omitted` list. */
 const omittedBytes = 16
 
 /** The versions that do not fit into a message, because its limit has been lowered since they were announced. */
@@ -57,7 +57,7 @@ const omittedFrom = (
   return omitted
 }
 
-/** All entries go into one message. Those that do not fit are named, and the others still go. */
+/** Sends all entries in one message. Entries that do not fit are listed in `omitted`, and logged. */
 const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = roomBytes(state)): Step[1] => {
   const { revision, versions } = state.announcements.own
   const omitted = omittedFrom(state, versions, maxBytes)
@@ -71,7 +71,7 @@ const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = 
   return [...receivers.map((to) => send(to, body)), ...notes]
 }
 
-/** It follows the wall clock, so that a process that was set back to a snapshot does not use a number twice. */
+/** Revisions follow the wall clock, so that a process that was restored from a snapshot does not reuse a number. */
 const nextRevision = ({ announcements }: State, { now, wall = now }: Env): number =>
   Math.max(announcements.own.revision + 1, Math.floor(wall))
 
@@ -104,14 +104,20 @@ export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, e
   return [replaceOwn(state, versions, env), [reply({ type: "map_announce_ok", version: Version.format(version) })]]
 }
 
-/** Ends this process's announcement of a key, if there is one. With a `version`, only if it is still that one. */
+/**
+ * Ends this process's announcement of a key, if there is one. With `version`, it does so only if the announcement has
+ * that version.
+ */
 export const withdraw = (state: State, { key, version }: Omit<typeof Withdraw.Type, "type">, env: Env): State => {
   const { versions } = state.announcements.own
   const rest = versions.filter((own) => own.key !== key || (version !== undefined && version !== Version.format(own)))
   return rest.length === versions.length ? state : replaceOwn(state, rest, env)
 }
 
-/** Hands the membership the revision that was last sent, and the silent processes whose keys this node shows. */
+/**
+ * Sets the text that the membership protocol carries to the peers: this process's id, the revision that was last sent,
+ * and the ids of the unresponsive processes whose keys this node still serves.
+ */
 export const advertise = (state: State): State => {
   const { sentRevision, silent } = state.announcements
   return updateAnnouncements(state, {
@@ -119,7 +125,7 @@ export const advertise = (state: State): State => {
   })
 }
 
-/** The present entries have been sent to all. */
+/** Records that the present entries have been sent to all peers. */
 export const markSent = (state: State): State =>
   advertise(updateAnnouncements(state, { sentRevision: state.announcements.own.revision }))
 
@@ -134,7 +140,7 @@ const sendToAll = (before: State, env: Env): Step => {
   return [state, receivers.map((to) => send(to, body))]
 }
 
-/** The process is about to end: its keys go at once. */
+/** Withdraws all keys and tells the peers without the debounce delay, because the process is about to end. */
 export const withdrawAll = (state: State, env: Env): Step => {
   const { own, sentRevision } = state.announcements
   return own.versions.length === 0 && own.revision === sentRevision
@@ -150,7 +156,10 @@ export const onAsk = (state: State, peer: NodeId): Step => {
   return [state, state.announcements.own.revision === 0 ? [] : sendEntries(state, [peer], maxBytes)]
 }
 
-/** The members have changed: a new one may need heartbeats, and entries that were left out may fit again. */
+/**
+ * Handles a change of the members. A new member may need heartbeats for its leases. If the size limit of messages has
+ * risen, the entries are sent again, because omitted entries may now fit.
+ */
 export const onMembers = (state: State, env: Env): State => {
   const { own, sendMs } = state.announcements
   const hasMoreRoom = roomBytes({ ...state, gossip: update(state.gossip, { link: env.link }) }) > roomBytes(state)

@@ -1,6 +1,6 @@
 /**
- * Builds a table from the records of a journal, in place: to copy a table's nodes for every record would take longer
- * than all the rest.
+ * Builds a table from the records of a journal, by mutating it in place. Copying tree nodes for every record would take
+ * longer than all the rest of the replay.
  *
  * A journal has its keys in no order. Their updates are applied in sorted runs, because most of the time would
  * otherwise go to cache misses in the tree of keys.
@@ -39,7 +39,7 @@ export class Builder extends Draft {
     }
   }
 
-  /** The parts of the table. They are a fork, which further records do not change. */
+  /** Returns the parts of the table as a copy-on-write copy, which further records do not change. */
   build(): Parts {
     this.#flush()
     return new Draft(this, this.uptimeMs, 0)

@@ -1,11 +1,11 @@
 /**
- * The latest changes of what a node shows, numbered, for those who watch. It is bounded: a watcher that falls behind
- * compares snapshots.
+ * A numbered log of the latest changes that readers can see, for watchers. It is bounded. A watcher that falls behind
+ * its oldest entry compares two snapshots instead.
  */
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Version } from "./Version.ts"
 
-/** A key shows another version, or none any more. */
+/** A key has a new visible version, or no longer has any. */
 export type Change =
   | { readonly type: "put"; readonly key: string; readonly version: Version }
   | { readonly type: "remove" | "expire"; readonly key: string }
@@ -13,21 +13,21 @@ export type Change =
 /** How much a log holds at most. */
 export const capacity = { changes: 8192, bytes: 4 * 1024 * 1024 }
 
-/** A replaced value stays in memory for as long as the log names it. */
+/** A put counts with its value, because the log keeps the value in memory even after it has been overwritten. */
 const bytesOf = (change: Change): number =>
   change.key.length + (change.type === "put" ? Packed.textHeapBytes(Packed.textOf(change.version.packed)) : 0)
 
-/** Mutable. To keep a version, change only its forks. */
+/** Mutable. To preserve a state, make a fork (a copy-on-write copy), and change only the fork. */
 export class ChangeLog {
   /** Forks share this array, and each reads it up to its own `next`. */
   #changes: Array<Change>
-  /** The number of the first change in it. */
+  /** The number of the first change in `#changes`. */
   #first: number
   #bytes: number
   /** The number of the next change. */
   next: number
 
-  /** Makes a fork, or else an empty one. */
+  /** Forks `from`, or starts empty without it. */
   constructor(from?: ChangeLog) {
     this.#changes = from === undefined ? [] : from.#changes
     this.#first = from === undefined ? 0 : from.#first
@@ -37,7 +37,8 @@ export class ChangeLog {
 
   append(change: Change): void {
     const size = this.next++ - this.#first
-    // The empty log is never written to, because all nodes of a simulation begin with it.
+    // Copy the array if another fork has appended to it, or if it is the empty array, which all nodes of a simulation
+    // share.
     if (size === 0 || size < this.#changes.length) this.#changes = this.#changes.slice(0, size)
     this.#changes.push(change)
     this.#bytes += bytesOf(change)
@@ -52,7 +53,7 @@ export class ChangeLog {
     this.#first += count
   }
 
-  /** The changes from a number on; undefined if the log does not reach back that far, or not forward. */
+  /** The changes from this number on; undefined if the number has been trimmed off, or lies beyond the log's end. */
   since(number: number): ReadonlyArray<Change> | undefined {
     if (number < this.#first || number > this.next) return undefined
     return this.#changes.slice(number - this.#first, this.next - this.#first)

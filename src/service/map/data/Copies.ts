@@ -6,10 +6,10 @@ import * as Packed from "../../../node/gossip/data/Packed.ts"
 import { isComposite, type Value } from "../../../node/protocol/Value.ts"
 import type { Version } from "./Version.ts"
 
-/** A shorter text is simply parsed again. */
+/** Values with a shorter text are not cached, but parsed again for each reader. */
 const minSharedLength = 16 * 1024
 
-/** Weak in both directions, so that the garbage collector takes what nobody has just read. */
+/** Caches parsed values. Keys and values are both held weakly, so that the cache keeps nothing in memory. */
 const parsed = new WeakMap<Version, WeakRef<{ readonly value: Value }>>()
 
 const clone = (value: Value): Value => {
@@ -22,7 +22,7 @@ const clone = (value: Value): Value => {
 export const valueOf = (version: Version): Value => {
   const { packed } = version
   if (typeof packed !== "string" || packed.length < minSharedLength) return Packed.unpack(packed)
-  // Such a value is mostly arrays and objects.
+  // A value that is larger parsed than as text is mostly arrays and objects, so sharing its strings gains little.
   if (Packed.heapBytes(packed) > Packed.textHeapBytes(packed)) return Packed.unpack(packed)
   const original = parsed.get(version)?.deref() ?? { value: Packed.unpack(packed) }
   parsed.set(version, new WeakRef(original))

@@ -1,9 +1,10 @@
 /**
- * The deltas of the map, as messages and the journal have them. Each is true by itself, so they may be lost, duplicated
- * and reordered.
+ * The deltas of the map, as they appear in messages and in the journal. No delta depends on another, so they may be
+ * lost, duplicated and reordered.
  *
- * There are two things to say: that a dot is a version of a key, and that a range of dots is removed for ever. There is
- * no tombstone for a key and no grace period, and absence never means removal.
+ * A delta states two kinds of fact: that a dot (the id of a write) is a version of a key, and that a range of dots is
+ * removed for ever. There are no per-key tombstones, and so no grace period for collecting them. A version that a
+ * replica lacks is never assumed to be removed.
  */
 import * as Schema from "effect/Schema"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
@@ -17,12 +18,12 @@ export const maxTtlMs = 10 * 366 * 86_400_000
 const Writer = Schema.String.check(Schema.isMaxLength(32))
 const Seq = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxSeq }))
 
-/** `[writer, from, to]`, without `to`. */
+/** `[writer, from, to]`, where `to` is exclusive. */
 const Range = Schema.Tuple([Writer, Seq, Seq])
 
 /**
- * A delta. Its values were checked as JSON with the message or record that it came in. A `Schema.declare` would keep it
- * from being JIT-compiled.
+ * A delta. `value` is not validated again, because the enclosing message or record was already checked as JSON. Avoid
+ * `Schema.declare` here: it would keep the schema from being JIT-compiled.
  */
 const Delta = Schema.Struct({
   /** `[writer, seq, at, key]`. */
@@ -34,7 +35,9 @@ const Delta = Schema.Struct({
   gone: Schema.optionalKey(Schema.Array(Range)),
   /** Versions whose time to live is over. */
   expired: Schema.optionalKey(Schema.Array(Range)),
-  /** One of the merged ranges that a replica keeps of all that is removed. */
+  /**
+   * A range of removed dots as a replica stores it, merged from any number of removals. Repair and snapshots use it.
+   */
   range: Schema.optionalKey(Range)
 })
 /** A delta of the map. */
@@ -43,13 +46,13 @@ export type Delta = typeof Delta.Type
 /** Whether a value is a delta of the map. */
 export const isDelta = Compiled.is(Delta)
 
-/** A range as deltas have it. */
+/** Encodes a range for a delta. */
 export const encodeRange = ({ end, seq, writer }: DotRange): typeof Range.Type => [writer, seq, end]
 
 /** The range that a delta names. */
 export const decodeRange = ([writer, seq, end]: typeof Range.Type): DotRange => ({ writer, seq, end })
 
-/** The delta that there is this version, at a node with this uptime. */
+/** The delta that adds this version. Its `ttl` is the time that is left at `uptimeMs`. */
 export const encodeVersion = ({ at, deadlineMs, key, packed, seq, writer }: Version, uptimeMs: number): Delta => ({
   put: [writer, seq, at, key],
   value: Packed.unpack(packed),
@@ -57,7 +60,7 @@ export const encodeVersion = ({ at, deadlineMs, key, packed, seq, writer }: Vers
 })
 
 /**
- * The version in a delta, if it has one. Its countdown starts now, so time in transit makes it expire late, never
+ * The version in a delta, if it has one. Its TTL timer starts now, so time in transit makes it expire late, never
  * early.
  */
 export const decodeVersion = ({ put, ttl, value = null }: Delta, uptimeMs: number): Version | undefined => {

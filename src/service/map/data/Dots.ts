@@ -1,15 +1,17 @@
 /**
- * What has become of every dot that a replica has heard of: it is a live version, or it lies in a removed range.
+ * The status of every dot (the id of a write) that a replica knows: it is a live version, or it lies in a removed
+ * range.
  *
- * Ranges that touch are merged. So there are no more of them than live versions and writers, and that is all that a
- * removal leaves behind. Repair compares the hashes of dots and ranges, never of values.
+ * A removal leaves only its range behind, and adjacent ranges are merged. So once all deltas have arrived, the number
+ * of ranges is at most the number of live versions plus the number of writers. Repair compares the hashes of dots and
+ * ranges, never of values.
  */
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { compareDots, type Dot, type DotRange, type Version } from "./Version.ts"
 
-/** A stretch of one writer's dots. */
+/** Consecutive dots of one writer: a single live version, or a removed range. */
 export type Segment = Version | DotRange
 
 /** Whether a segment is a removed range. */
@@ -21,8 +23,8 @@ const endOf = (segment: Segment): number => (isRange(segment) ? segment.end : se
 export const hashOfDot = ({ seq, writer }: Dot): number => Digest.hashText(`${writer} ${seq}`)
 
 /**
- * It telescopes: the hashes of two ranges that touch add up to that of their union. So a digest does not depend on how
- * ranges were merged.
+ * The hashes of two adjacent ranges add up to the hash of their union. So a digest does not depend on how ranges were
+ * merged.
  */
 export const hashOfRange = ({ end, seq, writer }: DotRange): number =>
   Digest.minus(Digest.hashText(`${writer}<${end}`), Digest.hashText(`${writer}<${seq}`))
@@ -30,8 +32,8 @@ export const hashOfRange = ({ end, seq, writer }: DotRange): number =>
 const hashOf = (segment: Segment): number => (isRange(segment) ? hashOfRange(segment) : hashOfDot(segment))
 
 /**
- * A removed dot counts twice, as written and as removed. So the count only grows, and the replica that is behind has
- * the smaller one.
+ * What a segment adds to the digest's count. A removed dot counts twice, as written and as removed. So the count only
+ * grows, and a replica that is behind has a smaller count.
  */
 const weightOf = (segment: Segment): number => (isRange(segment) ? 2 * (segment.end - segment.seq) : 1)
 
@@ -45,21 +47,21 @@ export interface Removal {
   readonly rest: DotRange | undefined
 }
 
-/** Mutable. To keep a version, change only its forks. */
+/** Mutable. To preserve a state, make a fork (a copy-on-write copy), and change only the fork. */
 export class Dots {
-  /** They do not overlap, so their first dots order them. */
+  /** Sorted by their first dots, which is enough because segments do not overlap. */
   readonly #segments: SortedMap.SortedSet<Segment>
   /** The same segments by their hashes. */
   trie: HashTrie.HashTrie<Segment>
   /**
-   * Owns what this fork has changed in the trie. Were that the fork itself, each node of the trie would keep a whole
-   * earlier version alive.
+   * The token that marks the trie nodes which this fork may change in place. It is not `this`, because each trie node
+   * would then keep a whole old fork in memory.
    */
   readonly #owner: HashTrie.Owner = {}
   #weight: number
   rangeCount: number
 
-  /** Makes a fork, or else an empty one. */
+  /** Forks `from`, or starts empty without it. */
   constructor(from?: Dots) {
     this.#segments = from === undefined ? SortedMap.make<Segment>(compareDots) : from.#segments.clone()
     this.trie = from?.trie ?? HashTrie.empty
@@ -111,7 +113,7 @@ export class Dots {
   addVersion(version: Version): Version | undefined {
     const lower = this.#before(version.writer, version.seq + 1)
     if (lower !== undefined && endOf(lower) > version.seq) return undefined
-    // A million versions must not keep a million copies of their writer's id.
+    // Reuse a stored string for the writer's id, so that a million versions do not keep a million copies of it.
     const writer = (lower ?? this.#before(version.writer, Infinity))?.writer ?? version.writer
     const { at, deadlineMs, key, owner, packed, seq } = version
     const stored = { writer, seq, at, key, packed, deadlineMs, owner }
@@ -135,8 +137,8 @@ export class Dots {
   }
 
   /**
-   * Removes a range. It stops before a live version once it has touched `budget` segments: one range may cover a
-   * million.
+   * Removes a range. It stops before a live version once it has touched `budget` segments, because one range may cover
+   * a million versions.
    */
   remove(range: DotRange, budget: number): Removal {
     if (range.end <= range.seq || this.covers(range)) return { versions: [], work: 1, rest: undefined }

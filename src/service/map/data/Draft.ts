@@ -4,7 +4,7 @@ import { heapBytesOf, Keys, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { type DotRange, rangeOf, type Version } from "./Version.ts"
 
-/** What a removed range takes in the heap, and in the journal. */
+/** The size of one removed range in the heap, and in the journal. */
 export const rangeBytes = { heap: 120, text: 45 }
 
 /** What a table is made of. Mutable until it is handed to a table. */
@@ -15,17 +15,20 @@ export interface Parts {
   readonly pendingRemovals: SortedMap.SortedSet<DotRange>
 }
 
-/** How much of the heap they take. */
+/** The heap size of a table's parts. */
 export const heapBytes = ({ pendingRemovals, dots, keys }: Parts): number =>
   keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + pendingRemovals.size)
 
-/** A removal frees more than its range takes, unless this replica has never heard of what it removes. */
+/**
+ * How much these removals grow the heap. Removing a live version frees more than its range takes, so they grow it only
+ * if they remove no version that this replica holds.
+ */
 const growthByRanges = ({ dots }: Parts, ranges: ReadonlyArray<DotRange>): number =>
   ranges.some((range) => dots.hasVersionIn(range))
     ? 0
     : rangeBytes.heap * ranges.filter((range) => !dots.covers(range)).length
 
-/** A table in the making. */
+/** A mutable copy of a table's parts, from which the next table is built. */
 export class Draft implements Parts {
   readonly dots: Dots
   readonly keys: Keys
@@ -52,7 +55,8 @@ export class Draft implements Parts {
   }
 
   /**
-   * Removes the other versions of a key whose removal is pending. Otherwise the key would show one of them in between.
+   * Removes the other versions of a key whose removal is pending. Otherwise readers would see one of those versions
+   * until a later batch removes it.
    */
   #removePendingSiblings(key: string): ReadonlyArray<Version> {
     const versions = this.pendingRemovals.size === 0 ? [] : (this.keys.slots.get(key)?.versions ?? [])
@@ -60,7 +64,7 @@ export class Draft implements Parts {
     return pending.flatMap((version) => this.dots.remove(rangeOf(version), Infinity).versions)
   }
 
-  /** Adds a version in the place of some of its key, unless its dot is known. Returns whether it has. */
+  /** Adds a version in place of the versions `removed`, unless its dot is known. Returns whether it was added. */
   #add(version: Version, removed: ReadonlyArray<Version> = []): boolean {
     const added = this.dots.addVersion(version)
     if (added !== undefined) this.updateKey(added.key, { added, removed })
@@ -73,7 +77,7 @@ export class Draft implements Parts {
     const removedByKey = new Map<string, ReadonlyArray<Version>>()
     for (const range of ranges) {
       const { rest, versions, work } = this.dots.remove(range, this.budget)
-      // A range of one dot is the work that its message has paid for.
+      // Single dots are not charged to the budget, because the size of a message already bounds their number.
       if (range.end - range.seq > 1) this.budget -= work
       if (rest !== undefined) this.pendingRemovals.set(rest, true)
       for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
@@ -85,8 +89,8 @@ export class Draft implements Parts {
   }
 
   /**
-   * Takes a range that repair has brought. If it removes anything, it waits for the others, which may remove more
-   * versions of its keys.
+   * Takes a removed range from a repair. If it covers a live version, it is queued until the repair's other ranges have
+   * been merged. Those may cover more versions of the same key, which must be removed together.
    */
   takeRange(range: DotRange): void {
     if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
@@ -107,8 +111,9 @@ export class Draft implements Parts {
   }
 
   /**
-   * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does
-   * not name those. If its key has a single older version, the pull's removals will most likely free that.
+   * The net growth of the heap by a version: its size, less the size of the versions that it replaces. A pulled version
+   * does not list what it replaces. If its key has just one version, and that version is older, assume that the pull
+   * will remove it.
    */
   #growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
     if (this.dots.find(version) !== undefined) return 0

@@ -1,6 +1,7 @@
 /**
- * The long polls that have heard all that there is. They share one position in the change log, and an index of their
- * prefixes. So a write that concerns none of them costs the same, however many they are.
+ * The long polls that have caught up with the change log, and wait for new changes. They share one position in the
+ * change log, and an index of their prefixes. So a write that concerns none of them costs the same, however many they
+ * are.
  */
 import type { Header } from "../../../node/protocol/Wire.ts"
 import type { ChangeLog } from "./ChangeLog.ts"
@@ -12,7 +13,7 @@ export interface LongPoll {
   readonly prefix: string
   /** The number of the next change that it has not been checked against. */
   readonly next: number
-  /** Whether its client takes this node for current. */
+  /** The `current` that the client last saw from this node. */
   readonly current: boolean
   readonly deadlineMs: number
   readonly notBeforeMs: number
@@ -20,7 +21,7 @@ export interface LongPoll {
 
 /** Immutable. */
 export interface IdlePolls {
-  /** Their own `next` is out of date. */
+  /** The `next` of each poll is not updated while it is idle. The shared `next` below applies instead. */
   readonly polls: ReadonlyArray<LongPoll>
   /** The number of the next change that they have not been checked against. */
   readonly next: number
@@ -29,7 +30,7 @@ export interface IdlePolls {
   readonly prefixes: Prefixes.Prefixes
 }
 
-/** Polls that have been checked up to a change. */
+/** Indexes polls that have been checked against all changes before `next`. */
 export const make = (polls: ReadonlyArray<LongPoll>, next: number): IdlePolls => ({
   polls,
   next,

@@ -1,5 +1,5 @@
 /**
- * The map as readers see it: for each key its versions, and the one that it shows.
+ * The map as readers see it: for each key its versions, and the winning version, which is called `shown`.
  *
  * Concurrent versions all stay, as in a multi-value register, and the one with the highest stamp is shown. All times
  * are in ms of uptime.
@@ -10,9 +10,9 @@ import * as SortedMap from "./SortedMap.ts"
 import { compareDots, compareStamps, type Stamp, type Version } from "./Version.ts"
 
 /**
- * A local tombstone: it hides the versions of a key that are older than one that a client has removed. A node that has
- * missed a write still holds what that replaced, and the removal would uncover it. A mask is not sent, hashed or
- * stored, and lasts a few seconds.
+ * A local tombstone: it hides the versions of a key that are older than one that a client has removed. Suppose that v2
+ * replaces v1, v3 replaces v2, and this node misses v2. It then holds v1 and v3, so removing v3 would make v1 reappear.
+ * A mask is not sent, hashed or stored, and lasts a few seconds.
  */
 interface Mask extends Stamp {
   readonly key: string
@@ -25,7 +25,7 @@ export interface Slot {
   /** The highest stamp first. */
   readonly versions: ReadonlyArray<Version>
   readonly mask: Mask | undefined
-  /** As of the last update of the slot. It may have expired since. */
+  /** The version that readers got when the slot was last updated. It may have expired since. */
   readonly shown: Version | undefined
 }
 
@@ -65,7 +65,10 @@ const maskOverheadBytes = 200
 /** What a version takes in the journal besides its key and value. */
 const recordBytes = 60
 
-/** What a time to live adds to that. Small keys would be compacted twice as often without it. */
+/**
+ * What a time to live adds to `recordBytes`. If the estimate ignored it, a journal of small keys would be compacted
+ * twice as often.
+ */
 const ttlBytes = '"ttl":86400000,'.length
 
 /** About how many bytes a version takes in the journal. */
@@ -79,16 +82,16 @@ const compareMasks = (a: Mask, b: Mask): number => a.sinceMs - b.sinceMs || Sort
 
 /** Running sums over all keys. */
 export interface Counts {
-  /** Keys that show a version. */
+  /** Keys that have a visible version. */
   shown: number
   /** Keys with concurrent versions. */
   conflicts: number
-  /** The heap of the replicated versions that are not the first of their keys. */
+  /** The heap size of the conflicts: all replicated versions except the newest of each key. */
   conflictBytes: number
   /** How many times a key has expired. */
   expiries: number
   heapBytes: number
-  /** The heap of all versions that were ever removed. */
+  /** The total heap size of all versions that have been removed so far. */
   releasedBytes: number
   textBytes: number
 }
@@ -97,24 +100,27 @@ export interface Counts {
 export interface Update {
   readonly added?: Version | undefined
   readonly removed?: ReadonlyArray<Version>
-  /** Why they are removed, if it is known and nothing replaces them. An expiry may go by another node's countdown. */
+  /**
+   * Why the versions are removed, if that is known and nothing replaces them. An expiry may come from another node's
+   * TTL timer, before this node's timer has run out.
+   */
   readonly cause?: "removal" | "expiry" | undefined
   readonly liftsMask?: boolean
 }
 
-/** Mutable. To keep a version, change only its forks. */
+/** Mutable. To preserve a state, make a fork (a copy-on-write copy), and change only the fork. */
 export class Keys {
   readonly slots: SortedMap.SortedMap<string, Slot>
   /** The versions that have a time to live, the earliest deadline first. */
   readonly countdowns: SortedMap.SortedSet<Version>
-  /** The last of them whose key was updated for its expiry. */
+  /** The last version in `countdowns` that `hideExpired` has processed. */
   #lastHidden: Version | undefined
   /** The oldest first. */
   readonly masks: SortedMap.SortedSet<Mask>
   readonly changes: ChangeLog
   readonly counts: Counts
 
-  /** Makes a fork, or else an empty one. */
+  /** Forks `from`, or starts empty without it. */
   constructor(from?: Keys) {
     this.slots = from?.slots.clone() ?? SortedMap.make(SortedMap.ascending)
     this.countdowns = from?.countdowns.clone() ?? SortedMap.make(compareDeadlines)
@@ -137,7 +143,7 @@ export class Keys {
   update(key: string, { added, cause, liftsMask = false, removed = [] }: Update, nowMs: number): void {
     const before = this.slots.get(key)
     const rest = before?.versions.filter((version) => !removed.includes(version)) ?? []
-    // A literal has no spare room, unlike an array that has grown.
+    // `[added]` saves memory: V8 allocates no spare capacity for a literal, as it does for an array that has grown.
     const versions =
       added === undefined
         ? rest
@@ -184,7 +190,7 @@ export class Keys {
     else this.countdowns.delete(version)
   }
 
-  /** The next deadline for which no key was updated yet; infinite if there is none. */
+  /** The earliest deadline that `hideExpired` has not processed yet; infinite if there is none. */
   get nextDeadlineMs(): number {
     return this.countdowns.nextHigherKey(this.#lastHidden)?.deadlineMs ?? Infinity
   }
@@ -201,8 +207,8 @@ export class Keys {
 }
 
 /**
- * The mask of a key after a client has removed some of its versions. None is needed while a later replicated version
- * hides the same.
+ * The mask of a key after a client has removed some of its versions. No mask is needed if a newer replicated version
+ * remains, because that version wins over the older versions anyway.
  */
 const nextMask = (
   before: Mask | undefined,

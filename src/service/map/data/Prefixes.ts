@@ -1,6 +1,6 @@
 /**
- * An index of the prefixes that are watched. Finding those that a change concerns costs one lookup for each length that
- * they have, however many they are.
+ * An index of the prefixes that are watched. Matching a key costs one lookup for each distinct prefix length, however
+ * many prefixes there are.
  */
 import type { Change } from "./ChangeLog.ts"
 

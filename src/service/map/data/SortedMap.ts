@@ -5,7 +5,7 @@
  */
 import * as Tree from "sorted-btree"
 
-/** Mutable. To keep a version, change only its clones. */
+/** Mutable. To preserve a state, clone the map, and change only the clone. */
 export interface SortedMap<K, V> {
   readonly size: number
   get(key: K): V | undefined
@@ -14,13 +14,13 @@ export interface SortedMap<K, V> {
   minKey(): K | undefined
   nextHigherKey(key: K | undefined): K | undefined
   nextLowerKey(key: K): K | undefined
-  /** The iterators begin at a key, or else at the first. They do not survive a change. */
+  /** The iterators begin at `from`, or else at the first key. Changing the map invalidates them. */
   keys(from?: K): IterableIterator<K>
   values(from?: K): IterableIterator<V>
   clone(): this
 }
 
-/** A sorted map whose keys are all that it holds. */
+/** A sorted set: a sorted map of which only the keys matter. */
 export type SortedSet<K> = SortedMap<K, true>
 
 /** The default export of a CommonJS module. Node nests it one level deeper than bundlers do. */

@@ -43,7 +43,7 @@ const deltaOf = (segment: Segment, uptimeMs: number): Deltas.Delta =>
 /** Sizes are estimated: to print each delta for its size would double the time of a compaction. */
 const estimateTextBytes = (segment: Segment): number => (isRange(segment) ? rangeBytes.text : textBytesOf(segment))
 
-/** A delta that was merged. It is printed only if somebody asks: most come from a peer, and go nowhere else. */
+/** A delta that was merged. It is serialized lazily, because most deltas come from a peer and are not forwarded. */
 class MergedDelta implements Item {
   readonly hash: number
   readonly count: number
@@ -66,11 +66,12 @@ class MergedDelta implements Item {
 /** An immutable replica of the map. */
 export class Table implements Replica {
   readonly #parts: Parts
-  /**
-   * For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them.
-   */
+  /** The total running time of this node, across restarts. TTL timers use it, so the wall clock cannot affect them. */
   readonly uptimeMs: number
-  /** What was merged at this uptime. A step has one uptime, so that covers what it must write to the journal. */
+  /**
+   * The deltas that were merged since the uptime last advanced. The uptime is constant during a step, so they include
+   * all deltas that the step must write to the journal.
+   */
   readonly #history: History | undefined
 
   constructor(parts: Parts, uptimeMs: number, history?: History) {
@@ -89,7 +90,7 @@ export class Table implements Replica {
     return this.#parts.dots
   }
 
-  /** How many keys show a value. */
+  /** How many keys have a visible value. */
   get size(): number {
     return this.keys.counts.shown
   }
@@ -111,7 +112,7 @@ export class Table implements Replica {
     return this.dots.digest
   }
 
-  /** Whether it may still show versions of which it knows that they are removed. */
+  /** Whether some removals are known but not applied yet, so that readers may still see the removed versions. */
   get hasPendingRemovals(): boolean {
     return this.#parts.pendingRemovals.size > 0
   }
@@ -120,8 +121,8 @@ export class Table implements Replica {
     return {
       isRemoval: (item) => Predicate.hasProperty(item, "range"),
       holds: (key) => this.keys.slots.get(key) !== undefined,
-      // Only versions that this table holds are removed. It does not know the keys of the others, so they may be of
-      // those to spare.
+      // Keep only the removals of versions that this table holds. The key of any other dot is unknown here, and might
+      // be one of the `keys` to spare.
       sparing: (removals, keys) => {
         const versions = removals.flatMap((item) => {
           const range = rangeIn(item)
@@ -155,7 +156,7 @@ export class Table implements Replica {
     const known: Array<Item> = []
     const dropped: Array<Value> = []
     const deltas: Array<Deltas.Delta> = []
-    // What is no delta comes from no node, and is ignored.
+    // Ignore malformed deltas, which no correct node sends.
     for (const value of values) {
       if (!Deltas.isDelta(value)) continue
       const version = Deltas.decodeVersion(value, this.uptimeMs)
@@ -200,7 +201,10 @@ export class Table implements Replica {
     return this.#edit((draft) => keys.forEach((key) => draft.keys.update(key, { liftsMask: true }, this.uptimeMs)))
   }
 
-  /** Replaces the announced versions of one process. They are shown with the others, but they are no deltas. */
+  /**
+   * Replaces the announced versions of one process. Readers see them like other versions, but they are not part of the
+   * digest or the journal.
+   */
   replaceAnnounced(before: ReadonlyArray<Version>, after: ReadonlyArray<Version>): Table {
     if (before.length + after.length === 0) return this
     return this.#edit(({ keys }) => {
@@ -260,7 +264,7 @@ export const emptyTable: Table = new Table(
   0
 )
 
-/** The table that the map's component has put into the state of the protocol, which knows it as a replica only. */
+/** Narrows a replica to a table. The gossip protocol stores the map's table under the general type `Replica`. */
 export const asTable = (replica: Replica): Table => {
   if (replica instanceof Table) return replica
   throw new TypeError("the replica of the map component is no table")

@@ -22,9 +22,11 @@ export interface DotRange extends Dot {
   readonly end: number
 }
 
-/** What orders the versions of a key. */
+/** The sort key of a key's versions: a timestamp, with the dot to break ties. */
 export interface Stamp extends Dot {
-  /** A hybrid logical time, in ms. It decides which of concurrent versions is shown, and never destroys one. */
+  /**
+   * A hybrid logical timestamp, in ms. It decides which concurrent version readers get, but never removes a version.
+   */
   readonly at: number
 }
 
@@ -38,7 +40,10 @@ export interface Version extends Stamp {
   readonly owner: NodeId | undefined
 }
 
-/** No writer gets this far: it is 55 years at 10,000 writes a second. The bound keeps sums of counts exact. */
+/**
+ * No writer reaches this sequence number: it is 55 years at 10,000 writes a second. The bound keeps sums of counts
+ * exact.
+ */
 export const maxSeq = 2 ** 44
 
 /** Chooses a random id of 64 bits. `salt` is an integer below 2^53 that is XORed into the id. */
@@ -57,7 +62,7 @@ export const compareStamps = (a: Stamp, b: Stamp): number => a.at - b.at || comp
 /** The range of one dot. */
 export const rangeOf = ({ seq, writer }: Dot): DotRange => ({ writer, seq, end: seq + 1 })
 
-/** As few ranges as cover these dots. */
+/** The fewest ranges that cover exactly these dots. */
 export const coalesce = (dots: ReadonlyArray<Dot>): ReadonlyArray<DotRange> => {
   const ranges: Array<DotRange> = []
   for (const dot of dots.toSorted(compareDots)) {
@@ -68,14 +73,20 @@ export const coalesce = (dots: ReadonlyArray<Dot>): ReadonlyArray<DotRange> => {
   return ranges
 }
 
-/** Ties a version's text to its key. A client that names the version of another key would destroy that. */
+/**
+ * Ties a version id to its key. Without it, a client that passed the version of another key in `replaces` would remove
+ * that other key's value.
+ */
 const checksumOf = (key: string): string => (Digest.hashText(key) % 36 ** 4).toString(36)
 
 /** A version as clients see it. An announced one begins with `~`. */
 export const format = ({ key, owner, seq, writer }: Dot & Pick<Version, "key" | "owner">): string =>
   `${owner === undefined ? "" : "~"}${writer}-${seq}-${checksumOf(key)}`
 
-/** The dots that a client's text names: none for an announced version; undefined if it is no version of this key. */
+/**
+ * Parses a version id into its dot. Returns no dots for an announced version, and undefined if the text is not a
+ * version of this key.
+ */
 export const parse = (text: string, key: string): ReadonlyArray<Dot> | undefined => {
   const [, tilde, writer, digits, checksum] = /^(~?)([0-9a-z]{14})-(\d{1,13})-([0-9a-z]+)$/.exec(text) ?? []
   if (writer === undefined || checksum !== checksumOf(key)) return undefined

@@ -7,7 +7,7 @@ import type * as ChangeLog from "./ChangeLog.ts"
 import { isExpired, type Keys, type Slot, visible } from "./Keys.ts"
 import * as Version from "./Version.ts"
 
-/** A key with one of its values, as messages have it. */
+/** A key with one of its values, in the wire format. */
 export interface Entry {
   readonly key: string
   readonly value: Value
@@ -22,7 +22,7 @@ export interface Snapshot {
   readonly uptimeMs: number
 }
 
-/** That part alone, so that a slow reader does not keep the table's other indexes alive. */
+/** Extracts the snapshot from a table, so that a slow reader does not keep the table's other indexes in memory. */
 export const snapshotOf = ({ keys: { changes, counts, slots }, uptimeMs }: Snapshot): Snapshot => ({
   keys: { changes, counts, slots },
   uptimeMs
@@ -46,8 +46,8 @@ export const entryOf = (version: Version.Version, uptimeMs: number, value = Pack
 }
 
 /**
- * An entry as JSON, in parts. The value's part is its stored text, so all readers share it, and none parses or prints
- * it.
+ * An entry as JSON, in string fragments. The value's fragment is its stored text, so all readers share it, and nobody
+ * has to parse or serialize the value.
  */
 export const printEntry = (version: Version.Version, uptimeMs: number, opening = "{"): ReadonlyArray<string> => {
   const { key, owner, packed } = version
@@ -67,17 +67,17 @@ export const printChange = (change: ChangeLog.Change, uptimeMs: number): Readonl
     ? printEntry(change.version, uptimeMs, '{"type":"put",')
     : [`{"type":"${change.type}","key":${JSON.stringify(change.key)}}`]
 
-/** The version that a key shows, and then its conflicts. Empty if it shows nothing. */
+/** The winning version of a key, and then its conflicts. Empty if the key has no visible version. */
 export const visibleVersions = ({ keys, uptimeMs }: Snapshot, key: string): ReadonlyArray<Version.Version> => {
   const slot = keys.slots.get(key)
   return slot === undefined ? [] : visible(slot, uptimeMs)
 }
 
-/** The same as entries. */
+/** {@link visibleVersions} as entries. */
 export const lookup = (snapshot: Snapshot, key: string): ReadonlyArray<Entry> =>
   visibleVersions(snapshot, key).map((version) => entryOf(version, snapshot.uptimeMs))
 
-/** All replicated versions of a key, hidden ones included. */
+/** All versions of a key except announcements, including expired and masked versions. */
 export const heldVersions = ({ keys }: Snapshot, key: string): ReadonlyArray<Version.Version> =>
   keys.slots.get(key)?.versions.filter(({ owner }) => owner === undefined) ?? []
 
@@ -90,8 +90,8 @@ export function* slotsWith({ keys }: Snapshot, prefix: string, after?: string): 
 }
 
 /**
- * The keys with a prefix, in order, each with what it shows. A key that shows nothing is listed too, so that a reader
- * can bound its work.
+ * The keys with a prefix, in order, each with its winning entry. An expired or masked key is yielded with undefined, so
+ * that the caller can bound its work.
  */
 export function* scan(
   snapshot: Snapshot,
@@ -105,8 +105,7 @@ export function* scan(
 }
 
 /**
- * Compares two snapshots key by key. It yields for every key, undefined if that is unchanged, so that a reader can
- * bound its work.
+ * Compares two snapshots key by key. It yields undefined for each unchanged key, so that the caller can bound its work.
  */
 function* compare(
   before: Snapshot | undefined,
@@ -129,8 +128,10 @@ function* compare(
 }
 
 /**
- * What a watcher of a prefix is told who has seen `before`, or nothing yet: every change in order or, if the log does
- * not reach back that far, the net change of each key. Undefined stands for work that has found nothing.
+ * The changes between two snapshots of the keys with a prefix, in order. If the log does not reach back to `before`, it
+ * yields the net change of each key instead. Without `before`, it yields a put for each key.
+ *
+ * It yields undefined for each key that it skips, so that the caller can bound its work.
  */
 export function* changesBetween(
   before: Snapshot | undefined,
