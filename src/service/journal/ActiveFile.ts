@@ -1,8 +1,9 @@
 /**
  * The current file of a node's journal. Commits, background fsyncs and the switch to a compacted file are serialized
- * here, so that sync markers are always true.
+ * here, so that a sync marker is only written when everything before it is on disk.
  *
- * A compaction only borrows its room: a write that finds the disk full takes that room back, and is repeated once.
+ * Commits have priority over compaction for disk space. A write that finds the disk full aborts the compaction, which
+ * frees the space of its draft (the new file), and is retried once.
  */
 import type * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
@@ -20,15 +21,15 @@ export interface ActiveFile {
   readonly current: () => AppendFile
   /** Appends records. When it is done, they may be acknowledged. */
   readonly commit: (bytes: Uint8Array) => Effect.Effect<void>
-  /** Checks that the file is still the journal. */
+  /** Checks that no other program has removed, replaced or resized the file. */
   readonly verify: Effect.Effect<void>
   /**
    * Fsyncs the records that were committed without fsync, concurrently with new commits, and records that in the file.
    */
   readonly flush: Effect.Effect<void>
   /**
-   * Blocks commits, lets `catchUp` complete the draft, and renames that to be the journal. If this fails, the journal
-   * is unchanged, and the node may continue. The caller closes the file that is left over.
+   * Blocks commits, lets `catchUp` complete the draft, and renames the draft over the journal. If this fails, the
+   * journal is unchanged, and the node may continue. The caller closes the file that is left over.
    */
   readonly replace: (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) => Effect.Effect<void, IoError>
 }
@@ -36,7 +37,7 @@ export interface ActiveFile {
 /** What an active file needs from its owner. */
 export interface Hooks {
   readonly onFailure: (cause: Cause.Cause<IoError>) => Effect.Effect<void>
-  /** Is given the error of a full disk. When it is done, no compaction runs or holds any room. */
+  /** Called when the disk is full. It aborts any running compaction, and waits until its disk space is free. */
   readonly makeRoom: (error: IoError) => Effect.Effect<void>
 }
 
@@ -55,7 +56,10 @@ export const make = Effect.fnUntraced(function* (
   let isDirty = false
   let hasFailed = false
 
-  /** Nothing is written after an error: it would bury a torn line, or vouch for records whose fsync has failed. */
+  /**
+   * Nothing is written after an error. A further record would make a torn line look like corruption, and a sync marker
+   * would claim that records are on disk although their fsync has failed.
+   */
   const orFail = <A>(operation: Effect.Effect<A, IoError>): Effect.Effect<A> =>
     Effect.catchCause(
       Effect.suspend(() => (hasFailed ? Effect.interrupt : operation)),
@@ -67,7 +71,7 @@ export const make = Effect.fnUntraced(function* (
 
   const exclusively = <A>(operation: Effect.Effect<A, IoError>) => writing.withPermit(orFail(operation))
 
-  /** If the disk is full, makes room, removes what the write has left, and repeats it. */
+  /** If the disk is full, frees space, undoes the partial write, and retries the write once. */
   const withRoom = (write: Effect.Effect<void, IoError>, undo: () => Effect.Effect<void, IoError>) =>
     Effect.catchIf(write, isDiskFull, (error) => makeRoom(error).pipe(Effect.andThen(undo), Effect.andThen(write)))
 
@@ -79,8 +83,8 @@ export const make = Effect.fnUntraced(function* (
 
   /**
    * Some file systems report a full disk only at the fsync. The kernel then forgets the unsynced bytes, so a second
-   * fsync would prove nothing, and they are written again. They are this commit and at most a sync marker, so nothing
-   * acknowledged is cut off.
+   * fsync would prove nothing. So the file is truncated to its synced size, and the rest is written again. That rest is
+   * only this commit and at most one sync marker, so no acknowledged record is cut off.
    */
   const appendAndSync = (bytes: Uint8Array) => {
     const syncedSize = file.syncedSize()
@@ -97,7 +101,8 @@ export const make = Effect.fnUntraced(function* (
   const commit = Effect.fnUntraced(function* (bytes: Uint8Array) {
     yield* syncsEachCommit ? appendAndSync(bytes) : append(bytes)
     yield* file.verify(path)
-    // Before the acknowledgement, so that after a `kill -9` no acknowledged record can be taken for a torn write.
+    // Write the sync marker before acknowledging, so that recovery after a `kill -9` never mistakes an acknowledged
+    // record for a torn write.
     if (syncsEachCommit) yield* append(Records.marker)
     else isDirty = true
   })
@@ -112,7 +117,10 @@ export const make = Effect.fnUntraced(function* (
     isDirty ? Effect.andThen(orFail(file.sync), exclusively(markSynced())) : Effect.void
   )
 
-  /** A crash at any point leaves the old file or the draft as the journal, and each has all that was committed. */
+  /**
+   * Switches to the draft. A crash at any point leaves the old file or the draft as the journal, and each has all that
+   * was committed.
+   */
   const switchTo = Effect.fnUntraced(function* (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) {
     const old = file
     const completed = yield* catchUp.pipe(
@@ -127,9 +135,9 @@ export const make = Effect.fnUntraced(function* (
     if (Result.isFailure(renamed)) return Result.fail(renamed.failure)
     file = draft
     isDirty = false
-    // Until then a power cut may bring back the old file, which later commits would be missing from.
+    // Until the folder is fsynced, a power cut may undo the rename, and so lose any commits to the new file.
     const syncFolder = Effect.provideService(watch(Folders.sync(folder)), FileSystem.FileSystem, fs)
-    // Now it is the old file that holds room which nobody needs.
+    // If the disk is full, free space by closing the old file, which the rename has unlinked, and retry.
     yield* Effect.catchIf(syncFolder, isDiskFull, () => Effect.andThen(old.close, syncFolder))
     return Result.void
   })

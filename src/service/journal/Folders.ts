@@ -1,5 +1,5 @@
 /**
- * A journal's folder: it is for its owner alone, and its entries survive a power cut.
+ * Creates and fsyncs a journal's folder, so that only its owner has access, and its entries survive a power cut.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -32,15 +32,15 @@ export const sync = Effect.fnUntraced(
   )
 )
 
-/** Fsyncs all folders above one, which makes its whole path durable. */
+/** Fsyncs all ancestors of a folder, which makes its whole path durable. */
 export const syncAncestors = Effect.fnUntraced(function* (folder: string) {
   const { dirname } = yield* Path.Path
   for (let child = folder; dirname(child) !== child; child = dirname(child)) yield* sync(dirname(child))
 })
 
 /**
- * Makes a folder and its missing parents, without fsync. Node's recursive `mkdir` never returns in /proc, where nothing
- * can be made.
+ * Makes a folder and its missing parents, without fsync. It avoids Node's recursive `mkdir`, which hangs on a path in
+ * /proc.
  */
 export const make: (
   folder: string,

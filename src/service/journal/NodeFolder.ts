@@ -1,5 +1,5 @@
 /**
- * The folder of one node: what it is called, how it is taken, and what the operator is told if that goes wrong.
+ * The folder of one node: how it is named and locked, and what the operator is told if that goes wrong.
  */
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
@@ -16,11 +16,14 @@ export type Lock = (
   folder: string
 ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
 
-/** The name of a node as that of a folder. */
+/** Escapes a node's name for use as a folder name. */
 export const nameOf = (node: NodeId): string =>
   encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
 
-/** Warns if a node has no journal yet, and others have: most likely one of these is its own, under an earlier name. */
+/**
+ * Warns if this node has no journal yet, but a sibling folder has one. Most likely the node wrote that journal under an
+ * earlier name.
+ */
 export const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) {
   const fs = yield* FileSystem.FileSystem
   const hasJournal = (name: string) => Effect.orElseSucceed(fs.exists(`${parent}/${name}/journal`), () => false)
@@ -36,8 +39,8 @@ export const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: s
 })
 
 /**
- * Locks a folder. The lock is a file, and a draft that a crash has left may hold the room for it. Removing a draft is
- * safe even without the lock: at worst, the compaction of the folder's holder fails.
+ * Locks a folder. If the disk is too full to create the lock file, it removes any draft of a compaction that a crash
+ * has left, and retries. That is safe without the lock: at worst, a compaction of the lock's holder fails.
  */
 export const lock = Effect.fnUntraced(function* (hold: Lock, { draftPath, folder }: Target) {
   const fs = yield* FileSystem.FileSystem

@@ -37,7 +37,7 @@ export const fastPath: FastPath = (file) => {
         },
         catch: (cause) => failure("write", cause)
       }),
-    // It also syncs the size of the file, which is all the metadata that replay needs.
+    // fdatasync also syncs the size of the file, which is all the metadata that replay needs.
     sync: Effect.callback((resume) => {
       fdatasync(fd, (error) => resume(error === null ? Effect.void : Effect.fail(failure("fdatasync", error))))
     }),
@@ -52,7 +52,10 @@ export const fastPath: FastPath = (file) => {
   }
 }
 
-/** The bytes that any user may still write to the file system of a folder; `Infinity` if the system does not say. */
+/**
+ * The bytes that an unprivileged user may still write to the file system of a folder; `Infinity` if the system does not
+ * say.
+ */
 export const freeBytes = (folder: string): number => {
   try {
     const { bavail, blocks, bsize } = statfsSync(folder)

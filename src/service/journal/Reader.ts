@@ -30,7 +30,7 @@ export const read = Effect.fnUntraced(function* (file: Pick<FileSystem.File, "re
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 })
 
-/** Reads the first lines of a range that is not empty: one at least, and about a block of them. */
+/** Reads about one block of lines from the start of a non-empty range. It returns at least one line, however long. */
 export const readLines = Effect.fnUntraced(function* (
   file: Pick<FileSystem.File, "readAlloc">,
   from: number,

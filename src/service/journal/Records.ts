@@ -34,7 +34,7 @@ const crc32 = (bytes: Uint8Array, from: number, to: number): number => {
   return ~crc
 }
 
-/** One byte of the field that a line with this CRC begins with. */
+/** The byte at `index` of a line's checksum field, for this CRC. */
 const checksumByte = (crc: number, index: number): number =>
   index === 8 ? 0x20 : "0123456789abcdef".charCodeAt((crc >>> (28 - 4 * index)) & 0xf)
 
@@ -102,8 +102,8 @@ export const decodeHeader = (line: Uint8Array): number | undefined => {
 }
 
 /**
- * The set of the records that describe the journal itself. Version 0.2.0 skips them like those of any component that it
- * lacks.
+ * The `set` field of the records that describe the journal itself. Version 0.2.0 skips these records, as it skips the
+ * records of any component that it does not have.
  */
 export const metadataSet = "$journal"
 
@@ -111,9 +111,9 @@ export const metadataSet = "$journal"
 export const clusterRecord = (name: string): Entry => ({ set: metadataSet, kind: "cluster", at: 0, name })
 
 /**
- * Says that everything before the previous checkpoint has reached the disk, and during which boot of the machine
- * records were acknowledged without fsync. A writer that never pauses for an fsync can rarely write a sync marker, and
- * writes these instead.
+ * A checkpoint states that everything before the previous checkpoint is on disk. A writer that fsyncs in the background
+ * writes it instead of a sync marker if more records were appended during the fsync. `boot` is the machine's boot id,
+ * from which recovery can tell whether there may have been a power cut since.
  */
 export const checkpointRecord = (boot: string): Entry => ({ set: metadataSet, kind: "checkpoint", at: 0, boot })
 

@@ -15,7 +15,7 @@ import * as Records from "./Records.ts"
 import * as TornWrite from "./TornWrite.ts"
 import type { Watch } from "./Watchdog.ts"
 
-/** A journal, and who opens it. */
+/** The paths of a journal, and the settings of the node that opens it. */
 export interface Target {
   readonly folder: string
   readonly path: string
@@ -43,16 +43,16 @@ export interface Opened {
 /** What the lines that were replayed say about the journal itself. */
 interface Metadata {
   cluster: string | undefined
-  /** The boot that the last checkpoint names. */
+  /** The boot id in the last checkpoint. */
   bootId: string | undefined
   /** The offset after the last sync marker; 0 if there is none. */
   markedBytes: number
 }
 
-/** Creates an empty journal. It has its header as soon as it has its name. */
+/** Creates an empty journal atomically, by a rename, so that a crash cannot leave a journal without a header. */
 const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target) {
   const fs = yield* FileSystem.FileSystem
-  // Even folders that this process has not made: their maker may have been killed before it synced them.
+  // Sync existing folders too: the process that created them may have been killed before it synced them.
   yield* Folders.syncAncestors(folder)
   const file = yield* fs.open(draftPath, { flag: "w", mode: Folders.fileMode })
   yield* file.writeAll(Uint8Array.of(...Records.header, ...Records.marker))
@@ -82,8 +82,9 @@ const requireTorn = Effect.fnUntraced(function* (
   metadata: Metadata,
   from: number
 ) {
-  // Without any sync marker, a hole may be of any age. Without a reboot since the last checkpoint, there was no power
-  // cut.
+  // A power cut can leave a hole (zeroed sectors) followed by intact records. Accept that only if a sync marker
+  // precedes the hole, which could otherwise be old damage, and if the machine may have rebooted since the last
+  // checkpoint.
   const isSameBoot = target.bootId !== "" && target.bootId === metadata.bootId
   const provesDamage = TornWrite.damageDetector(metadata.markedBytes > 0 && !isSameBoot)
   for (let offset = from; offset < file.size();) {
@@ -96,7 +97,7 @@ const requireTorn = Effect.fnUntraced(function* (
   }
 })
 
-/** Cuts off the end of the journal, once a copy of that is on disk. */
+/** Truncates the journal at `from`, after saving the tail in a separate file. */
 const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folder, path }: Target, from: number) {
   const fs = yield* FileSystem.FileSystem
   let number = 1
@@ -189,8 +190,8 @@ const replay = Effect.fnUntraced(function* (
 })
 
 /**
- * Sets the mode of a path that is open to others. Only its owner may, so a failure is a warning: the journal works all
- * the same.
+ * Restricts the mode of a path that other users can access. Only the path's owner may do so. A failure is just a
+ * warning, because the journal still works.
  */
 const restrictMode = Effect.fnUntraced(
   function* (path: string, mode: number) {
@@ -208,7 +209,7 @@ const restrictMode = Effect.fnUntraced(
 export const open = Effect.fnUntraced(function* (target: Target, apply: (record: Entry, bytes: number) => void) {
   const { bootId, cluster, draftPath, folder, path, syncsEachCommit } = target
   const fs = yield* FileSystem.FileSystem
-  // First of all, because a draft that a crash has left may hold the room that recovery needs.
+  // Remove any leftover draft first, because recovery may need its disk space.
   yield* fs.remove(draftPath, { force: true })
   if (!(yield* fs.exists(path))) yield* create(target)
   const file = yield* AppendFile.open(path, target)
@@ -225,7 +226,7 @@ export const open = Effect.fnUntraced(function* (target: Target, apply: (record:
   yield* Folders.sync(folder)
   yield* file.sync
   if (metadata.markedBytes < file.size()) yield* file.append(Records.marker)
-  // Recovery accepts holes only after a marker, so the first one must not be lost in a hole itself.
+  // Recovery accepts zeroed sectors only after a sync marker, so the first marker must itself be on disk.
   if (metadata.markedBytes === 0) yield* file.sync
   if (!syncsEachCommit && metadata.bootId !== bootId) {
     yield* file.append(Records.encode([Records.checkpointRecord(bootId)]))

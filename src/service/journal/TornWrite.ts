@@ -3,8 +3,8 @@
  *
  * A crash leaves traces of three kinds, and only in what was not yet synced: the file ends within a line; sectors that
  * never reached the disk read as zeros; or the file ends in stale blocks of another file. Everything else is damage,
- * such as a changed byte in a complete line, even in the last one. In doubt it is damage, because refusing to start
- * loses nothing.
+ * such as a changed byte in a complete line, even in the last one. An ambiguous case counts as damage, because refusing
+ * to start loses nothing.
  */
 import type { Line } from "./Reader.ts"
 import * as Records from "./Records.ts"
@@ -26,7 +26,7 @@ const hasHole = ({ bytes, offset }: Line): boolean => {
 
 const decoder = new TextDecoder()
 
-/** Whether a line was evidently a record. No single change removes all of these signs. */
+/** Whether a bad line looks like a damaged record. One corrupted byte cannot remove all of these patterns. */
 const resemblesRecord = ({ bytes }: Line): boolean => /^[\da-f]{8} \{|"(?:set|kind)":/.test(decoder.decode(bytes))
 
 /**
@@ -39,7 +39,7 @@ export const damageDetector = (mayHaveHoles: boolean): ((line: Line) => boolean)
   let checkpoints = 0
   return (line) => {
     if (!line.isComplete) return false
-    // A sync marker.
+    // A sync marker proves that the bad line before it had been fsynced, so that line is not a torn write.
     if (line.bytes.length === 0) return true
     const record = Records.decode(line.bytes)
     if (record !== undefined) return !recordsMayFollow || (Records.isCheckpoint(record) && ++checkpoints === 2)

@@ -35,10 +35,7 @@ export interface Platform {
   readonly fastPath?: FastPath
   /** The free space on the disk of a folder. Default: unknown. */
   readonly freeBytes?: (folder: string) => number
-  /**
-   * How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default:
-   * never.
-   */
+  /** The interval at which the writer verifies its file, and fsyncs any unsynced records. Default: never. */
   readonly tickMs?: number
 }
 
@@ -48,7 +45,7 @@ export interface Options {
   readonly folder: string
   /** Default: none. */
   readonly cluster?: string | undefined
-  /** Whether nobody chose the node's name. Default: false. */
+  /** Whether the node's name is a default, such as the host name. Default: false. */
   readonly hasDefaultName?: boolean | undefined
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean
@@ -123,7 +120,8 @@ const start = Effect.fnUntraced(function* (
   const commitPending = Effect.gen(function* () {
     if (compactor.isBehind()) return
     const began = clock.monotonicTimeNanosUnsafe()
-    // No `yield*` until the plan is made: a step in between would be in the snapshots, but not in this batch.
+    // No `yield*` until the plan is made: the changes of a step that ran in between would be in the snapshots, but not
+    // in this batch.
     const batch = (commitQueue.inFlight = commitQueue.pending)
     commitQueue.pending = undefined
     const records = batch?.records ?? []
@@ -148,7 +146,8 @@ const start = Effect.fnUntraced(function* (
   if (tickMs === undefined) return
   const getCommit = () => commitQueue.inFlight ?? (compactor.isBehind() ? commitQueue.pending : undefined)
   yield* Effect.forkIn(watchdog.run(target.path, getCommit), watchdogScope)
-  // The commit loop is woken for records that nobody waits for, and because live data also shrinks without new records.
+  // Wake the commit loop to write records that nobody waits for. A compaction may also have become due, because live
+  // data can shrink without new records.
   const tick = active.verify.pipe(Effect.andThen(active.flush), Effect.map(wakeUp))
   yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
 })

@@ -1,12 +1,17 @@
 /**
  * Compaction: replaces a journal by a shorter one that replays to the same state, while commits continue.
  *
- * It starts at a cut between two group commits, where the node's state is exactly that of the records so far. The draft
- * gets the records before the cut of sets without a snapshot, the snapshots of the other sets, and then all that was
- * appended after the cut. Commits stop only for the last of those bytes, their fsync, and the rename.
+ * It starts at a cut between two group commits, where the node's state is exactly that of the records so far. It writes
+ * a new file, the draft, with:
  *
- * The draft only borrows its room. It is written only while the disk stays free enough for others, and abandoned as
- * soon as a write to the journal finds the disk full all the same, as under a quota that the free space does not show.
+ * 1. The records before the cut, for each component (`set`) that cannot take a snapshot.
+ * 2. The snapshots of the other components.
+ * 3. Everything that was appended after the cut.
+ *
+ * Commits are blocked only for the last of those bytes, their fsync, and the rename.
+ *
+ * The draft is written only while it leaves a reserve of free disk space. A commit may still find the disk full, for
+ * example because of a quota. The compaction is then abandoned, which frees the draft's space.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
@@ -50,7 +55,7 @@ const minuteNanos = 60n * secondNanos
 /** The backoff after a failed compaction begins at one minute, and doubles up to this. */
 const maxBackoffMinutes = 16
 
-/** The state at a cut. */
+/** The input of a compaction: the snapshots and sizes as of its cut. */
 export interface Plan {
   readonly sizes: Policy.Sizes
   /** See `Policy.basisBytes`. */
@@ -58,25 +63,25 @@ export interface Plan {
   /** The expected size of the draft at the cut. */
   readonly draftBytes: number
   readonly snapshots: ReadonlyMap<string, Rewrite.Snapshot>
-  /** The latest time in any record. A replay must reach it, even if that record is dropped. */
+  /** The latest timestamp in any record. A replay must still see it, even if the compaction drops that record. */
   readonly at: number
 }
 
 /** Compacts one journal, one compaction at a time. */
 export interface Compactor {
   /**
-   * Takes snapshots if a compaction is due once `pendingBytes` are committed. These must be all records that are not in
-   * the file.
+   * Takes snapshots if a compaction is due once `pendingBytes` are committed. `pendingBytes` must cover all records
+   * that are not in the file yet.
    */
   readonly plan: (sources: ReadonlyArray<SnapshotSource>, pendingBytes: number) => Plan | undefined
   /**
-   * Starts the compaction in the background, if the disk has room for it. To be called when those bytes are committed,
-   * and no later ones.
+   * Starts the compaction in the background, if the disk has room for it. Call it after the plan's `pendingBytes` are
+   * committed, and before any later commit.
    */
   readonly start: (plan: Plan) => Effect.Effect<void>
-  /** Whether commits must wait until `onProgress` is called. */
+  /** Whether commits have outrun the compaction, and must wait until `onProgress` is called. */
   readonly isBehind: () => boolean
-  /** Makes the running compaction fail with this error, if there is one, and waits until its room is free. */
+  /** Fails the running compaction, if any, with this error, and waits until its disk space is free. */
   readonly abandon: (error: IoError) => Effect.Effect<void>
 }
 
@@ -167,7 +172,7 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
 
   const removeDraft = watch(fs.remove(draftPath, { force: true }))
 
-  /** The journal is intact without compaction, so the node continues. */
+  /** Logs a failed compaction, and delays the next attempt. The journal is still intact, so the node continues. */
   const backOff = (cause: Cause.Cause<IoError>) => {
     const minutes = backoffMinutes
     backoffMinutes = Math.min(2 * minutes, maxBackoffMinutes)
@@ -176,7 +181,10 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     return Effect.logWarning(`${path} cannot be compacted (${reason}); the next attempt is in ${minutes} min`)
   }
 
-  /** Looking at the free space takes none of it, so this needs no backoff. Only the warning is spaced out. */
+  /**
+   * Postpones a compaction for lack of disk space. Checking the free space writes nothing, so it is retried after a
+   * second, without backoff. The warning is logged at most once a minute.
+   */
   const postpone = (missingBytes: number) => {
     const now = clock.monotonicTimeNanosUnsafe()
     retryAtNanos = now + secondNanos
@@ -188,7 +196,7 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     )
   }
 
-  /** However it ends, one file is left, and the room of the other is free. */
+  /** Runs a compaction. Afterwards it frees the old file if the draft has replaced it, and otherwise the draft. */
   const execute = (run: Run) => {
     const file = active.current()
     return Effect.acquireUseRelease(

@@ -7,7 +7,7 @@ import { lineFeed } from "../Records.ts"
 
 /** Sizes in bytes. */
 export interface Sizes {
-  /** The records of sets that have no snapshot, which compaction copies. */
+  /** The records of components that have no snapshot, which compaction copies. */
   readonly retained: number
   /** What the components with a snapshot report as live. */
   readonly live: number
@@ -15,7 +15,7 @@ export interface Sizes {
 
 /** Counts every record that is replayed or written, so that the sizes are known without reading the file again. */
 export class Usage {
-  /** Only exact for sets without a snapshot, whose records are never dropped. */
+  /** Exact only for components without a snapshot, because compaction never drops their records. */
   readonly #bytesBySet = new Map<string, number>()
   #latestAt = 0
 
@@ -58,14 +58,16 @@ export interface Calibration {
 export const uncalibrated: Calibration = { live: 0, written: 0 }
 
 /**
- * The expected size of the snapshots. Without this correction, a component that reports too little would be compacted
- * without end.
+ * The expected size of the snapshots: `live`, corrected by how far it was too low at the last compaction. Without this
+ * correction, a component that reports too little would be compacted without end.
  */
 export const snapshotBytes = (live: number, last: Calibration): number =>
   live + Math.max(0, last.written - last.live) * (live < last.live ? live / last.live : 1)
 
 /**
- * The live data that the limits are set by: as reported, unless a compaction at 1.5 times that would gain too little.
+ * The size of the live data, from which the limits below are computed. It is the size that the components report, but
+ * at least 80% of the expected size of the compacted file. Otherwise a compaction could be due when it would gain
+ * almost nothing.
  */
 export const basisBytes = ({ live, retained }: Sizes, last: Calibration): number =>
   Math.max(retained + live, 0.8 * (retained + snapshotBytes(live, last)))
@@ -75,13 +77,14 @@ export const thresholdBytes = (basis: number): number => 1.5 * basis + 500_000
 
 /**
  * Backpressure: the size up to which the file may grow during a compaction that began at size `cut` and has done this
- * share of its work. Commits that outrun it wait for its next batch, which is short, and not for its end.
+ * share of its work. A commit beyond this size waits only until the compaction has made more progress, not until it
+ * ends.
  */
 export const limitBytes = (basis: number, cut: number, progress: number): number => {
   const share = Math.min(1, progress)
-  // The bound, less room for the commit that crosses the limit.
+  // How far the file is below its bound of 2 × basis + 1 MB, less 100 kB for the commit that crosses the limit.
   const headroom = 2 * basis + 900_000 - cut
-  // The live data has shrunk at once. Holding up commits would not restore the bound.
+  // The file already exceeds the bound, as after a mass removal. Delaying commits would not restore the bound.
   if (headroom < 0) return cut + 400_000 + (share * cut) / 4
   // There is less headroom than usual after a crash during a compaction. Commits are slowed down further then, but
   // never stopped.
@@ -93,8 +96,9 @@ export const limitBytes = (basis: number, cut: number, progress: number): number
 export const reserveBytes = (draftBytes: number): number => Math.min(draftBytes, 1_000_000)
 
 /**
- * Backpressure on a disk that has only `spareBytes` beyond the draft and its reserve. The file may grow by a quarter of
- * them: the draft gets a copy of that, and the other half allows for an estimate that was too low.
+ * Backpressure on a disk that has only `spareBytes` beyond the draft and its reserve. The journal may grow by a quarter
+ * of `spareBytes`. The draft's copy of those new records takes another quarter. The remaining half is a margin, in case
+ * the draft is larger than estimated.
  */
 export const roomLimitBytes = (spareBytes: number, cut: number, progress: number): number =>
   cut + ((1 + Math.min(1, progress)) * spareBytes) / 8

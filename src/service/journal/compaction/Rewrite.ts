@@ -40,7 +40,7 @@ export const copyRecords = Effect.fnUntraced(function* (
       const isHeaderOrMarker = line.offset === 0 || line.bytes.length === 0
       if (isHeaderOrMarker) continue
       const set = Records.decode(line.bytes)?.set
-      // It may have been a record that must stay.
+      // Do not skip a damaged line: it may be a record that the compacted journal must keep.
       if (set === undefined) return yield* new FileChanged({ message: `it is damaged at byte ${line.offset}` })
       if (!droppedSets.has(set)) retained.push(line)
     }
@@ -48,7 +48,7 @@ export const copyRecords = Effect.fnUntraced(function* (
   }
 })
 
-/** Writes the snapshot of a set after an `anew` record of time `at`. */
+/** Writes the snapshot of a component. It begins with an `anew` record, which resets the component on replay. */
 export const writeSnapshot = Effect.fnUntraced(function* (set: string, at: number, records: Snapshot, sink: Sink) {
   let texts = [JSON.stringify({ set, kind: anew, at })]
   let length = 0

@@ -20,7 +20,7 @@ export type Outcome = "locked" | "busy" | "unsupported"
 const flock = (fd: number): Effect.Effect<Outcome> =>
   Effect.callback<Outcome>((resume) => {
     const child = spawn("flock", ["-x", "-n", "3"], { stdio: ["ignore", "ignore", "pipe", fd] })
-    // BusyBox exits with 1 on any error, but is silent only on a conflict.
+    // BusyBox exits with 1 on any error, so only an empty stderr shows that another process holds the lock.
     let isSilent = true
     child.stderr?.on("data", () => (isSilent = false))
     child.on("error", () => resume(Effect.succeed("unsupported")))
@@ -42,11 +42,13 @@ export const tryLock = Effect.fnUntraced(function* (
     if (outcome !== "locked") return outcome
     const id = idOf(yield* file.stat)
     const isAtPath = Effect.match(fs.stat(path), { onFailure: () => false, onSuccess: (info) => idOf(info) === id })
-    // The last holder may have removed the file after it was opened here. A lock on that would exclude nobody.
+    // The last holder may have removed the file after it was opened here. A lock on the removed file would exclude
+    // nobody.
     if (!(yield* isAtPath)) continue
     yield* Effect.addFinalizer(() => Effect.ignore(Effect.when(fs.remove(path), isAtPath)))
     return outcome
   }
-  // The file system has no stable inode numbers, or processes keep coming and going. The other guard handles both.
+  // The file system has no stable inode numbers, or processes keep coming and going. The caller falls back to a socket,
+  // which works in both cases.
   return "unsupported"
 })

@@ -7,12 +7,15 @@ import * as Result from "effect/Result"
 import { idOf } from "../AppendFile.ts"
 import * as Socket from "./Socket.ts"
 
-/** A field is empty if the system does not provide it. Version 0.2.0 writes and reads only the first two. */
+/**
+ * The contents of a lock file. A field is empty if the system does not provide it. Version 0.2.0 writes and reads only
+ * the first two fields.
+ */
 export interface Holder {
   readonly pid: number
   /** Boot id and start time, because pids are reused. */
   readonly started: string
-  /** What the kernel holds for the process until it ends: `flock`, or the name of a socket. */
+  /** The proof that the process is alive, which the kernel releases when it ends: `flock`, or the name of a socket. */
   readonly guard: string
   readonly pidNamespace: string
   /** Device and inode of the folder, which a copy of it does not share. */
@@ -42,10 +45,10 @@ const readProc = (path: string) =>
 /** The machine's boot id; empty if the system has none. */
 export const bootId = Effect.map(readProc("sys/kernel/random/boot_id"), (text) => text.trim())
 
-/** Empty if the process has ended, or there is no /proc. */
+/** The boot id and start time of a process; empty if the process has ended, or there is no /proc. */
 const startOf = Effect.fnUntraced(function* (pid: number | "self") {
   const stat = yield* readProc(`${pid}/stat`)
-  // The name of the program comes before, in parentheses. It may contain spaces and parentheses.
+  // Skip the program's name, which is in parentheses, and may itself contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ")
   const [state = ""] = fields
   return ["", "X", "Z"].includes(state) ? "" : `${yield* bootId}/${fields[19]}`
@@ -64,11 +67,11 @@ export const self = Effect.fnUntraced(function* (folder: string, guard: string) 
   return holder
 })
 
-/** Whether the pid of a holder means nothing to another process. */
+/** Whether a holder runs in another pid namespace than `other`, which therefore cannot look up its pid. */
 export const isInOtherNamespace = ({ pidNamespace }: Holder, other: Holder): boolean =>
   pidNamespace !== "" && pidNamespace !== other.pidNamespace
 
-/** Whether a holder lives and holds this very folder, as far as the process `me` can tell. */
+/** Whether a holder is alive and holds this folder (not the original of a copy), as far as `me` can tell. */
 export const liveness = Effect.fnUntraced(function* (
   folder: string,
   holder: Holder,

@@ -33,8 +33,8 @@ const inUse = (folder: string, holder: Holder.Holder | undefined, me: Holder.Hol
 /** Fails unless the holder of a lock file has ended. Returns the text of the file; undefined if it is gone. */
 const requireStale = Effect.fnUntraced(function* (folder: string, path: string, me: Holder.Holder) {
   let text = yield* read(path)
-  // A power cut has left it empty, or its creator is about to write it. That cannot be a process with the flock, if
-  // this one has it.
+  // The file is empty after a power cut, or because its creator is about to write it, so wait and read again. Wait less
+  // if this process holds the flock, which rules out any creator that uses flock.
   if (text === "") text = yield* Effect.delay(read(path), me.guard === "flock" ? "100 millis" : "1 second")
   const holder = Holder.parse(text ?? "")
   const liveness = holder === undefined ? "dead" : yield* Holder.liveness(folder, holder, me)
@@ -84,7 +84,7 @@ export const hold = Effect.fnUntraced(function* (folder: string) {
   const me = yield* Holder.self(folder, guard)
   if (flock === "busy") return yield* inUse(folder, Holder.parse((yield* read(path)) ?? ""), me)
   yield* acquire(folder, path, me)
-  // If the folder was replaced, the file is another process's.
+  // Remove the lock file only if it is still ours: after the folder was replaced, it may belong to another process.
   const isOwn = Effect.map(read(path), (text) => text === Holder.format(me))
   yield* Effect.addFinalizer(() => Effect.ignore(Effect.when(fs.remove(path), isOwn)))
 }, Effect.uninterruptible)

@@ -51,7 +51,7 @@ export const listen = Effect.fnUntraced(function* (folder: string) {
 })
 
 const livenessByErrno = new Map<unknown, Liveness>([
-  // The backlog of a stopped process is full.
+  // The process exists but is suspended, so its listen backlog has filled up.
   ["EAGAIN", "alive"],
   ["ECONNREFUSED", "dead"],
   ["ENOENT", "dead"]
