@@ -24,7 +24,7 @@ export class ClientError extends Data.TaggedError("ClientError")<{ readonly mess
 /** The reply to `gossip_status`. */
 export type StatusOk = typeof GossipStatusOk.Type
 
-/** What `status` shows of a node. The HTTP port of 0.3.0 tells neither meetings nor settings. */
+/** What `status` shows of a node. Over HTTP, a node that runs 0.3.0 omits `meeting` and `settings`. */
 export interface Status
   extends
     Pick<StatusOk, "current" | "lag" | "node" | "nodes" | "ready" | "reason" | "unconfirmed" | "values">,
@@ -47,9 +47,9 @@ export interface Survey {
 
 /** What a node has for a key. */
 export interface Lookup {
-  /** The entry that the key shows, and then those of concurrent writes. */
+  /** The key's winning entry, and then the entries of concurrent writes. */
   readonly entries: ReadonlyArray<Entry>
-  /** How many more there are, which did not fit into the reply. If `entries` is empty, the first of all did not. */
+  /** How many entries did not fit into the reply. If `entries` is empty, this counts the winning entry. */
   readonly omitted: number
 }
 
@@ -84,7 +84,7 @@ export type Outcome =
 export interface Puts {
   /** Sets distinct keys, many at a time, and returns an outcome for each. */
   readonly putAll: (writes: ReadonlyArray<Write>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
-  /** Waits until the next command would see them. */
+  /** Waits until the writes have spread far enough that the next command would see them. */
   readonly end: Effect.Effect<void, Failure>
 }
 
@@ -99,12 +99,12 @@ export interface Client {
   readonly addAll: (values: ReadonlyArray<Value>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
   /** The values of the set at one node, in pages. */
   readonly values: Stream.Stream<ReadonlyArray<Value>, Failure>
-  /** The values of the set, and then new ones. It outlives nodes, and may then repeat values. */
+  /** The values of the set, and then new values. The stream survives a node's failure, but may then repeat values. */
   readonly watchValues: Stream.Stream<ReadonlyArray<Value>, Failure>
 
   readonly get: (key: string) => Effect.Effect<Lookup, Failure>
   readonly list: (prefix: string) => Stream.Stream<Page, Failure>
-  /** A put for each key with a prefix, and then each change once. It outlives nodes. */
+  /** A put for each key with a prefix, and then each change once. The stream survives a node's failure. */
   readonly watch: (prefix: string) => Stream.Stream<ReadonlyArray<Change>, Failure>
   readonly put: (write: Write) => Effect.Effect<void, Failure>
   readonly beginPuts: Effect.Effect<Puts, Failure>
@@ -116,7 +116,7 @@ export interface Client {
 /** The outcome of a write that the node has acknowledged. */
 export const written: Outcome = { _tag: "Written" }
 
-/** Sends writes, `concurrency` at a time, and no more once one has failed without being refused. */
+/** Sends writes, `concurrency` at a time. It continues after a refusal, but stops sending after any other failure. */
 export const writeAll = <A, E extends Failure>(
   items: ReadonlyArray<A>,
   write: (item: A) => Effect.Effect<unknown, E>,
@@ -135,17 +135,18 @@ export const writeAll = <A, E extends Failure>(
     return Effect.forEach(items, send, { concurrency })
   })
 
-/** More than this in flight would only wait at the node, and run into timeouts there. */
+/** The limit of bytes in flight. Further writes would only queue at the node, and time out. */
 const windowBytes = 4 * 1024 * 1024
 
-/** Bounds the size of the values that a function has in flight. */
+/** Wraps `put` so that the values in flight total at most `windowBytes`. */
 export const withWindow = <A, E>(put: (write: Write) => Effect.Effect<A, E>): typeof put => {
   const window = Semaphore.makeUnsafe(windowBytes)
   return (write) => window.withPermits(Math.min(windowBytes, JSON.stringify(write.value).length))(put(write))
 }
 
 /**
- * Makes the function that is told whether each answer is current, and warns whenever that ends. Older nodes do not say.
+ * Makes a function to call with each reply. It logs when the replies stop or resume being up to date. It ignores
+ * replies without `current`, which older nodes send.
  */
 export const makeStaleWarning = () => {
   let wasCurrent = true

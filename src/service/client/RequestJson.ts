@@ -1,17 +1,20 @@
 /**
  * Integers beyond ±(2^53 − 1) in a client's JSON.
  *
- * Nodes refuse them, because a float cannot hold most. But `JSON.stringify` writes a float such as 1e20 that way, so a
- * client gives it its exponent back.
+ * Nodes refuse them, because a float cannot represent most of them exactly. But `JSON.stringify` prints a float such as
+ * 1e20 as an integer, so the client rewrites it in exponent form.
  */
 import { Printed, printCompact } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 
-/** Whether a literal is the text that JavaScript prints for such a float. */
+/** Whether a literal is an unsafe integer with exactly the digits that JavaScript prints for its float. */
 const isPrintedFloat = (literal: string): boolean =>
   /^-?\d+$/.test(literal) && !Number.isSafeInteger(Number(literal)) && String(Number(literal)) === literal
 
-/** 100000000000000000000 is exactly a float. 1234567890123456800 is only the nearest short form of …768. */
+/**
+ * Whether a float represents this integer exactly. That holds for 100000000000000000000, but not for
+ * 1234567890123456800, whose float is 1234567890123456768.
+ */
 const isExact = (literal: string): boolean => BigInt(literal) === BigInt(Number(literal))
 
 const withExponents =
@@ -24,14 +27,14 @@ const withExponents =
       : json
 
 /**
- * Rewrites an unsafe integer in exponent form if `read` prints that float with the same digits. Any other stays, and is
- * refused.
+ * Rewrites an unsafe integer in exponent form if JavaScript prints its float with the same digits, so that the output
+ * of `read` is valid input. Other unsafe integers are left unchanged, and are refused later.
  */
 export const fromUser = withExponents(() => true)
 
 /**
- * Keeps the output of `JSON.stringify` from showing a float as an integer that it is not. {@link fromUser} takes the
- * result back.
+ * Rewrites a float in exponent form if `JSON.stringify` has printed it as an integer that is not its exact value.
+ * {@link fromUser} accepts the result.
  */
 export const forUser = withExponents((literal) => !isExact(literal))
 

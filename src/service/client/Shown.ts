@@ -33,7 +33,8 @@ export class Shown {
   }
 
   /**
-   * Records that a range has no keys but these, and returns the changes. A missing key has expired if its time is up.
+   * Forgets the keys of a range that are not in `keys`, and returns a change for each: `expire` if its TTL has run out,
+   * and otherwise `remove`.
    */
   retain({ after, last }: KeyRange, keys: ReadonlySet<string>, nowMs: number): ReadonlyArray<Change> {
     const changes: Array<Change> = []

@@ -16,7 +16,10 @@ const Reply = Schema.fromJsonString(
 
 const bodyOf = (entries: ReadonlyArray<string>): string => `{"entries":[${entries.join()}]}`
 
-/** The writes as JSON, in batches that fit into a request. One that fits into none is alone in its batch. */
+/**
+ * The writes as JSON, in batches that fit into a request. A write that is too large for any request gets a batch of its
+ * own.
+ */
 function* batchesOf(writes: ReadonlyArray<Write>): Iterable<ReadonlyArray<string>> {
   const roomBytes = limits.bodyBytes - bodyOf([]).length
   let [batch, bytes]: [Array<string>, number] = [[], 0]

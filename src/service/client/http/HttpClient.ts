@@ -1,5 +1,6 @@
 /**
- * A client that asks one node at its HTTP port. Where a node of 0.3.0 lacks an endpoint, it makes do with others.
+ * A client that asks one node at its HTTP port. If a node runs 0.3.0 and lacks an endpoint, the client falls back to
+ * older endpoints.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -43,7 +44,9 @@ const Health = json({
   lag_ms: Schema.Int
 })
 
-/** For a node of 0.3.0, which takes one key a request. It syncs the writes of all connections to its disk together. */
+/**
+ * The concurrency for a node that runs 0.3.0, and so takes only one key per request. Concurrent writes share an fsync.
+ */
 const maxConnections = 32
 
 const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
@@ -51,7 +54,7 @@ const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
 const isIndeterminate = ({ isTransient, status }: HttpError): boolean =>
   status === undefined ? isTransient !== true : status >= 500 && status !== 507
 
-/** Says of a write without a definite answer that it may have been carried out. */
+/** Adds to the error of an indeterminate write that the write may have been carried out. */
 const orIndeterminate = <A>(write: Effect.Effect<A, HttpError>): Effect.Effect<A, HttpError> =>
   Effect.mapError(write, (error) =>
     isIndeterminate(error) ? new HttpError({ message: `${error.message}; the write may have been carried out` }) : error
@@ -121,7 +124,10 @@ const removePrefix = (requests: Requests.Requests, prefix: string): Effect.Effec
   )
 }
 
-/** Connects until the scope closes. It first makes sure that a node answers, because any server has a 404 for a key. */
+/**
+ * Connects until the scope closes. It first checks that the server is a node, because the 404 of any other web server
+ * would be mistaken for a missing key.
+ */
 export const connect = Effect.fnUntraced(function* (
   options: Requests.Options
 ): Effect.fn.Return<Client, HttpError, Scope.Scope> {

@@ -32,12 +32,12 @@ export const hasStatus =
   ({ status = 0 }: HttpError): boolean =>
     statuses.includes(status)
 
-/** Whether a write was refused for what it is, so that others may still succeed. */
+/** Whether the node has refused this particular write, as invalid or too large, so that others may still succeed. */
 export const isRefusal = hasStatus(400, 413, 507)
 
 /** Where a node is. */
 export interface Options {
-  /** `http:` or `https:`. A path is put before those of the API. */
+  /** An `http:` or `https:` URL. Its path, if any, is a prefix for the paths of the API. */
   readonly url: URL
   readonly token: Redacted.Redacted | undefined
 }
@@ -50,16 +50,16 @@ export interface Request {
   /** JSON. */
   readonly body?: string
   /**
-   * How long the node may take to answer. Default: 15 s, of which a node that is catching up may hold the request for
-   * 6.
+   * How long the node may take to answer. Default: 15 s, which allows for the 6 s that a starting node may hold a
+   * request.
    */
   readonly timeout?: Duration.Input
 }
 
-/** A node sends a comment every 10 s on an event stream that is quiet. */
+/** An event stream fails after this long without data. A node sends a keep-alive comment every 10 s. */
 const idleTimeout = "35 seconds"
 
-/** As over NATS, a node that has just been started gets five seconds. */
+/** Retries transient failures for five seconds, as the NATS client does, in case the node is still starting. */
 const whileStarting = {
   while: ({ isTransient }: HttpError) => isTransient === true,
   schedule: Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "5 seconds" }))
@@ -67,7 +67,7 @@ const whileStarting = {
 
 const decodeProblem = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ detail: Schema.String })))
 
-/** A name with several addresses, such as localhost, has an error for each. */
+/** Whether an error has this code. Connecting to a host with several addresses gives one inner error per address. */
 const hasCode = (error: unknown, code: string): boolean =>
   error instanceof AggregateError
     ? error.errors.some((inner) => hasCode(inner, code))

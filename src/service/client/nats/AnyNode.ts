@@ -1,9 +1,9 @@
 /**
  * Asks any node of a cluster, by a hedged request.
  *
- * The request goes to the queue group, which takes no other permission and no other handler. But the server also hands
- * it to a node that hangs, for minutes after the cluster has given that up. So if no answer comes soon, it is also sent
- * to a node that has just told its status.
+ * The request goes to the queue group, which needs no extra NATS permission or handler. But the NATS server may route
+ * it to a hung node, even minutes after the cluster has declared that node dead. So if no reply comes soon, the request
+ * is also sent to a node that has just answered a status request.
  */
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -37,7 +37,7 @@ const findResponsive = ({ askAll }: Requests): Effect.Effect<string | undefined,
     ({ replies }) => (replies.find(reportsReady) ?? replies[0])?.node
   )
 
-/** Whether a failure says nothing about the request itself, so that another node may do better. */
+/** Whether a failure is due to the node or the route to it, so that the request may succeed at another node. */
 const isOfRoute = ({ _tag }: Failure): boolean =>
   _tag === "NatsError" || _tag === "NotSupported" || _tag === "TemporarilyUnavailable"
 
@@ -70,8 +70,9 @@ export const ask = Effect.fnUntraced(function* <Reply extends Message.Tagged>(
 })
 
 /**
- * Sends a request whose handler may be slow, and should run once. Nobody knows which node of the queue group is at work
- * on a request, so only the choice of a node is hedged. The queue group is for users and nodes for which that fails.
+ * Sends a request whose handler may be slow, and should run once. Only a status request is hedged, to choose a
+ * responsive node, and the real request then goes to that node. It falls back to the queue group if the status request
+ * is refused, or if the chosen node is unreachable or cannot handle the request.
  */
 export const askOnce = <Reply extends Message.Tagged>(
   requests: Requests,

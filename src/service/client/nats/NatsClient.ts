@@ -19,7 +19,7 @@ const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): 
     ? Effect.map(askAll(Nodes.getStatus, Nodes.isComplete), ({ errors, replies }) => ({
         statuses: replies,
         unanswered: Nodes.findUnanswered(replies),
-        // A node without the set has no status.
+        // A node that does not run the set answers `gossip_status` with "not supported", which is not a failure.
         errors: errors.filter(({ _tag }) => _tag !== "NotSupported")
       }))
     : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], unanswered: [], errors: [] }))
@@ -28,7 +28,7 @@ const toLookup = ({ conflicts, current, entry, omitted = 0, too_large = [], vers
   if (entry === null) return { entries: [], omitted: too_large.length }
   const entries = [entry, ...conflicts]
   if (current !== undefined) return { entries, omitted }
-  // A node of 0.3.0 does not count what it leaves out, but it names all its versions.
+  // A node that runs 0.3.0 sends no `omitted`, so derive the count from its list of versions.
   const unsent = versions.filter((held) => !entries.some(({ version }) => version === held))
   return { entries, omitted: unsent.length }
 }
@@ -65,7 +65,7 @@ export const make = (requests: Requests.Requests, given: string | undefined, max
 /** The sender's name in the subjects, to which NATS permissions refer. */
 const self = "cli"
 
-/** Connects until the scope closes. A command would mostly end before a check of failover does. */
+/** Connects until the scope closes. It skips the check of failover, because most commands would end before it. */
 export const connect = (
   { cluster, ...options }: Connection.Options & { readonly cluster: string },
   node: string | undefined

@@ -1,6 +1,6 @@
 /**
- * Finds the nodes that serve the map, and reads from them. A request to the queue group will not do: nodes before 0.3.0
- * get their share of those, and have no map.
+ * Finds the nodes that serve the map, and reads from them. It avoids the queue group, which may route a request to a
+ * node that is older than 0.3.0, and so has no map.
  */
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
@@ -16,14 +16,17 @@ import { ClientError, reportsReady, makeStaleWarning, type StatusOk } from "../C
 /** Why a request over NATS fails. */
 export type Failure = CallError | NatsError | ClientError
 
-/** Whether a node has refused a request for what it is, so that it would not help to wait or to ask another. */
+/** Whether a node has refused the request itself, so that a retry or another node would not help. */
 export const isRefusal = (error: Failure): boolean =>
   "definite" in error && error.definite && error._tag !== "TemporarilyUnavailable"
 
 /** What a reply says besides its entries. Nodes before 0.4.0 say none of it. */
 export type Notes = Pick<typeof GetOk.Type, "current" | "too_large">
 
-/** Asks a node for a key. A follow-up is for a node that has just answered, so nobody waits for it to start. */
+/**
+ * Asks a node for a key. Set `isFollowUp` if the node has just answered: the request then does not wait for the node to
+ * start.
+ */
 export const get = ({ ask }: Requests, node: string, fields: Omit<typeof Get.Type, "type">, isFollowUp: boolean) =>
   ask(node, {
     request: { type: "map_get", partial: false, ...fields },
@@ -71,8 +74,8 @@ export const findUnanswered = (found: ReadonlyArray<View>): ReadonlyArray<string
 }
 
 /**
- * Those of them that no node knows to be silent. A silent one stays a member until its failure timeout, which may be an
- * hour.
+ * The nodes whose status is still worth waiting for. It excludes nodes that a peer reports as unresponsive, because
+ * they stay members until their failure timeout, which may be an hour.
  */
 const awaited = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
   const knownSilent = new Set(found.flatMap(({ silent = [] }) => silent))
@@ -80,14 +83,14 @@ const awaited = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
 }
 
 /**
- * Whether all nodes have answered that are expected to, which spares a timeout. One without the set answers with an
- * error.
+ * Whether all expected nodes have answered, so that the caller need not wait for the timeout. Each error counts as an
+ * answer, because a node that does not run the set replies with an error.
  */
 export const isComplete = ({ errors, replies }: Answers<View>): boolean => awaited(replies).length <= errors.length
 
 /** The nodes that can be asked. */
 export interface MapNodes {
-  /** Those that have caught up: first the current ones, in random order. */
+  /** The nodes that are ready. The up-to-date nodes come first, in random order. */
   readonly ready: ReadonlyArray<string>
   /** Those that are catching up or shutting down. */
   readonly unready: ReadonlyArray<string>
@@ -107,7 +110,8 @@ const hasReadyMap = (status: StatusOk): boolean => status.map !== undefined && r
 
 const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<StatusOk>) {
   const namesOf = (matches: (status: StatusOk) => boolean) => replies.filter(matches).map(({ node }) => node)
-  // A node without the set has no status, but it may have a map. Its error does not say who it is.
+  // A node that does not run the set answers with an error, but may have a map. The error does not identify the node,
+  // so treat every node that is still awaited as a candidate.
   const unknown = errors.length > 0 ? awaited(replies) : []
   const unanswered = findUnanswered(replies).filter((node) => !unknown.includes(node))
   const ready = [

@@ -29,7 +29,7 @@ const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
  * one.
  */
 const readPage = ({ ask }: Requests, node: string, fields: { readonly after: number; readonly wait_ms?: number }) =>
-  // An offset means nothing to the next process of this node, which may have learned the values in another order.
+  // With an offset, do not wait for the node to restart: its next process may have the values in another order.
   awaitInitialSync(
     ask(node, {
       request: { type: "read", ...fields },
@@ -62,7 +62,7 @@ const follow = (requests: Requests, node: string) =>
 
 const broadcast = (value: Value) => ({ request: { type: "broadcast", message: forRequest(value) }, reply: BroadcastOk })
 
-/** All requests go to one node, which receives them in order. */
+/** The limit of concurrent adds. They keep their order, because they all go to one node. */
 const maxInFlight = 500
 
 /** How often unanswered values are sent again. Adding a value is idempotent. */

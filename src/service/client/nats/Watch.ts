@@ -25,7 +25,7 @@ interface Session {
   readonly warnIfStale: ReturnType<typeof makeStaleWarning>
 }
 
-/** Logs what a reply says besides its entries. */
+/** Warns if a reply says that its node is not up to date, or that a value is too large to send. */
 const warn = ({ node, warnIfStale }: Session, reply: Nodes.Notes) =>
   Effect.andThen(
     warnIfStale(node, reply),
@@ -39,8 +39,8 @@ type Position =
   | {
       readonly _tag: "Listing"
       /**
-       * The last key that was listed, and the cursor up to which the reader has the keys so far. Undefined before the
-       * first page.
+       * The last key that was listed, and the log cursor up to which the changes of the listed keys have been emitted.
+       * Undefined before the first page.
        */
       readonly previous: { readonly after: string; readonly cursor: string } | undefined
       /** Whether the log has lost changes of these keys, so that another list must follow. */
@@ -51,8 +51,8 @@ type Position =
 type WatchStep = readonly [changes: ReadonlyArray<Change>, next: Option.Option<Position>]
 
 /**
- * The changes from one cursor until another or later, and the cursor after them. Undefined if the log does not reach
- * back that far.
+ * Reads the change log from `from` to at least `until`, and returns the changes and the cursor after them. Undefined if
+ * the log does not reach back that far.
  */
 const readLog = Effect.fnUntraced(function* (session: Session, from: string, until: string) {
   const { requests, node, prefix } = session
@@ -137,14 +137,14 @@ const follow = (session: Session): Stream.Stream<ReadonlyArray<Change>, Nodes.Fa
     })
   )
 
-/** Whether a node is ready. One without the set has no status, and is taken to be. */
+/** Whether a node is ready. A node that does not run the set has no status, and is assumed to be ready. */
 const isNodeReady = ({ ask }: Requests, node: string) =>
   ask(node, { ...Nodes.getStatus, isFollowUp: true }).pipe(
     Effect.map(reportsReady),
     Effect.catchTag("NotSupported", () => Effect.succeed(true))
   )
 
-/** Picks a node that is ready. One that is not would seem to have removed what it has not pulled yet. */
+/** Picks a node that is ready. At any other node, keys that it has not pulled yet would be reported as removed. */
 const pick = Effect.fnUntraced(function* (requests: Requests, wanted: string | undefined) {
   if (wanted !== undefined && (yield* isNodeReady(requests, wanted))) return wanted
   const [node] = wanted === undefined ? (yield* Nodes.findSome(requests)).ready : []

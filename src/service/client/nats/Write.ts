@@ -3,7 +3,8 @@
  *
  * A write first asks all nodes for the versions of its key, and names them as replaced. Afterwards it waits until those
  * nodes have it. A node that does not answer is named in a warning, and delays the write by some seconds unless its
- * peers know it to be silent. One that answers with an error does not prevent the write either, but fails the command.
+ * peers already report it as unresponsive. A node that answers with an error does not prevent the write either, but
+ * fails the command.
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
@@ -41,7 +42,7 @@ interface Session {
   /** The nodes that are asked: the given one, then those that are ready. A node that stops answering is dropped. */
   readonly nodes: Set<string>
   readonly hasReadyNode: boolean
-  /** The first error of each node that was passed over. */
+  /** The first error of each node that the command has skipped. */
   readonly errors: Map<string, Nodes.Failure>
 }
 
@@ -56,7 +57,7 @@ const noOthers: Nodes.MapNodes = { ready: [], unready: [], unanswered: [] }
 
 const open = Effect.fnUntraced(function* (requests: Requests, given: string | undefined) {
   if (given !== undefined) {
-    // This waits for a node that is starting. Any other error will show again.
+    // The probe waits for a node that is starting. Errors that are ignored here will recur in later requests.
     const probe = Effect.result(Nodes.list(requests, given, { prefix: "", limit: 1 }, false))
     const error = Option.getOrUndefined(Result.getFailure(yield* probe))
     if (error?._tag === "NatsError" || error?._tag === "NotSupported") return yield* Nodes.explain(given)(error)
@@ -81,7 +82,7 @@ const passOver = ({ errors, nodes }: Session, node: string, error: Nodes.Failure
     return Effect.void
   })
 
-/** Fails if a node's error was passed over. `done` says what has happened all the same. */
+/** Fails if the command has skipped a node because of an error. `done` tells the user what has succeeded. */
 const close = ({ errors }: Session, done: string): Effect.Effect<void, ClientError> => {
   const reasons = [...errors.values()].map(({ message }) => message).join("; ")
   const message = `${done}, but a version at ${Words.shortList([...errors.keys()])} may stay: ${reasons}`
@@ -107,7 +108,7 @@ const writeOnce = Effect.fnUntraced(function* (session: Session, key: string, al
   const replaced = new Set(all.flatMap(({ versions }) => versions))
   let reason = "no node with a map answers"
   for (const node of session.given === undefined ? session.nodes : [session.given]) {
-    // The node replaces what it holds anyway.
+    // Leave out the versions that this node holds, because it replaces them without being told.
     const own = all.find((held) => held.node === node)?.versions ?? []
     const replaces = [...replaced].filter((version) => !own.includes(version)).slice(0, limits.replaces)
     const result = yield* Effect.result(send(node, replaces))
@@ -123,8 +124,8 @@ const writeOnce = Effect.fnUntraced(function* (session: Session, key: string, al
 })
 
 /**
- * The nodes that do not have a write yet. Once the version is overwritten or expired on its own node, no other needs
- * it.
+ * The nodes that do not have a write yet. If the new version has already been overwritten or has expired at the node
+ * that wrote it, the other nodes need not have that version.
  */
 const behind = (all: ReadonlyArray<Held>, { node, replaced, version }: Written): ReadonlyArray<string> => {
   const lacks = ({ versions }: Held) => version !== undefined && !versions.includes(version)
@@ -134,7 +135,7 @@ const behind = (all: ReadonlyArray<Held>, { node, replaced, version }: Written):
     .map((held) => held.node)
 }
 
-/** A publish takes a millisecond or two, meetings take a second or two. */
+/** How long to wait for a write to spread. A publish takes a millisecond or two, gossip rounds a second or two. */
 const spreadTimeout = "3 seconds"
 const spreadBackoff = Schedule.min([Schedule.exponential("2 millis"), Schedule.spaced("100 millis")])
 
@@ -166,13 +167,13 @@ export const put = Effect.fnUntraced(function* (requests: Requests, given: strin
   const { failed, held } = yield* getAll(session, session.nodes, write.key)
   for (const { error, node } of failed) yield* passOver(session, node, error)
   const written = yield* writeOnce(session, write.key, held, sendPut(requests, write))
-  // The writer has replaced its own versions, even if it could not tell them.
+  // The node that took the write has replaced its own versions, even if it failed to report them.
   session.errors.delete(written.node)
   yield* awaitSpread(session, written)
   yield* close(session, `${written.node} has the write`)
 })
 
-/** As many requests as keep a node busy. */
+/** Enough concurrent requests to keep a node busy. */
 const maxPutsInFlight = 500
 
 /**
@@ -212,7 +213,8 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   let wasThere =
     entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
   for (const { error, node } of failed) {
-    // A node of 0.3.0 cannot tell the versions of a value that is too large for a message, but it can remove them.
+    // A node that runs 0.3.0 cannot report the versions of a value that is too large for a message, but it can remove
+    // them.
     const isRemoved = error._tag === "Crash" && Result.isSuccess(yield* Effect.result(send(node, [])))
     if (isRemoved) wasThere = true
     else yield* passOver(session, node, error)
@@ -263,12 +265,13 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
   return session.nodes.size > 0 ? keys : yield* new ClientError({ message: "no node with a map answers" })
 })
 
-/** Every node answers each of these with the key's value, which may have a megabyte. */
+/** Kept low, because each removal first reads the key's value from every node, and a value may be a megabyte. */
 const maxRemovalsInFlight = 32
 
 /**
- * Has one node remove the keys with a prefix that it shows, a page a request, and adds them to `removed`. Returns the
- * last of them. It stops at a node that definitely cannot, such as one before 0.5.0, or one that this user may not ask.
+ * Asks one node to remove its keys with a prefix, one page per request. Adds the keys to `removed`, and returns the
+ * last key. It stops without an error if a request definitely had no effect, for example because the node is older than
+ * 0.5.0, or NATS denies this user the request.
  */
 const removePages = Effect.fnUntraced(function* (session: Session, prefix: string, removed: Set<string>) {
   const [node = ""] = session.nodes
@@ -289,8 +292,9 @@ const removePages = Effect.fnUntraced(function* (session: Session, prefix: strin
 })
 
 /**
- * Removes the keys with a prefix, and returns how many there were. One node removes all that it shows. What any node
- * still shows once that has spread, which is usually nothing, goes key by key as in {@link remove}.
+ * Removes the keys with a prefix, and returns how many there were. First one node removes all such keys that it has.
+ * Once those removals have spread, any keys that remain at any node (usually none) are removed one by one, as in
+ * {@link remove}.
  */
 export const removePrefix = Effect.fnUntraced(function* (
   requests: Requests,
@@ -314,7 +318,7 @@ export const removePrefix = Effect.fnUntraced(function* (
   const done = () => `removed ${Words.plural(removed.size, "key", "keys")}`
   yield* Effect.gen(function* () {
     const last = yield* removePages(session, prefix, removed)
-    // Removing it again finds the versions that the other nodes still hold, and waits for them to go.
+    // Remove the last key again, as a way to wait until the other nodes have dropped their versions of it.
     if (last !== undefined) yield* removeEach([last])
     yield* removeEach(yield* listAll(session, prefix))
   }).pipe(Effect.mapError(({ message }) => new ClientError({ message: `${done()} or more, but not all: ${message}` })))
