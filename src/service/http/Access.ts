@@ -1,15 +1,15 @@
 /**
- * Access control. Allowed are programs on this machine, or those with the token, but never a web page.
+ * Access control. It admits programs on this machine, or programs with the token, but never a web page.
  *
- * A browser sends a page's requests to loopback too. No response has a CORS header, but that alone would not stop a
- * form from writing, or a page from reading whose own name resolves to 127.0.0.1 (DNS rebinding).
+ * A web page can make a browser send requests to loopback. No response has a CORS header, but that is not enough: a
+ * form could still write, and a page whose host name resolves to 127.0.0.1 could still read (DNS rebinding).
  */
 import { createHash, timingSafeEqual } from "node:crypto"
 import type { IncomingHttpHeaders as Headers, IncomingMessage } from "node:http"
 import { BlockList, isIPv6 } from "node:net"
 import { BadRequest, Forbidden, Unauthorized } from "./Problems.ts"
 
-/** An IPv6 address has many spellings, and may stand for one of IPv4. */
+/** Compares parsed addresses, because an IPv6 address has many spellings, and may be IPv4-mapped. */
 const loopbackAddresses = new BlockList()
 loopbackAddresses.addAddress("::1", "ipv6")
 loopbackAddresses.addSubnet("127.0.0.0", 8)
@@ -19,8 +19,8 @@ export const isLoopback = (host: string): boolean =>
   /^(?:localhost|127(?:\.\d{1,3}){3})$/i.test(host) || (isIPv6(host) && loopbackAddresses.check(host, "ipv6"))
 
 /**
- * `none` is the address bar. This server has no pages, so `same-origin` comes only through a proxy that somebody has
- * set up for theirs.
+ * The allowed values of `Sec-Fetch-Site`. `none` means that the user typed the URL. This server has no pages, so
+ * `same-origin` means that somebody has deliberately proxied it under their own site.
  */
 const allowedSites = new Set<unknown>([undefined, "none", "same-origin"])
 
@@ -30,8 +30,8 @@ const checkBrowser = (headers: Headers): Forbidden | undefined =>
     : new Forbidden({ detail: "web pages may not use this node: the request has Origin or Sec-Fetch-Site" })
 
 /**
- * Any port will do, because a tunnel or a container may forward another one. A browser always names a host; a health
- * check may not.
+ * Requires a loopback `Host`. Any port is allowed, because a tunnel or a container may map ports. A missing host is
+ * allowed too: a health check may omit it, but a browser never does.
  */
 const checkHost = (host: string): Forbidden | undefined =>
   host === "" || isLoopback(host.replace(/^\[|\]?(?::\d*)?$/g, ""))
@@ -63,7 +63,7 @@ export type Check = (
   authority: string | undefined
 ) => BadRequest | Forbidden | Unauthorized | undefined
 
-/** Makes the check. A page cannot know the token, so with one the server may have any name. */
+/** Makes the check. With a token, any `Host` is allowed, because a web page cannot know the token. */
 export const make = (token: string | undefined): Check => {
   const checkBearer = token === undefined ? undefined : checkToken(token)
   return (incoming, authority = incoming.headers.host ?? "") =>

@@ -19,7 +19,10 @@ import * as Problems from "./Problems.ts"
 const text = (description: string) => Schema.String.annotate({ description })
 const count = (description: string) => Schema.Int.annotate({ description })
 
-/** The node's own schemas of the settings hide their ranges in a filter, so the document would allow "NaN". */
+/**
+ * The status, with the ranges of the settings declared again. The node's own schemas check them in an opaque filter, so
+ * the OpenAPI document would allow "NaN".
+ */
 const Status = Schema.Struct({
   ...GossipStatusOk.fields,
   settings: Schema.Struct(
@@ -58,7 +61,7 @@ const entryFields = {
 }
 const Entry = Schema.Struct(entryFields).annotate({ identifier: "Entry" })
 
-/** The body that sets many keys. A page of keys is one. */
+/** The body of `POST /v1/keys`, which sets many keys. A response of `GET /v1/keys` is valid as this body. */
 export const PutAllBody = Schema.Struct({
   entries: Schema.Array(
     Schema.Struct({

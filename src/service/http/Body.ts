@@ -1,6 +1,6 @@
 /**
- * The body of a request as a value. It is JSON whatever its Content-Type says, because curl and urllib call it a form
- * unless told otherwise.
+ * The body of a request as a value. It is JSON whatever its Content-Type says, because curl and urllib label a body as
+ * form data by default.
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
@@ -13,17 +13,17 @@ import { limits } from "./Limits.ts"
 import { BadRequest, ExpectationFailed, type TooLarge, type Unavailable, UnsupportedEncoding } from "./Problems.ts"
 import * as Uploads from "./Uploads.ts"
 
-/** HTTP/1.0 has no interim responses, so its expectations are ignored. */
+/** The `Expect` header. It is ignored for HTTP/1.0, which has no interim responses. */
 const expectationOf = ({ headers, httpVersion }: IncomingMessage): string | undefined =>
   httpVersion === "1.0" ? undefined : headers.expect?.toLowerCase()
 
 /**
- * The registered content codings, and other compressions in use. Anything else, such as `UTF-8`, is a mistake that
- * changes no byte.
+ * The registered content codings, and other compressions in use. Any other `Content-Encoding`, such as `UTF-8`, is
+ * taken for a harmless mistake and ignored.
  */
 const compression = /\b(?:aes128gcm|br|bzip2|compress|dc[bz]|deflate|exi|gzip|lz4|lzma|snappy|xz|zlib|zstd)\b/i
 
-/** Refuses a request whose headers say that its body is not simply the whole value. */
+/** Refuses a request with an unsupported `Expect`, or whose body is partial or compressed. */
 export const check = (
   incoming: IncomingMessage,
   takesBody: boolean
@@ -57,7 +57,8 @@ const parse = (bytes: Uint8Array): Result.Result<Value, string> =>
 const [comma, openBracket, openBrace] = [0x2c, 0x5b, 0x7b]
 
 /**
- * About the heap that a body takes until it is written: a few copies of its text, and of each array, object and member.
+ * Estimates the heap that a body needs until its write is done: a few copies of its text, plus an overhead for each
+ * array, object and member.
  */
 const heapBytesOf = (bytes: Uint8Array): number => {
   let members = 0
@@ -69,8 +70,8 @@ const heapBytesOf = (bytes: Uint8Array): number => {
 }
 
 /**
- * Hands `write` the body of a request, as a value that nodes can carry unaltered. A body over the limit is refused
- * without waiting for its end.
+ * Parses the body of a request, and passes it to `write`. JSON that nodes cannot replicate unaltered is refused. A body
+ * over the limit is refused without waiting for its end.
  */
 export type WithValue = <A, E, R>(
   exchange: Exchange,
@@ -79,15 +80,15 @@ export type WithValue = <A, E, R>(
 ) => Effect.Effect<A, BadRequest | E | TooLarge | Unavailable, R>
 
 /**
- * Makes the function that reads bodies, for the requests of one server. A body is parsed only when there is room for
- * it.
+ * Makes the function that reads bodies, for the requests of one server. A body is parsed only when it fits within
+ * `limits.parsedBytes`.
  */
 export const make = (): WithValue => {
   const receive = Uploads.make()
   const whenRoom = FifoSemaphore.make(limits.parsedBytes).run
   return ({ incoming, outgoing }, maxBytes, write) => {
     if (Number(incoming.headers["content-length"]) > maxBytes) return Effect.fail(Uploads.tooLarge(maxBytes))
-    // Only now, so that a client need not send a body that is refused anyway.
+    // Send `100 Continue` only after the checks, so that a client does not upload a body that is refused anyway.
     if (expectationOf(incoming) !== undefined) outgoing.writeContinue()
     return receive(incoming, maxBytes, (bytes) =>
       whenRoom(

@@ -1,6 +1,6 @@
 /**
- * Conditional requests (RFC 9110, section 13). The ETag of a key is its version. Nothing has a date of modification, so
- * conditions on one are ignored, and so is `Range`.
+ * Conditional requests (RFC 9110, section 13). The ETag of a key is its version. Resources have no modification date,
+ * so conditions on dates are ignored, and so is `Range`.
  */
 import type { IncomingHttpHeaders } from "node:http"
 import { BadRequest, PreconditionFailed } from "./Problems.ts"
@@ -33,7 +33,7 @@ export const applyToRead = (headers: IncomingHttpHeaders, response: Response): R
   return ifNoneMatch !== undefined && names(ifNoneMatch, etag, "weak") ? empty(304, response.headers) : response
 }
 
-/** Refuses a conditional write. With 412, a client would read the key again and retry for ever. */
+/** Refuses a conditional write with 400. On a 412, a client would read the key again and retry for ever. */
 export const checkWrite = (headers: IncomingHttpHeaders): BadRequest | undefined => {
   const name = ["if-match", "if-none-match"].find((header) => header in headers)
   if (name === undefined) return undefined

@@ -20,14 +20,11 @@ export interface Exchange {
   readonly incoming: IncomingMessage
   readonly outgoing: ServerResponse
   readonly client: Stalls.Client
-  /** Whether its connection came beyond the limit. */
+  /** Whether its connection was accepted although the server was at its connection limit. */
   readonly isSurplus: boolean
   /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
   readonly ending: Deferred.Deferred<void>
-  /**
-   * The responses of its connection that are event streams, and have not ended. No later response leaves before they
-   * do.
-   */
+  /** The open event streams on this connection. Pipelined responses behind them cannot be sent until they end. */
   readonly openStreams: Set<ServerResponse>
   /**
    * Lets the next request of the connection begin. Call it once this one has taken effect and its response is written,
@@ -40,26 +37,26 @@ export interface Exchange {
 export interface App {
   /** It is interrupted if the connection closes. */
   readonly handle: (exchange: Exchange) => Effect.Effect<void>
-  /** The headers and the body for what Node cannot parse. Its own response would have no body. */
+  /** The error response to a request that Node cannot parse. Node's default response has no body. */
   readonly refuse: (failure: Failure) => { readonly headers: Headers; readonly body: string }
 }
 
 /**
- * Beyond the limit, this many connections are kept open, to get an error or to probe liveness. A further one displaces
- * the oldest.
+ * How many connections are accepted above the limit, so that their clients get an error response and liveness probes
+ * still pass. One more connection evicts the oldest of them.
  */
 const spareConnections = 64
 
 /**
- * No response gets past an event stream. This many may queue behind one, so that an announcement after them still
- * begins.
+ * How many pipelined responses may queue behind an open event stream, which blocks them. A few are allowed, so that an
+ * announcement later in the pipeline still takes effect.
  */
 const maxBehindStream = 4
 
-/** How long responses may take to leave when the server shuts down. */
+/** How long a shutdown waits for responses to be sent. */
 const shutdownTimeout = "200 millis"
 
-/** By the code of Node's error. curl, for one, sends a query as it was typed. */
+/** Responses by the code of Node's parse error. Invalid URLs are likely, because curl does not encode a query. */
 const parseErrors: Readonly<Record<string, Failure>> = {
   HPE_INVALID_URL: {
     status: 400,
@@ -105,7 +102,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
   const openStreams = new Set<ServerResponse>()
   const fibers = new Set<Fiber.Fiber<void>>()
   const pipeline = Pipelining.make(socket, (run) => start(Effect.map(Effect.yieldNow, run)))
-  /** The responses that may not have left, other than streams. */
+  /** The responses that may not have been sent completely, except event streams. */
   let unsent: ReadonlyArray<ServerResponse> = []
   let hasFailed = false
   /** The responses to the last two requests. Only the last request can be incomplete. */
@@ -129,7 +126,10 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     fiber.addObserver(() => fibers.delete(fiber))
   }
 
-  /** A client that pipelines, and does not read, would otherwise fill the node's memory with responses. */
+  /**
+   * Starts the next request once the earlier responses are sent. Otherwise a client that pipelines requests, and does
+   * not read, would fill the node's memory with responses.
+   */
   const startNext = (): void => {
     unsent = [...unsent, ...(last === undefined ? [] : [last])].filter(
       (response) => !response.writableFinished && !openStreams.has(response)
@@ -164,7 +164,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
         socket.destroy()
       }
       if (before === undefined || before.writableFinished) return refuse()
-      // The client would take the refusal for the answer to an earlier request.
+      // Finish the earlier responses first, or the client would mistake the refusal for one of them.
       endStreams()
       before.once("finish", refuse)
     }
@@ -177,7 +177,7 @@ export const listen = Effect.fnUntraced(function* (
   { host, port }: { readonly host: string; readonly port: number },
   app: App
 ) {
-  // Its end is bounded, because the withdrawal of an announcement may wait for a failed disk.
+  // Closing this scope has a timeout, because withdrawing an announcement may hang on a failed disk.
   const requests = yield* boundedScope("100 millis")
   const run = Effect.runForkWith(yield* Effect.context<never>())
   const fork: Fork = (effect) => Fiber.runIn(run(effect), requests)
@@ -187,9 +187,9 @@ export const listen = Effect.fnUntraced(function* (
     requestTimeout: limits.requestTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
     connectionsCheckingInterval: 1000,
-    // What a connection buffers in each direction. Node 22 has made it four times as much.
+    // How much a connection buffers in each direction. Since Node 22, the default is four times this size.
     highWaterMark: limits.smallBodyBytes,
-    // The app refuses such a request, with a reason.
+    // Let the app refuse a request without `Host`, so that the response gives a reason.
     requireHostHeader: false
   })
   // Otherwise Node drops the responses of a client that closes its side after sending, as netcat does.
@@ -197,7 +197,7 @@ export const listen = Effect.fnUntraced(function* (
 
   const connections = new Map<Duplex, Connection>()
   const [admitted, surplus] = [new Set<Connection>(), new Set<Connection>()]
-  /** Frees the place at once, though the socket reports its close later. */
+  /** Resets a connection, and frees its slot at once instead of waiting for the socket's `close` event. */
   const evict = (connection: Connection | undefined, reason: ResetLog.Reason): void => {
     if (connection === undefined) return
     connection.reset(reason)
@@ -230,7 +230,7 @@ export const listen = Effect.fnUntraced(function* (
     )
   }
 
-  // A connection becomes idle when its response has left, and Node closes only those that are idle already.
+  // Repeated, because Node closes only the connections that are idle now, and others become idle as they finish.
   const closeIdle = Effect.forever(
     Effect.delay(
       Effect.sync(() => server.closeIdleConnections()),

@@ -1,5 +1,6 @@
 /**
- * The OpenAPI document: what `HttpApi` generates, and what the server does around every endpoint.
+ * The OpenAPI document: what `HttpApi` generates, plus the headers, statuses and authentication that the server adds to
+ * every endpoint.
  */
 import * as Record from "effect/Record"
 import * as OpenApi from "effect/http-api/OpenApi"
@@ -16,8 +17,8 @@ const headersOf = (status: string) => ({
 })
 
 /**
- * `HttpApi` describes a parameter or a header as the text that it is on the wire. A generated client needs the type
- * behind that.
+ * Gives a parameter or a header its logical type, such as integer, for generated clients. `HttpApi` would describe it
+ * as a string.
  */
 const withContentType = <A extends { readonly schema?: object }>(field: A): A => {
   const { contentSchema, ...schema }: { readonly contentSchema?: object } = field.schema ?? {}

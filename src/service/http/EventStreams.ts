@@ -10,7 +10,10 @@ import { contentTypes, type Response } from "./Responses.ts"
 import { type Client, findDisplaceable } from "./Stalls.ts"
 import type { Text } from "./Texts.ts"
 
-/** An event in parts, given those of its data. JSON has no line breaks, so the data is one line. */
+/**
+ * Frames JSON, given as string fragments, as a server-sent event. The JSON has no line breaks, so one `data` line is
+ * enough.
+ */
 export const format = (name: string, data: ReadonlyArray<string>): ReadonlyArray<string> => [
   `event: ${name}\ndata: `,
   ...data,
@@ -30,8 +33,8 @@ export const isFromEventSource = ({ headers }: IncomingMessage): boolean =>
   /text\/event-stream/i.test(headers.accept ?? "")
 
 /**
- * An `EventSource` gives up for good on any status but 200, but reconnects when a stream ends. So it gets a refusal as
- * a comment.
+ * Turns an error into a 200 stream that has the error as a comment, and then ends. An `EventSource` reconnects when a
+ * stream ends, but gives up for good on any other status.
  */
 export const retryLater = ({ content }: Response): Response => ({
   status: 200,

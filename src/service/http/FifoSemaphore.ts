@@ -1,15 +1,12 @@
 /**
- * A weighted semaphore that serves in the order of arrival. At Effect's, a large waiter may wait for ever behind small
- * ones.
+ * A weighted semaphore that serves in the order of arrival. With Effect's semaphore, a large waiter may starve behind
+ * small ones.
  */
 import * as Effect from "effect/Effect"
 
 /** A semaphore. */
 export interface FifoSemaphore {
-  /**
-   * Runs an effect once its weight fits beside those that are running. One that is heavier than the whole capacity runs
-   * alone.
-   */
+  /** Runs an effect once there is capacity for its weight. An effect that exceeds the whole capacity runs alone. */
   readonly run: <A, E, R>(weight: number, effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
   readonly hasWaiters: () => boolean
 }
@@ -48,7 +45,7 @@ export const make = (capacity: number): FifoSemaphore => {
       }
       waiting.add(waiter)
       const turn = Effect.callback<void>((resume) => {
-        // Not in the stack of the one that leaves.
+        // Yield, so that the waiter does not run on the call stack of the fiber that releases the semaphore.
         start = () => resume(Effect.yieldNow)
         if (!waiting.has(waiter)) start()
       })

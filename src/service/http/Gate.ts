@@ -1,6 +1,6 @@
 /**
- * Applies a node's availability to requests: they wait during its grace period, and nothing is denied before its
- * initial sync is done.
+ * Holds or refuses requests while a node is starting. Requests wait during the grace period, in which the node tries to
+ * catch up. Until the initial sync is done, lists and missing keys get 503, because the node's data is incomplete.
  */
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -24,7 +24,7 @@ export interface Gate {
   readonly pass: (route: Route, handle: () => Answer) => Answer
 }
 
-/** Makes the gate of the node that this is a part of. */
+/** Makes the gate of the local node. */
 export const make: Effect.Effect<Gate, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
   const [self, state, getAvailability] = [yield* Self, yield* NodeState, yield* AvailabilityNow.make]
   const awaitGrace = AvailabilityNow.until(self, state, ({ graceSinceMs }) => graceSinceMs === undefined)
@@ -33,7 +33,7 @@ export const make: Effect.Effect<Gate, never, NodeState | Scope.Scope | Self> = 
     getAvailability,
     awaitReadable: AvailabilityNow.until(self, state, ({ isReadable }) => isReadable),
     pass: Effect.fnUntraced(function* ({ method, name }, handle) {
-      // A node that has begun to take writes goes on with that.
+      // Writes wait only for the first grace period, so a node that has begun to accept writes never holds them again.
       yield* method === "GET" ? awaitGrace : Fiber.await(firstGrace)
       const { isInitialSyncDone, readiness } = getAvailability()
       if (isInitialSyncDone) return yield* handle()

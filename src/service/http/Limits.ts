@@ -18,9 +18,9 @@ export const limits = {
   uploadBytes: 32 * 1024 * 1024,
   /** The heap of the parsed bodies whose writes are not done. */
   parsedBytes: 16 * 1024 * 1024,
-  /** Slow clients may keep this much of replaced values alive, even if the map has no room left. */
+  /** The memory that slow clients may always use for overwritten values, even if the map is at its memory limit. */
   minOldValueBytes: 8 * 1024 * 1024,
-  /** Watchers and announcements count too, so they cannot take all. */
+  /** Includes watchers and announcements, whose lower limits leave connections free for other requests. */
   connections: 1024,
   watchers: 256,
   announcements: 256,

@@ -14,7 +14,7 @@ export interface Page<A> {
   readonly hasMore: boolean
 }
 
-/** For the field names and the cursor, which may be a key full of escapes. */
+/** The bytes of a page that are reserved for field names and the cursor, which may be a key full of escapes. */
 const reservedBytes = 8 * 1024
 
 /** Takes up to `limit` elements, as many as fit into a body, and at least one. */

@@ -2,7 +2,7 @@
  * Hands Node's parser one request at a time, so that each sees the effects of those before it (RFC 9112, section
  * 9.3.2).
  *
- * Left to itself, the parser makes objects for all that one read has brought, which may be two thousand requests, and
+ * Left to itself, the parser makes objects for all the data of one socket read, which may be two thousand requests, and
  * it drops whatever follows a request with `Upgrade`. Here, what cannot be handled yet stays in the socket as bytes.
  */
 import type { IncomingMessage } from "node:http"
@@ -27,13 +27,16 @@ export const make = (socket: Socket, later: (run: () => void) => void): Pipeline
   const parsers = socket.listeners("data")
   let request: IncomingMessage | undefined
   let isBusy = false
-  /** Node pauses the socket too, and only Node may end such a pause. */
+  /** Whether this module has paused the socket. Node pauses it too, and this module must not undo Node's pause. */
   let hasPaused = false
   /** What is left of a body with a `Content-Length`. */
   let bodyBytes = 0
   let lineBytes = 0
 
-  /** The end of the next slice, within which no request ends. Heads and chunked bodies end with an empty line. */
+  /**
+   * Where the next slice for the parser ends. A slice must not reach past the end of a request, so it stops at the end
+   * of a `Content-Length` body, or at an empty line, which ends headers and chunked bodies.
+   */
   const endOfSlice = (chunk: Buffer, from: number): number => {
     const limit = Math.min(chunk.length, from + limits.smallBodyBytes)
     if (bodyBytes > 0) {

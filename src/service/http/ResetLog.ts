@@ -24,7 +24,7 @@ export type Reason = keyof typeof explanations
 /** Logs a reset. `client` describes the connection. */
 export type Log = (client: string, reason: Reason) => void
 
-/** Makes the log of one port. What it has only counted is logged within a second, or when the scope closes. */
+/** Makes the log of one port. The counts of suppressed lines are logged within a second, or when the scope closes. */
 export const make = Effect.fnUntraced(function* (port: ListenError["server"]) {
   const run = Effect.runForkWith(yield* Effect.context<never>())
   const warn = (what: string, reason: Reason): void =>

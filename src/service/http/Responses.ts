@@ -7,10 +7,10 @@ import { printCompact } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Measured, Text } from "./Texts.ts"
 
-/** By their names in lower case. */
+/** HTTP headers, by their lower-case names. */
 export type Headers = Readonly<Record<string, string>>
 
-/** A body with its media type. A stream is one of events, and stays open. */
+/** A body with its media type. A `Stream` body consists of server-sent events, and stays open. */
 export interface Content<Body = string | Measured | Stream.Stream<Text>> {
   readonly type: string
   readonly body: Body
@@ -61,7 +61,7 @@ export interface Failure {
   readonly detail?: string | undefined
 }
 
-/** A detail may quote the request, and is written whole. */
+/** Limits `detail`, because it may quote the request, and an error body is buffered whole instead of streamed. */
 const maxDetailLength = 4096
 
 const shorten = (detail: string): string =>

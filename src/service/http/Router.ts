@@ -58,9 +58,9 @@ export interface Route {
 
 /** The parts of a request's target, still encoded. */
 export interface Target {
-  /** Only a request through a proxy has it. It overrides `Host`. */
+  /** The host of an absolute URL, as sent to a proxy. It overrides `Host`. */
   readonly authority: string | undefined
-  /** As the API would declare it. */
+  /** The path with its key replaced by `:key`, as the API declares it. */
   readonly path: string
   readonly key: string | undefined
   readonly query: string

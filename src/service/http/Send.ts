@@ -34,11 +34,11 @@ export const headersOf = ({ content, headers }: Response, isCurrent: boolean): R
 const hasUnreadBody = ({ complete, headers }: IncomingMessage): boolean =>
   !complete && ("transfer-encoding" in headers || Number(headers["content-length"]) > 0)
 
-/** Whether the rest of an unread body is short and on its way, so that the connection can go on after it. */
+/** Whether an unread body is short and already being sent, so that it can be discarded and the connection reused. */
 const canSkipBody = ({ headers }: IncomingMessage): boolean =>
   headers.expect === undefined && Number(headers["content-length"]) <= 64 * 1024
 
-/** After so many pieces, other connections and the node get their turn. */
+/** After writing this many pieces, a response yields to other connections and to the node. */
 const piecesPerTurn = 8
 
 /** Writes parts as fast as the client reads them. */
@@ -46,7 +46,7 @@ const writeParts = Effect.fnUntraced(function* (outgoing: ServerResponse, parts:
   const drained = Effect.callback<void>((resume) => void outgoing.once("drain", () => resume(Effect.void)))
   let count = 0
   for (const piece of piecesOf(parts)) {
-    // As a buffer, it waits outside the heap.
+    // Write a Buffer, so that unsent data is held outside the JavaScript heap.
     if (piece !== "" && !outgoing.write(Buffer.from(piece))) yield* drained
     if (++count % piecesPerTurn === 0) yield* Effect.yieldNow
   }
@@ -87,8 +87,8 @@ const sendStream = (exchange: Exchange, body: Stream.Stream<Text>, track: Track)
 const lingerTimeout = "2 seconds"
 
 /**
- * A client such as urllib reads the response only after it has sent all, and a close before that would reset the
- * connection.
+ * Discards the rest of a request's body. A client such as urllib reads the response only after it has sent the whole
+ * body, and would get a connection reset if the server closed earlier.
  */
 const linger = ({ incoming }: Exchange): Effect.Effect<unknown> =>
   Effect.callback<void>((resume) => {

@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a node, by which a service in any language uses it as a sidecar. This is the way of every request:
- * it is admitted, routed, handled, counted and answered, all in one fiber.
+ * The HTTP server of a node, by which a service in any language uses it as a sidecar. Each request is admitted, routed,
+ * handled, counted and answered, all in one fiber.
  *
  * The API is declared with `HttpApi`, but served on `node:http` directly. Effect's server would nearly double the
  * processor time of a read.
@@ -40,15 +40,15 @@ export interface Options {
   readonly token: Redacted.Redacted | undefined
 }
 
-/** A node that is merely busy is alive, and must not be restarted. */
+/** Refuses requests above the connection limit, except liveness probes: a busy node must not be restarted. */
 const checkLoad = ({ isSurplus }: Connections.Exchange, route: Router.Route | undefined): Unavailable | undefined =>
   isSurplus && route?.name !== "alive"
     ? new Unavailable({ detail: `this node has ${limits.connections} connections, its limit` })
     : undefined
 
 /**
- * A write behind an event stream would not be answered for as long as the stream lasts. An announcement needs no
- * answer, because it ends with the connection.
+ * Refuses a write that is pipelined behind an event stream, because it would not be answered for as long as the stream
+ * lasts. An announcement needs no answer, because it ends with the connection.
  */
 const checkPipelinedWrite = ({ openStreams }: Connections.Exchange, { name }: Router.Route): BadRequest | undefined =>
   openStreams.size > 0 && name !== "announce"
@@ -58,7 +58,7 @@ const checkPipelinedWrite = ({ openStreams }: Connections.Exchange, { name }: Ro
 const logDefect = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
   Cause.hasDies(cause) ? Effect.logError("a defect in an HTTP request", cause) : Effect.void
 
-/** Calls to the node are interrupted when it stops. */
+/** The response to a failed handler. An interruption means that the node has stopped during the request. */
 const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> => {
   const failure = Cause.findError(cause)
   if (Result.isSuccess(failure)) return Effect.succeed(problem(failure.success))
@@ -86,7 +86,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
   const observe = Metrics.make(router.routes, yield* Effect.context<never>())
   const isCurrent = (): boolean => Readiness.isCurrent(gate.getAvailability().readiness)
 
-  /** The headers that HTTP demands of an error. A client that is denied access gets no second request. */
+  /** The headers that HTTP demands of an error. If access is denied, the connection is also closed. */
   const headersOfError = (status: number, target: Router.Target): Headers => {
     if (status === 401) return { "www-authenticate": "Bearer", connection: "close" }
     if (status === 403) return { connection: "close" }
@@ -115,7 +115,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
         (isRead ? undefined : (Conditions.checkWrite(incoming.headers) ?? checkPipelinedWrite(exchange, found.success)))
       const call = flaw === undefined ? prepare(target, exchange) : Result.fail(flaw)
       if (Result.isFailure(call)) return Effect.fail(call.failure)
-      // A watch is answered at once, and holds its events instead.
+      // A watch bypasses the gate: its response begins at once, and its events wait until the node is readable.
       if (isReadable || group === "node" || name === "watch") return call.success()
       return gate.pass(found.success, () => {
         wasCurrent = isCurrent()
@@ -130,7 +130,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
       if (status === 503 && route?.name === "watch" && EventStreams.isFromEventSource(incoming)) {
         response = EventStreams.retryLater(response)
       } else if (status > 400) response = { ...response, headers: headersOfError(status, target) }
-      // A handler may wait for the disk between reading and answering, so the node must be current at both moments.
+      // Report `current` only if it held both before and after the handler, which may have waited for the disk.
       return send(exchange, response, wasCurrent && isCurrent(), trackSlowClient)
     }
 
@@ -149,7 +149,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
   return { handle, refuse }
 })
 
-/** Serves the node that this is a part of, until the scope closes. */
+/** Serves the local node over HTTP, until the scope closes. */
 export const serve = Effect.fnUntraced(function* (options: Options) {
   yield* Connections.listen("http", options, yield* makeApp(options)).pipe(
     Effect.provideService(SharesSteps, true),

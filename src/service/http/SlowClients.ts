@@ -1,6 +1,7 @@
 /**
- * Bounds the old values that slow clients keep alive, for all of them together. When these take more than there is room
- * for, the clients that are furthest behind are disconnected.
+ * Bounds the memory that slow clients use. An unsent response keeps its values in memory (pins them), even after their
+ * keys are overwritten. If these old values exceed one limit for all clients together, the clients that are furthest
+ * behind are disconnected.
  */
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
@@ -17,12 +18,15 @@ export interface Waiting extends Pin {
   readonly disconnect: () => void
 }
 
-/** Counts a response as waiting, until the result is called. */
+/** Tracks a response as waiting, until the returned function is called. */
 export type Track = (waiting: Waiting) => () => void
 
 /**
- * The oldest pins, without which the others fit into `roomBytes`. Pins keep no more than their own sizes, and no more
- * than the garbage that was made since the oldest of them.
+ * The oldest pins that must be dropped so that the rest fit into `roomBytes`. The memory that some pins retain is at
+ * most the smaller of:
+ *
+ * - the sum of their `maxBytes`
+ * - the garbage that the map has produced since the oldest of them was taken
  */
 export const findExcess = <A extends Pin>(
   pins: Iterable<A>,
@@ -35,7 +39,7 @@ export const findExcess = <A extends Pin>(
     .filter(({ maxBytes, sinceBytes }) => Math.min((bytes += maxBytes), garbageBytes - sinceBytes) > roomBytes)
 }
 
-/** A node replaces a few megabytes in this time. */
+/** Short enough that a node overwrites only a few megabytes between two checks. */
 const checkInterval = "20 millis"
 
 /** Checks the waiting responses until the scope closes. */

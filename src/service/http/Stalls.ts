@@ -8,7 +8,7 @@ import type { Socket } from "node:net"
 import { limits } from "./Limits.ts"
 import type { Reason } from "./ResetLog.ts"
 
-/** The connection of a client, for those who decide whether it may stay. */
+/** A client's connection, as seen by the code that evicts slow clients. */
 export interface Client {
   /** For how long the connection has been stalled; 0 if it is not. */
   readonly stalledMs: () => number

@@ -1,18 +1,18 @@
 /**
- * Long bodies. One is printed piece by piece as its client reads it, from the texts that the node has stored. So a
- * response that waits takes one piece of memory, however long it is.
+ * Long response bodies. A body is serialized piece by piece as its client reads it, from the JSON texts that the node
+ * has stored. So a waiting response buffers only one piece, however long the body is.
  */
 import type { Snapshot } from "../map/data/Views.ts"
 
-/** A text in parts. */
+/** A text that is produced lazily, as a sequence of strings. */
 export interface Text {
-  /** Each call begins again. An empty part stands for work that has found nothing. */
+  /** Each call starts from the beginning. An empty part marks a skipped key, so that a long scan can be interrupted. */
   readonly parts: () => Iterable<string>
-  /** What it keeps alive of the map; undefined if nothing. */
+  /** The memory of the map that this text retains; undefined if none. */
   readonly pin: Pin | undefined
 }
 
-/** A text keeps the values that it has yet to print, even if the map has replaced them. */
+/** The memory that a text retains: it keeps the values that it has yet to send, even if they are overwritten. */
 export interface Pin {
   /** The {@link garbageBytesOf} the map when it was read. */
   readonly sinceBytes: number
@@ -20,7 +20,7 @@ export interface Pin {
   readonly maxBytes: number
 }
 
-/** What a change copies of the tree of keys. */
+/** About how many bytes of the copy-on-write tree of keys one change copies. */
 const treeBytesPerChange = 600
 
 /** How much garbage all changes up to a snapshot have made. */
@@ -32,14 +32,15 @@ export interface Measured extends Text {
   readonly bytes: number
 }
 
-/** In UTF-16 code units. */
+/** The length of the pieces that are written to the socket, in UTF-16 code units. */
 const pieceLength = 16 * 1024
 
 /** A piece ends after this many parts, so that a long search for changes can be interrupted. */
 const maxPartsPerPiece = 4096
 
 /**
- * Counts the bytes of a text. A short one becomes a string. `snapshot` is that of the map, if the text is from there.
+ * Counts the bytes of a text. A short text is returned as a string. Pass `snapshot` if the text has values of the map,
+ * so that the memory that it retains is tracked.
  */
 export const measure = (parts: () => Iterable<string>, snapshot?: Snapshot): string | Measured => {
   let [short, bytes] = ["", 0]

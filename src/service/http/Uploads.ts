@@ -1,9 +1,9 @@
 /**
- * Receives the bodies of requests, in a bounded number of bytes.
+ * Receives the bodies of requests, in bounded memory.
  *
- * Bodies are read as they come until together they hold the limit. Beyond it, large ones wait in their sockets and take
- * turns. A turn reserves all that its body still lacks, because half-read bodies could otherwise wait for each other
- * for ever.
+ * Bodies are read as they arrive, until together they reach `limits.uploadBytes`. After that, large bodies are paused
+ * and queued. When its turn comes, a body reserves all the bytes that it still needs, because half-read bodies could
+ * otherwise deadlock.
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
@@ -12,8 +12,8 @@ import { limits } from "./Limits.ts"
 import { TooLarge, Unavailable } from "./Problems.ts"
 
 /**
- * Receives a body, whose bytes count until `use` is done. If the client leaves before the end, its request is
- * interrupted.
+ * Receives a body, whose bytes count towards the limit until `use` is done. If the client leaves before the end, its
+ * request is interrupted.
  */
 export type Receive = <A, E, R>(
   incoming: IncomingMessage,
@@ -61,7 +61,7 @@ export const make = (): Receive => {
     /** Reads to the end of the body, or until it must wait for its turn. Returns whether it is complete. */
     const read = (hasTurn: boolean): Effect.Effect<boolean, TooLarge> =>
       Effect.callback((resume) => {
-        // An idle connection keeps its last request alive, and with it these listeners.
+        // Remove the listeners, which hold the body, because an idle connection keeps its last request in memory.
         const stop = (): void => void incoming.off("data", onData).off("end", onEnd)
         const finish = (result: Effect.Effect<boolean, TooLarge>): void => {
           stop()
@@ -77,7 +77,7 @@ export const make = (): Receive => {
           incoming.pause()
           finish(Effect.succeed(false))
         }
-        // A stream that was paused at its last chunk has ended all the same.
+        // If the stream was paused at its last chunk, `end` may have fired already.
         if (incoming.readableEnded) onEnd()
         else incoming.on("data", onData).on("end", onEnd).resume()
         return Effect.sync(stop)

@@ -21,14 +21,14 @@ const decodeStrictly = Schema.decodeUnknownEffect(PutAllBody, { onExcessProperty
 /** Concurrent puts share their fsync. More than these would keep other clients waiting for too long. */
 const maxPutsInFlight = 256
 
-/** A few batches keep the node busy, and each takes a fiber for every put in flight. */
+/** The limit of concurrent batches. A few keep the node busy, and each needs a fiber for every put in flight. */
 const maxBatches = 4
 
 const announced = new Problems.Conflict({
   detail: "node: the entry is announced, and so only there while a process lives; without this field it is written"
 })
 
-/** A response may wait for a slow client, so refusals that are alike share their text. */
+/** Equal refusals share one string, to save memory while the response waits for a slow client. */
 const respond = (refusals: ReadonlyArray<Problems.Problem | undefined>): Response => {
   const shared = new Map<string, string>()
   const texts = refusals.map((refusal) => {
@@ -51,8 +51,8 @@ export const make = (map: Api<Value>) => {
   const batches = Semaphore.makeUnsafe(maxBatches)
 
   /**
-   * Returns the refusal of an entry, if any. A node that shuts down takes no further entry either, so that ends the
-   * request.
+   * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node
+   * would refuse all further entries too.
    */
   const put = ({
     key,
@@ -61,9 +61,9 @@ export const make = (map: Api<Value>) => {
     value
   }: Entry): Effect.Effect<Problems.Problem | undefined, Problems.Unavailable> => {
     if (node !== undefined) return Effect.succeed(announced)
-    // A page says 0 in the last ms of a key.
+    // A list reports `ttl_ms: 0` in a key's last millisecond, and must still be valid as input here.
     const ttl = ttl_ms === 0 ? 1 : ttl_ms
-    // The body was JSON, which the API's schema leaves unchecked.
+    // The cast is safe: the schema leaves `value` unchecked, but the body was parsed as JSON.
     return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl })), {
       onSuccess: () => Effect.undefined,
       onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))

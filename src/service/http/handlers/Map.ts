@@ -32,7 +32,7 @@ import type { Handlers } from "../Router.ts"
 import * as Texts from "../Texts.ts"
 import * as Batch from "./Batch.ts"
 
-/** Made once, because it is the usual answer of a blocklist. */
+/** The 404 response is built only once, because it is the most common response when the map holds a blocklist. */
 const noSuchKey = problem(new Problems.NotFound({ detail: "this node has no such key" }))
 
 const announcedAt = (owner: string): Problems.Conflict =>
@@ -66,7 +66,7 @@ function* shownVersions(snapshot: Views.Snapshot, prefix: string, after: string 
 
 const snapshotBytes = ({ snapshot }: Watchers.View): number => snapshot.keys.counts.heapBytes + ChangeLog.capacity.bytes
 
-/** The events of an advance, and what they keep alive of the map until a watcher has read them. */
+/** The server-sent events between two views of the map, and the memory that they retain until they are sent. */
 export const eventsOf = (advance: Watchers.Advance, prefix: string): Texts.Text => {
   const { from, to } = advance
   return {
@@ -79,19 +79,19 @@ export const eventsOf = (advance: Watchers.Advance, prefix: string): Texts.Text 
     },
     pin: {
       sinceBytes: Texts.garbageBytesOf((from ?? to).snapshot),
-      // Once there is a further change, the watcher also keeps the snapshot before that.
+      // `to` counts twice: at the next change, the watcher retains another snapshot of about that size.
       maxBytes: (from === undefined ? 0 : snapshotBytes(from)) + 2 * snapshotBytes(to)
     }
   }
 }
 
-/** Each has hundreds of writes in flight, and keeps the node busy by itself. */
+/** The limit of concurrent removals by prefix. Each has hundreds of writes in flight, enough to keep the node busy. */
 const maxRemovalsByPrefix = 2
 
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.WithValue) {
   const [map, reader, state] = [yield* ReplicatedMap.ReplicatedMap, yield* Reader.make, yield* NodeState]
-  /** A key that the node knows of must not be denied. */
+  /** Reads a key. If a peer has the key, but its value is too large to reach this node, the answer is 503, not 404. */
   const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> =>
     Effect.flatMap(reader.snapshot, (snapshot) => {
       const versions = Views.visibleVersions(snapshot, key)
@@ -120,7 +120,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
 
     remove: Effect.fnUntraced(function* ({ params: { key }, query: { replaces = [] } }) {
       const owners = Views.visibleVersions(yield* reader.snapshot, key).map(({ owner }) => owner)
-      // Also if the key shows nothing, because it may have hidden versions.
+      // Remove even a key without a visible value, because it may have expired or masked versions.
       yield* Problems.mapRefusal(map.remove(key, { replaces: replaces.map(versionOf) }))
       if (replaces.length > 0 || owners.includes(undefined)) return empty(204)
       return owners[0] === undefined ? noSuchKey : yield* announcedAt(owners[0])
