@@ -1,10 +1,10 @@
 /**
- * The timing of heartbeats that go to all nodes, as version 0.3.0 has fixed it. Its nodes expect it of the membership
- * and of announcements.
+ * The timing of heartbeats that go to all nodes. It must not change, because peers that run 0.3.0 expect it, both for
+ * the membership and for announcements.
  */
 
 /** One a second, or fewer in a large cluster. */
 export const intervalMs = (nodeCount: number): number => Math.max(1000, 10 * nodeCount)
 
-/** A sender is given up when four in a row are missing. */
+/** A sender is declared dead after four missed heartbeats in a row. */
 export const timeoutMs = (nodeCount: number): number => 4 * intervalMs(nodeCount)

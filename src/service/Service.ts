@@ -1,6 +1,6 @@
 /**
  * A node of the service, put together: the set and the map, on NATS or standalone, with or without a journal. Both
- * `serve` and `join` run this one, and add their way in as further parts.
+ * `serve` and `join` run this node, and add their own interfaces, such as the HTTP server, as further parts.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -20,8 +20,8 @@ import * as StandaloneTransport from "./StandaloneTransport.ts"
 /** What a node of the service is started with. */
 export interface Options {
   /**
-   * Undefined: a cluster of one. By default the node waits for a server only if it has no journal, and so nothing to
-   * serve.
+   * Undefined for a standalone node. By default, a node needs a NATS server to start only if it has no journal, and so
+   * no data to serve.
    */
   readonly nats: Omit<NatsTransport.Options, "node"> | undefined
   /** Undefined: the host name, or `standalone`. */

@@ -47,7 +47,7 @@ const milliseconds = (minimum: number): Kind<number> => ({
     /^\d+$/.test(text) && Number(text) >= minimum && Number(text) <= maxMilliseconds ? Number(text) : undefined
 })
 
-/** A URL, with a path appended to its own. */
+/** An HTTP URL. Parsing appends `path` to the URL's path. */
 const httpUrl = (path: string): Kind<string> => ({
   expected: "a URL that begins with http:// or https://",
   parse: (text) => {

@@ -16,7 +16,10 @@ import manifest from "../../../package.json" with { type: "json" }
 import { Renamed, unitOf } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
-/** Effect takes a metric's unit from a label, which would be exported too, and names the scope after the service. */
+/**
+ * Sets each metric's unit, and the instrumentation scope. Effect would take the unit from a label, which would be
+ * exported too, and would name the scope after the service.
+ */
 const withUnits = ({ resourceMetrics }: OtlpMetrics.MetricsData): OtlpMetrics.MetricsData => ({
   resourceMetrics: resourceMetrics.map((resource) => ({
     ...resource,
@@ -36,7 +39,10 @@ const serialization = ({ protocol }: OtelConfig) =>
     }))
   ).pipe(Layer.provide(protocol === "http/json" ? OtlpSerialization.layerJson : OtlpSerialization.layerProtobuf))
 
-/** Posts one export. Node's `fetch` takes no certificates. The files are read each time, because they are rotated. */
+/**
+ * Posts one export. It avoids Node's `fetch`, which takes no certificates. The TLS files are read each time, because
+ * they may be rotated.
+ */
 const post = async ({ timeoutMs, tls, url }: OtelConfig, init: RequestInit | undefined): Promise<Response> => {
   const isSecure = url.startsWith("https:")
   const read = (file: string | undefined) => (isSecure && file !== undefined ? readFile(file) : undefined)
@@ -95,7 +101,7 @@ export const start = Effect.fnUntraced(function* (config: OtelConfig, metrics: M
     Layer.provide([serialization(config), Layer.provide(FetchHttpClient.layer, fetch)]),
     Layer.build,
     Effect.provideService(Metric.MetricRegistry, new Renamed(metrics, "")),
-    // Effect would read the resource's variables again, and die of an invalid one.
+    // Hide the environment: Effect would read the resource's variables again, and crash on an invalid value.
     Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env: {} }))
   )
 })

@@ -50,13 +50,13 @@ const counters: ReadonlyArray<Reading> = [
   ["gossip_messages_sent", "Messages sent to spread values", ({ statistics }) => statistics.gossipSent]
 ]
 
-/** Meetings that this node has hosted. */
+/** The gossip rounds (meetings) that this node has coordinated. */
 export const meetings = Metric.counter("gossip_meetings_hosted", {
   description: "Meetings that this node has hosted",
   incremental: true
 })
 
-/** How long after a meeting's start its guests arrived. */
+/** How long after the start of a gossip round the peers' messages reached this node, its coordinator. */
 export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
   description: "How long after the start of a meeting its guests arrived at this node",
   boundaries: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
@@ -72,7 +72,7 @@ export const observe =
     if (hosted !== last && hosted !== neverHosted) {
       const isAnother = hosted.beginMs !== last.beginMs
       if (isAnother) meetings.updateUnsafe(1, context)
-      // Late guests are added to a meeting that is over.
+      // Late messages are appended to a round that was already counted, so record only the new samples.
       for (const latenessMs of hosted.latenessesMs.slice(isAnother ? 0 : last.latenessesMs.length)) {
         lateness.updateUnsafe(Math.max(0, latenessMs) / 1000, context)
       }

@@ -27,8 +27,8 @@ export interface Contact {
    * How the peer's membership list differs from this node's, and the peer's `age` when that difference first appeared.
    *
    * The difference is the XOR of the two membership digests, so it stays the same when both nodes see the same change.
-   * It is `"larger"` if the peer is the beacon and has more members than this node. That case needs its own value,
-   * because the XOR keeps changing while the sides of a partition rejoin.
+   * It is `"larger"` if the peer is the beacon (the first node on the ring) and has more members than this node. That
+   * case needs its own value, because the XOR keeps changing while the sides of a partition rejoin.
    */
   readonly difference: number | "larger"
   readonly differenceAgeMs: number
