@@ -22,11 +22,18 @@ const states: Record<string, ReadonlyArray<Availability.Facts>> = {
   "is behind or out of memory, without a better peer": factsOf(behind, { hasBetterPeer: false }),
   "is behind or out of memory, with a better peer": factsOf(behind, { hasBetterPeer: true }),
   "has no connection to NATS": factsOf([Readiness.disconnected]),
+  "has a stalled disk": factsOf([...unready, Readiness.current, Readiness.isolated], { isDiskStalled: true }),
   "is shutting down": factsOf([Readiness.shuttingDown])
 }
 
-const cellsOf = ({ graceSinceMs, isInitialSyncDone, isReadable, readiness }: Availability.Availability) => [
-  ...(graceSinceMs === undefined
+const cellsOf = ({
+  graceSinceMs,
+  isDiskStalled,
+  isInitialSyncDone,
+  isReadable,
+  readiness
+}: Availability.Availability) => [
+  ...(graceSinceMs === undefined && isDiskStalled !== true
     ? [
         isInitialSyncDone ? "answered" : "only keys that it holds",
         readiness.state === "shutting-down" ? "refused" : "accepted"

@@ -136,7 +136,7 @@ export const make = Effect.fnUntraced(function* (
     file = draft
     isDirty = false
     // Until the folder is fsynced, a power cut may undo the rename, and so lose any commits to the new file.
-    const syncFolder = Effect.provideService(watch(Folders.sync(folder)), FileSystem.FileSystem, fs)
+    const syncFolder = Effect.provideService(Folders.sync(folder, watch), FileSystem.FileSystem, fs)
     // If the disk is full, free space by closing the old file, which the rename has unlinked, and retry.
     yield* Effect.catchIf(syncFolder, isDiskFull, () => Effect.andThen(old.close, syncFolder))
     return Result.void

@@ -3,9 +3,11 @@
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import { identity } from "effect/Function"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import { errnoOf, isDiskFull } from "./JournalError.ts"
+import type { Watch } from "./Watchdog.ts"
 
 /** The mode of a journal's folder. */
 export const folderMode = 0o700
@@ -21,9 +23,10 @@ const diskErrors = new Set<unknown>(["EIO", "EMFILE", "ENFILE"])
 
 /** Fsyncs a folder, which makes the creation and renaming of its files durable. */
 export const sync = Effect.fnUntraced(
-  function* (folder: string) {
+  function* (folder: string, watch: Watch = identity) {
     const fs = yield* FileSystem.FileSystem
-    yield* (yield* fs.open(folder)).sync
+    const handle = yield* watch(fs.open(folder))
+    yield* watch(handle.sync)
   },
   Effect.scoped,
   Effect.catchIf(

@@ -35,7 +35,10 @@ export interface Platform {
   readonly fastPath?: FastPath
   /** The free space on the disk of a folder. Default: unknown. */
   readonly freeBytes?: (folder: string) => number
-  /** The interval at which the writer verifies its file, and fsyncs any unsynced records. Default: never. */
+  /**
+   * The interval at which the writer verifies its file, and fsyncs any unsynced records. Default: the writer runs no
+   * timers, and so does not detect a stalled disk either.
+   */
   readonly tickMs?: number
 }
 

@@ -60,7 +60,8 @@ interface Watcher {
 
 /**
  * Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have
- * changed. A view is emitted once `fsynced` is done.
+ * changed. A view is emitted once `fsynced` is done. `fsyncedOrStalled` waits for the same fsync, but also ends if the
+ * disk stalls.
  */
 export const make = Effect.fnUntraced(function* (
   getView: () => View,

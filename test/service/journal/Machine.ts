@@ -70,6 +70,7 @@ export class Machine {
   readonly #disk
   #powered
   #boots = 0
+  #pausedUntil = 0
 
   constructor(seed: number = 1, { isFolderSynced = true } = {}) {
     this.#disk = new Disk(this.time, Effect.runSync(seeded(`disk ${seed}`)), 10)
@@ -87,7 +88,10 @@ export class Machine {
       Writer.keepIn({ folder: "data", syncsEachCommit: true, platform: { ...platform, ...this.platform }, ...options }),
       Effect.provideService(FileSystem.FileSystem, this.intercept(this.#powered.files)),
       Effect.provideService(Metric.MetricRegistry, new Map()),
-      Effect.provideService(Clock.Clock, this.time.clock()),
+      Effect.provideService(
+        Clock.Clock,
+        this.time.clock((wake) => (this.time.now < this.#pausedUntil ? this.time.at(this.#pausedUntil, wake) : wake()))
+      ),
       Effect.provide([Path.layer, Logger.layer([Logger.make(({ message }) => void this.log.push(String(message)))])]),
       (effect) => Effect.runFork(effect, { scheduler: this.time.scheduler })
     )
@@ -106,6 +110,12 @@ export class Machine {
   /** Lets time pass. */
   advance(ms: number): void {
     this.time.advance(this.time.now + ms, Infinity, () => false)
+  }
+
+  /** Lets time pass in which no timer of the process fires. */
+  pause(ms: number): void {
+    this.#pausedUntil = this.time.now + ms
+    this.advance(ms)
   }
 
   /** Cuts the power, and boots again. */

@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
+import * as LastCopy from "../../../../src/node/gossip/transitions/LastCopy.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import { setOf } from "../Sets.ts"
 import {
@@ -377,4 +378,91 @@ describe("a drain", () => {
       assert.deepStrictEqual([node.health.undelivered, node.health.isDraining], [undelivered, undelivered > 0])
     }
   )
+})
+
+describe("the last complete copy", () => {
+  /** A node with two values that it did not write itself. n2 says that it is ready. */
+  const withJoiners = (joiners = ["n3"], nodes = ["n1", "n2", "n3"]) =>
+    caughtUp({ store: setOf([1, 2]) }, { ...peers({ n2: true, n3: false }), joiners, epoch: 1 }, nodes)
+
+  it.each([
+    { situation: "a ready peer does not answer", link: {}, nodes: undefined },
+    { situation: "NATS is away", link: { isConnected: false }, nodes: undefined },
+    { situation: "it is catching up after a reconnect", link: { connects: 2 }, nodes: undefined },
+    { situation: "all peers were declared dead", link: { hasLostPeers: true }, nodes: ["n1"] },
+    { situation: "its last live peer has left", link: {}, nodes: ["n1"] }
+  ])("if $situation, a leaving node waits 3 s and reports a loss only if it knows of a joiner", ({ link, nodes }) => {
+    const [needed, unneeded] = [withJoiners(), withJoiners([])]
+    for (const node of [needed, unneeded]) {
+      node.update({ ...link, epoch: 2 }, nodes)
+      node.drain()
+      node.update({ epoch: 3 })
+    }
+    assert.deepStrictEqual([drainMs(needed), needed.health.undelivered], [3000, 2])
+    assert.isAtMost(drainMs(unneeded), 400)
+    assert.strictEqual(unneeded.health.undelivered, 0)
+  })
+
+  it.each(["n2", "n3"])("a handover goes to a ready peer and a joiner, and ends when %s acknowledges it", (peer) => {
+    const node = withJoiners(["n3"], ["n1", "n4", "n5", "n2", "n3"])
+    assert.deepStrictEqual(outline(node.drain()), ["gossip_offer n2", "gossip_offer n3"])
+    acknowledge(node, peer)
+    assert.include(node.health, { undelivered: 0, isDraining: false })
+  })
+
+  it("a node that began to leave while NATS was away offers its data when it has reconnected", () => {
+    const node = withJoiners()
+    node.update({ isConnected: false })
+    assert.isEmpty([...node.drain(), ...node.wait(1000)])
+    node.update({ isConnected: true, connects: 2 })
+    assert.include(times("gossip_offer", node.wait(1)), "0 n3")
+  })
+
+  it.each([
+    { before: [], after: ["n3"], leftMs: 3000, undelivered: 2 },
+    { before: ["n3"], after: [], leftMs: 400, undelivered: 0 }
+  ])("if the joiners change from $before to $after during a drain, it has $leftMs ms left", (given) => {
+    for (const epoch of [1, 2]) {
+      const node = withJoiners(given.before)
+      node.drain()
+      node.wait(300)
+      node.update({ joiners: given.after, epoch })
+      assert.deepStrictEqual([drainMs(node), node.health.undelivered], [given.leftMs, given.undelivered])
+    }
+  })
+
+  it("a node with a disk, without data or in its own initial sync does not wait for a joiner", () => {
+    const link = { joiners: ["n3"] }
+    const [durable, empty, partial] = [withJoiners(), caughtUp({}, link), joining({}, link)]
+    partial.page({ messages: [1], ...leaving(1) })
+    for (const node of [durable, empty, partial]) {
+      node.drain(node === durable)
+      assert.isAtMost(drainMs(node), 400)
+      assert.strictEqual(node.health.undelivered, 0)
+    }
+  })
+
+  it("a joiner that copies from one leaving peer keeps a second one waiting, with requests for its first page", () => {
+    const joiner = joining()
+    joiner.page({ messages: [1], ...leaving(1) })
+    const offer = { type: "gossip_offer", ack: 1, leaving: true } as const
+    assert.isEmpty([...joiner.receive("n2", offer), ...joiner.receive("n3", { ...offer, leaving: false })])
+    const [keepalive] = joiner.receive("n3", offer)
+    assert.include(keepalive, { to: "n3", is: "gossip_pull" })
+    const second = withJoiners()
+    second.drain()
+    second.wait(2000)
+    second.receive("n3", JSON.parse(JSON.stringify(keepalive)))
+    assert.strictEqual(drainMs(second), 3000)
+  })
+
+  it("a leaving node counts its data as dropped only if no peer has taken it or is ready", () => {
+    const node = withJoiners([])
+    node.drain()
+    assert.isFalse(LastCopy.isDropped(node.state, 2))
+    node.update(peers({ n2: false, n3: false }))
+    assert.isTrue(LastCopy.isDropped(node.state, 2))
+    acknowledge(node)
+    assert.isFalse(LastCopy.isDropped(node.state, 2))
+  })
 })
