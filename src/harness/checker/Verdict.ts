@@ -14,6 +14,7 @@ import type { Finding } from "./Finding.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
+import { quietTimeOf } from "./QuietTime.ts"
 import { expectedErrorsClause, explainNeverSucceeded, explainStuck } from "./Failures.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import {
@@ -191,9 +192,6 @@ export interface General {
  */
 export type Verdict<Judged extends Judgement = Judgement> = Judged & General
 
-/** How soon after the last update a cluster should stop sending messages. */
-const quietAfterMs = 3000
-
 /** The most decimals of a percentage that a 64-bit float can hold. */
 const maxDecimals = 14
 
@@ -299,7 +297,7 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   history: History<Op>,
   demanded: number
 ): Verdict<Judged> => {
-  const { defects, failures = [], lastRequestsAt, operations, transmissions } = history
+  const { defects, failures = [], operations, transmissions } = history
   const judgement = checker.check(history)
   const isBetweenServers = betweenServers(history)
   const servers = transmissions.filter(isBetweenServers)
@@ -308,7 +306,7 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   const availability = successRate(operations)
   const withPolicy = ExpectedErrors.withPolicy(history, checker)
   const unsuccessful = explainUnsuccessful(withPolicy, demanded)
-  const lastChange = operations.reduce((last, { invoked, isQuery }) => (isQuery ? last : Math.max(last, invoked)), 0)
+  const quiet = quietTimeOf(history)
   const byType = new Map<string, number>()
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
@@ -339,7 +337,7 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
     latencies: latenciesOf(operations),
     net: { all: traffic(transmissions, ops), clients: traffic(clients, ops), servers: traffic(servers, ops) },
     quiet: {
-      server_messages: servers.filter(({ sent }) => sent >= lastChange + quietAfterMs && sent < lastRequestsAt).length
+      server_messages: servers.filter(({ sent }) => quiet !== undefined && sent >= quiet.from && sent < quiet.to).length
     },
     by_type: Object.fromEntries(byType)
   }
