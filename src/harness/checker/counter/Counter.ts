@@ -57,6 +57,8 @@ const formatSums = ({ exact, intervals }: Sums.Sums): string =>
   ) + (exact ? "" : " at most")
 
 interface FinalRead extends LastRead {
+  /** What sentences call the read. Each client makes a final read, so a node can have several. */
+  readonly name: string
   readonly operation: CounterOperation
 }
 
@@ -74,12 +76,12 @@ const findWrongSums = (
   const mayLag = ({ value }: FinalRead): boolean => lowest <= value && value <= highest
   const ordered = wrong.toSorted((a, b) => Number(mayLag(a)) - Number(mayLag(b)))
   return Finding.report("wrong-sum", Object.values(Arr.groupBy(ordered, ({ value }) => `sum ${value}`)), (same) => {
-    const [{ node, operation, value }] = same
+    const [{ name, operation, value }] = same
     const others = [...new Set(same.map((read) => read.node))].slice(1)
     const likewise = others.length === 0 ? "" : ` (as at ${Words.shortList(others)})`
     return {
       category: mayLag(same[0]) ? "convergence" : "safety",
-      text: `#1, the last read of ${node}, shows ${Words.number(value)}${likewise}, but ${expected}`,
+      text: `#1, ${name}, shows ${Words.number(value)}${likewise}, but ${expected}`,
       operations: [operation],
       value
     }
@@ -103,6 +105,22 @@ const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArr
         1
       )
 
+const finalReadsOf = (operations: ReadonlyArray<CounterOperation>): ReadonlyArray<FinalRead> => {
+  const reads = operations.filter((one) => one.f === "read" && one.ending === "ok").filter(({ final }) => final)
+  const byNode = Arr.groupBy(reads, ({ node }) => node)
+  return reads.map((operation) => {
+    const { node, reply } = operation
+    const name = `${byNode[node]?.length === 1 ? "the" : "a"} last read of ${node}`
+    return { name, node, operation, value: reply.value }
+  })
+}
+
+const formatDifference = (one: LastRead, other: LastRead): string =>
+  (one.node === other.node
+    ? `two last reads of ${one.node} differ`
+    : `${one.node} and ${other.node} differ in their last reads`) +
+  `: ${Words.number(one.value)} and ${Words.number(other.value)}`
+
 /** Checks the history of a counter. */
 export const check = ({ faults, nodes, operations }: History<CounterOperation>): CounterJudgement => {
   const additions = operations.filter((operation) => operation.f === "add")
@@ -111,11 +129,7 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
   const [acknowledged, indeterminate] = [deltas("ok"), deltas("info")]
   const sum = acknowledged.reduce((total, delta) => total + delta, 0)
   const possible = Sums.of(sum, indeterminate)
-  const finalReads = operations
-    .filter((operation) => operation.f === "read" && operation.ending === "ok")
-    .flatMap((operation) =>
-      operation.final ? [{ node: operation.node, value: operation.reply.value, operation }] : []
-    )
+  const finalReads = finalReadsOf(operations)
   const verdicts = finalReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
   const wrong = verdicts.filter(({ isPossible }) => isPossible === false)
   const isUnknown = verdicts.every(({ isPossible }) => isPossible === "unknown")
@@ -132,17 +146,12 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
     complete: unread.length === 0 && others.length === 0,
     problems: [
       ...Words.truncateLines(
-        wrong.map(
-          ({ read: { node, value } }) => `the last read of ${node} shows ${Words.number(value)}, but ${expected}`
-        ),
+        wrong.map(({ read: { name, value } }) => `${name} shows ${Words.number(value)}, but ${expected}`),
         "last reads that are wrong"
       ),
       ...Words.truncateLines(
-        others.map(
-          ({ node, value }) =>
-            `${node} and ${first?.node} differ in their last reads: ${Words.number(value)} and ${Words.number(first?.value ?? 0)}`
-        ),
-        "nodes that differ"
+        first === undefined ? [] : others.map((read) => formatDifference(read, first)),
+        "last reads that differ"
       ),
       ...Failures.explainFailedFinalReads(unread, operations)
     ],

@@ -19,7 +19,7 @@ const meanings = new Map([
   ["duplicated", "a read lists a value more than once"],
   ["unexpected", "a read shows a value that no client added"],
   ["wrong-sum", "the counter does not end at the sum of its additions"],
-  ["diverged", "the nodes end with different sums"],
+  ["diverged", "the last reads show different sums"],
   ["duplicate-id", "an id was generated more than once"],
   ["wrong-echo", "a reply differs from its request"],
   ["nonlinearizable", "no order of these requests explains their replies"],

@@ -1,6 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import type { History } from "../../../../src/harness/history/History.ts"
 import { check, type CounterOperation } from "../../../../src/harness/workload/Counter.ts"
+import { assertMentions } from "../../../Mentions.ts"
 
 const common = { client: "c0", node: "n0", invoked: 0, completed: 1, ending: "ok", reason: undefined } as const
 
@@ -45,4 +46,10 @@ it.each([
   { deltas: [1, 2, 3], sums: [0, 1, 2, 3, 7], category: "safety" }
 ])("after the additions $deltas, the final reads $sums are a matter of $category", ({ category, deltas, sums }) => {
   assert.strictEqual(check(historyOf(deltas, sums)).findings?.[0]?.category, category)
+})
+
+it("two final reads of a counter that differ at one node are not described as two nodes, or as its only read", () => {
+  const { problems } = check(historyOf([1, 2], [3, 2]))
+  assertMentions(problems.at(-1), "two", "n0", "2", "3")
+  assert.notMatch(problems.join(), /n0 and n0|the last read/)
 })
