@@ -14,8 +14,10 @@ import * as Forgotten from "../checker/set/Forgotten.ts"
 import * as SetFindings from "../checker/set/SetFindings.ts"
 import * as Report from "../checker/Report.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
+import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
+import * as ScenarioText from "./ScenarioText.ts"
 import { logTail, shortenSentence } from "./PlainText.ts"
 import * as Figures from "./Figures.ts"
 import { descriptorOf } from "../faults/Fault.ts"
@@ -233,7 +235,7 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
     ...entry(
       "stable        ",
       latencies === null
-        ? "no value: the last reads show none"
+        ? `no value${report.history.operations.some(({ ending, final }) => final && ending === "ok") ? ": the last reads show none" : ""}`
         : `${plural(set.stable_count, "value", "values")}; stable latency ${formatQuantiles(latencies)}: ` +
             "the time from the acknowledgement to the last read without the value"
     ),
@@ -289,11 +291,14 @@ const requests = (report: Report.Report): string => {
 
 const requestLines = (report: Report.Report): ReadonlyArray<string> => {
   const { count, successRate } = Figures.countRequests(report.history)
+  // A process that fails aborts the run at once, so the history lacks the requests that were waiting for a reply.
+  const isAborted = report.history.failures?.some(({ cause }) => cause !== undefined) === true
   const leftCount = report.history.operations.length - count
   return entry(
     "requests      ",
     (count === 0 ? "none" : `${requests(report)}, ${percent(successRate)} succeeded`) +
-      (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`)
+      (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`) +
+      (isAborted ? "; requests that were open at the abort are not counted" : "")
   )
 }
 
@@ -321,8 +326,20 @@ export const verdictOf = (valid: boolean | "unknown", complete: boolean): string
   (complete ? "complete" : "NOT COMPLETE")
 
 /** Why the validity of a run is unknown. */
-const whyUnknown = ({ scenario }: Report.Report): string =>
-  scenario.time_limit === 0 ? "clients had no time" : scenario.rate === 0 ? "the rate was 0" : "no answer shows it"
+const whyUnknown = ({ history, scenario }: Report.Report): string => {
+  const isIdle = history.failures?.[0] === undefined && ScenarioText.countWorkloadRequests(history) === 0
+  if (isIdle && scenario.time_limit === 0) return "clients had no time"
+  return isIdle && scenario.rate === 0 ? "the rate was 0" : "no answer shows it"
+}
+
+const heading = ({ history, scenario }: Report.Report): string =>
+  [
+    plural(scenario.node_count, "node", "nodes"),
+    `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}`,
+    ScenarioText.formatLoad(scenario, history),
+    ...ScenarioText.formatFateCounts(ScenarioText.appliedFates(scenario, history)),
+    `seed ${scenario.seed}`
+  ].join(", ")
 
 /**
  * Formats the text report of a run, as the `simulate` command prints it. It works for any run, including your own nodes
@@ -332,7 +349,7 @@ const whyUnknown = ({ scenario }: Report.Report): string =>
  * @since 0.2.0
  */
 export const account = (report: Report.Report, options: Options = {}): ReadonlyArray<string> => {
-  const { scenario, verdict, workload } = report
+  const { history, verdict, workload } = report
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
   const figures = [
@@ -341,18 +358,16 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...entry(
       "between nodes ",
       `${number(net.servers.msgs_per_op, 2)} messages per request ` +
-        `(${number(net.servers.msg_count)} in all, ${Words.size(net.servers.bytes)}), ` +
-        `${number(verdict.quiet.server_messages)} of them in the quiet time at the end`
+        `(${number(net.servers.msg_count)} in all, ${Words.size(net.servers.bytes)})` +
+        (quietTimeOf(history) === undefined
+          ? ""
+          : `, ${number(verdict.quiet.server_messages)} of them in the quiet time at the end`)
     ),
     ...(isBroadcast ? broadcastLines(report, options) : checkerLines(report))
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined
   const lines = [
-    ...entry(
-      isBroadcast ? "" : `${workload}: `,
-      `${plural(scenario.node_count, "node", "nodes")}, latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}, ` +
-        `${Range.format(scenario.rate)} requests/s for ${Range.format(scenario.time_limit / 1000)} s, seed ${scenario.seed}`
-    ),
+    ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",
     ...(isBroadcast ? propagationTable(report, options) : []),
     ...faults(report),

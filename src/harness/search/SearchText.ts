@@ -1,9 +1,10 @@
 /**
  * Formats the result of a search for the terminal.
  */
+import * as Range from "../../node/text/Range.ts"
 import * as Words from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import type { MessageFate } from "../history/Inputs.ts"
+import { formatFate, formatFateCounts } from "../report/ScenarioText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import * as Caveats from "./Caveats.ts"
 import type { State } from "./Exploration.ts"
@@ -13,8 +14,6 @@ import type { Failure } from "./Trial.ts"
 
 const { number, plural } = Words
 
-const fateNames = { lost: "lost", late: "late", twice: "duplicated" }
-
 /** The size of a script, as in `2 nodes, 1 request, 1 lost message`. */
 export const formatSize = ({ fates, faults, nodes, requests }: Script): string =>
   [
@@ -22,17 +21,8 @@ export const formatSize = ({ fates, faults, nodes, requests }: Script): string =
     plural(requests.length, "request", "requests"),
     ...(faults.length + fates.length === 0 ? ["no fault"] : []),
     ...(faults.length === 0 ? [] : [plural(faults.length, "fault", "faults")]),
-    ...Object.entries(fateNames).flatMap(([name, adjective]) => {
-      const { length } = fates.filter(({ fate }) => fate === name)
-      return length === 0 ? [] : [plural(length, `${adjective} message`, `${adjective} messages`)]
-    })
+    ...formatFateCounts(fates)
   ].join(", ")
-
-const formatFate = ({ delay = 0, dest, fate, nth = 1, src, type }: MessageFate): string => {
-  const late = `${number(delay)} ms late`
-  const effect = { lost: "is lost", late: `is ${late}`, twice: `arrives twice${delay > 0 ? `, once ${late}` : ""}` }
-  return `${type}${nth > 1 ? ` number ${nth}` : ""} from ${src} to ${dest} ${effect[fate]}`
-}
 
 const maxEvents = 8
 const maxEventChars = 120
@@ -76,7 +66,7 @@ const formatEvents = ({
 /** A failing run: its size, and what happens in it. */
 export const formatRun = (failure: Failure): ReadonlyArray<string> => {
   const { latency = 0, latency_dist } = failure.script
-  const network = latency === 0 ? "" : `, ${latency_dist ?? "constant"} latency of ${number(latency)} ms`
+  const network = latency === 0 ? "" : `, ${latency_dist ?? "constant"} latency of ${Range.format(latency)} ms`
   return [...Terminal.paragraph(`${formatSize(failure.script)}${network}:`), ...formatEvents(failure)]
 }
 

@@ -63,7 +63,8 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
     complete: true,
     problems: Words.truncateLines(
       duplicated.map(
-        ({ id, nodes }) => `${key(id)} was generated ${Words.number(nodes.length)} times: by ${Words.shortList(nodes)}`
+        ({ id, nodes }) =>
+          `${key(id)} was generated ${Words.number(nodes.length)} times: by ${Words.shortList([...new Set(nodes)])}`
       ),
       "ids that were generated more than once"
     ),

@@ -240,7 +240,9 @@ export const analyze = (found: Case, value: Value): void => {
   const finalReads = history.operations.flatMap(({ final, node, reply }) =>
     final && reply !== undefined ? [{ node, hasValue: lists(reply, id) }] : []
   )
-  const lacking = new Set(finalReads.flatMap(({ hasValue, node }) => (hasValue ? [] : [node])))
+  // A node with several clients has several final reads. The checker judges only the last read of each node.
+  const showsValue = new Map(finalReads.map(({ hasValue, node }) => [node, hasValue]))
+  const lacking = new Set([...showsValue].flatMap(([node, hasValue]) => (hasValue ? [] : [node])))
   const flow = follow(history, addition.node, start, carries, lastReadTimes(found, lacking))
   const isReached = (node: NodeId) => node === addition.node || flow.deliveries.has(node)
   const arrivals = [...flow.deliveries].map(([node, message]) => [node, endedAt(message)] as const)

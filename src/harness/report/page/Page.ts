@@ -7,7 +7,6 @@ import viewing from "../../../../build/page/View.js.txt"
 import * as Figures from "../Figures.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
-import * as Range from "../../../node/text/Range.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
@@ -15,25 +14,9 @@ import * as Findings from "./Findings.ts"
 import { logTail } from "../PlainText.ts"
 import { badge, document, escape, json, sentence, table } from "./Html.ts"
 import type { PageData } from "./PageData.ts"
-import type { Told } from "../../drivers/Scenario.ts"
+import { formatFate } from "../ScenarioText.ts"
 
 const { number, percent, seconds } = Words
-
-/** Describes a scenario in one line. */
-export const describeScenario = (scenario: Told): string =>
-  [
-    Words.plural(scenario.node_count, "node", "nodes"),
-    `${scenario.topology} topology`,
-    `${scenario.network} network`,
-    `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}`,
-    `${Range.format(scenario.rate)} requests/s for ${Range.format(scenario.time_limit / 1000)} s`,
-    scenario.nemesis.length === 0
-      ? scenario.faults.length === 0
-        ? "no faults"
-        : "faults at given times"
-      : `faults: ${scenario.nemesis.join(", ")}, about every ${Range.format(scenario.nemesis_interval / 1000)} s` +
-        (scenario.faults.length === 0 ? "" : ", and others at given times")
-  ].join(" · ")
 
 const verdictLine = ({ verdict: { complete, valid } }: PageData): string =>
   badge(valid === true, valid === true ? "valid" : valid === false ? "not valid" : "validity unknown") +
@@ -85,7 +68,7 @@ const latencyFigure = ({ latencies }: PageData["verdict"]): ReadonlyArray<string
   return [figure("Request latency, median", Figures.formatLatency(all["0.5"]), hint)]
 }
 
-const figures = ({ requests, values, verdict }: PageData): string => {
+const figures = ({ hasQuietTime, requests, values, verdict }: PageData): string => {
   const { net, quiet } = verdict
   const { servers } = net
   return [
@@ -94,10 +77,16 @@ const figures = ({ requests, values, verdict }: PageData): string => {
       number(servers.msgs_per_op, 2),
       `${number(servers.msg_count)} between nodes, ${Words.size(servers.bytes)}`
     ),
-    figure("Availability", percent(requests.successRate), `of ${number(requests.count)} requests succeeded`),
+    figure(
+      "Availability",
+      percent(requests.successRate),
+      `of ${Words.plural(requests.count, "request", "requests")} succeeded`
+    ),
     ...latencyFigure(verdict),
     ...(values === undefined ? checkerFigures(verdict) : valueFigures(values)),
-    figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")
+    ...(hasQuietTime
+      ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
+      : [])
   ].join("\n")
 }
 
@@ -131,7 +120,7 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
       "Values with problems",
       ["value", "problem", "nodes"],
       values.problems.map(({ nodes, value, what }) => [value, what, Words.abbreviate(nodes, ", ")]),
-      "None: every known value is exactly once at every node."
+      verdict.complete ? "None: every known value is exactly once at every node." : "None that the reads show."
     ),
     ...(values.set.unacknowledged_count === 0
       ? []
@@ -157,11 +146,11 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
 }
 
 /** Says what the verdict means for this run. If it is not valid, the findings say so. */
-const terms = ({ values, verdict: { complete, valid } }: PageData): string => {
+const terms = ({ hasFinalRequests, values, verdict: { complete, valid } }: PageData): string => {
   if (valid !== true) return ""
   if (!complete) return "<p>The run passes Maelstrom's rules, but something is missing at the end.</p>"
   return values === undefined
-    ? "<p>The rules of the workload were kept, and every final request was answered in full.</p>"
+    ? `<p>The rules of the workload were kept${hasFinalRequests ? ", and every final request was answered in full" : ""}.</p>`
     : "<p>No value was lost, and at the end every node has every value.</p>"
 }
 
@@ -216,7 +205,10 @@ ${table(
 ${table(
   "Faults",
   ["fault", "from (s)", "to (s)", "what"],
-  charts.faults.map(({ detail, fault, from, to }) => [fault, seconds(from), seconds(to), detail]),
+  [
+    ...charts.faults.map(({ detail, fault, from, to }) => [fault, seconds(from), seconds(to), detail]),
+    ...data.fates.map((fate) => ["one message", "—", "—", formatFate(fate)])
+  ],
   "None."
 )}
 ${table(
@@ -243,7 +235,7 @@ export const page = (data: PageData): string => {
     `<header>
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
 <p class="headline">${sentence(headline)}</p>
-<p>${sentence(describeScenario(scenario))} · seed ${scenario.seed}</p>
+<p>${sentence(data.description)} · seed ${scenario.seed}</p>
 ${data.caveats.map((text) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
 ${terms(data)}
 </header>
@@ -258,7 +250,7 @@ ${more(data)}
 <p>Drag over a chart to zoom in, double-click to zoom out.</p>
 </details>
 <footer>
-${command === "" ? "" : `<p>This command reproduces the run:</p>\n<pre>${escape(command)}</pre>`}
+${command === "" ? "" : `<p>This command runs it again:</p>\n<pre>${escape(command)}</pre>`}
 <p>Charts by uPlot, © Leon Sorokin.</p>
 <details><summary>Licence</summary><pre>${escape(licences)}</pre></details>
 </footer>

@@ -6,6 +6,8 @@
  */
 import { type Courses, started } from "../../checker/propagation/Propagation.ts"
 import { betweenServers, type History } from "../../history/History.ts"
+import type { MessageFate } from "../../history/Inputs.ts"
+import { quietTimeOf } from "../../checker/QuietTime.ts"
 import * as SetFindings from "../../checker/set/SetFindings.ts"
 import * as Report from "../../checker/Report.ts"
 import type { Spread } from "../../checker/propagation/Spread.ts"
@@ -17,6 +19,7 @@ import type { Told } from "../../drivers/Scenario.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
 import { caveats } from "../ProblemText.ts"
+import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
@@ -89,6 +92,12 @@ export interface Diagrams {
 /** What the page shows. */
 export interface PageData {
   readonly scenario: Told
+  /** The nodes, network, load and faults of the run, in one line. */
+  readonly description: string
+  /** The scripted faults of single messages that took effect. */
+  readonly fates: ReadonlyArray<MessageFate>
+  readonly hasQuietTime: boolean
+  readonly hasFinalRequests: boolean
   /** The command that reproduces the run; empty if there is none. */
   readonly command: string
   readonly workload: string
@@ -251,6 +260,10 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const recording = record(report, evidence)
   const general = {
     scenario,
+    description: describeScenario(scenario, history),
+    fates: appliedFates(scenario, history),
+    hasQuietTime: quietTimeOf(history) !== undefined,
+    hasFinalRequests: history.operations.some(({ final }) => final),
     command,
     workload,
     verdict,

@@ -93,8 +93,8 @@ const missing = ({ forgotten, verdict: { set } }: Report.BroadcastReport, record
 }
 
 /** Describes how long values took to spread in a run without harmful faults. */
-const describeSpread = (times: ReadonlyArray<number>): string => {
-  if (times.length === 0) return "No value was broadcast."
+const describeSpread = ({ values }: Recording, times: ReadonlyArray<number>): string => {
+  if (times.length === 0) return values.length === 0 ? "No value was broadcast." : "No value reached every node."
   const longest = times.reduce((one, other) => Math.max(one, other))
   return longest === 0
     ? "Every node had every value at once."
@@ -165,7 +165,10 @@ export const headline = (report: Report.Report, recording: Recording): string =>
     if (failure !== undefined) return failure
     if (!recording.isReadable) return describeAvailability(report)
     return worstFault === undefined
-      ? describeSpread(known.map(({ everywhere, start }) => everywhere - start))
+      ? describeSpread(
+          recording,
+          known.map(({ everywhere, start }) => everywhere - start)
+        )
       : describeRecovery(recording, worstFault, history.faults)
   }
   return [...(worstFault === undefined ? [] : [describeFault(worstFault)]), outcome()].join(" ")
