@@ -1,9 +1,11 @@
 /**
  * Words what further runs have shown about a failure. Each sentence names the run that it rests on, and claims no more.
  */
-import { number, plural } from "../../node/text/Words.ts"
+import * as Range from "../../node/text/Range.ts"
+import { list, number, plural } from "../../node/text/Words.ts"
 import { finalReadFailed } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
+import { formatDelay } from "../report/ScenarioText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import type { Challenge, Values } from "./Challenges.ts"
 import { type Cause, type Condition, valuesOf } from "./Conditions.ts"
@@ -47,7 +49,7 @@ const wordsFor = ({
     text: `${plural(clientsPerNode, "client", "clients")} for each node`,
     flag: `--concurrency ${clientsPerNode}n`
   },
-  rate: { text: `${plural(rate, "request", "requests")} a second`, flag: `--rate ${rate}` },
+  rate: { text: `${Range.format(rate)} ${rate === 1 ? "request" : "requests"} a second`, flag: `--rate ${rate}` },
   time_limit: { text: `${time_limit / 1000} s of requests`, flag: `--time-limit ${time_limit / 1000}` }
 })
 
@@ -72,15 +74,26 @@ export const flagsOf = (challenge: Challenge): ReadonlyArray<string> => {
 const isWrongAnswer = (failure: Failure): boolean =>
   failure.category === "safety" || (failure.category === "convergence" && nameOf(failure) !== finalReadFailed)
 
+/** Describes the messages and the copies of messages that a script delays one by one, if there are any. */
+const describeDelays = ({ fates }: Script): ReadonlyArray<string> =>
+  Object.entries({ late: "message", twice: "duplicate" }).flatMap(([kind, noun]) => {
+    const delays = fates.flatMap(({ delay = 0, fate }) => (fate === kind && delay > 0 ? [delay] : []))
+    if (delays.length === 0) return []
+    const longest = formatDelay(delays.reduce((most, delay) => Math.max(most, delay)))
+    return delays.length === 1
+      ? [`a ${noun} that is ${longest} late`]
+      : [`${number(delays.length)} ${noun}s that are up to ${longest} late`]
+  })
+
 /** A condition as a recorded script has it. Such a script has no rate, and may delay single messages instead of all. */
 const describeIn = (script: Script, condition: Condition): string => {
   const values = valuesOf(script)
   const { latency } = toScenario(script)
   if (condition === "rate")
     return `${plural(script.requests.length, "request", "requests")} in ${Math.ceil(values.time_limit) / 1000} s`
-  if (latency === 0 && (condition === "latency" || condition === "latency_dist"))
-    return `a message that is ${number(values.latency)} ms late`
-  return wordsFor({ ...values, latency, time_limit: Math.ceil(values.time_limit) })[condition].text
+  const { text } = wordsFor({ ...values, latency, time_limit: Math.ceil(values.time_limit) })[condition]
+  const delays = condition === "latency" || condition === "latency_dist" ? describeDelays(script) : []
+  return list(latency === 0 && delays.length > 0 ? delays : [text, ...delays])
 }
 
 /** `shown` is the run whose evidence is printed. If shrinking has changed the condition, the sentence gives both. */

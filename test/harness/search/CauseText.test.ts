@@ -50,3 +50,44 @@ it.each<Condition>(["node_count", "clientsPerNode", "latency", "latency_dist", "
   "a %s that shrinking has kept is given once",
   (condition) => assert.notInclude(explain(condition, { requests: [] }), "shrinking")
 )
+
+const delayed = (fate: "late" | "twice", delay: number): Script["fates"][number] => ({
+  fate,
+  cause: delay,
+  src: "n0",
+  dest: "n1",
+  type: "tell",
+  delay
+})
+
+it.each<{ what: string; changes: Partial<Script>; facts: ReadonlyArray<string> }>([
+  {
+    what: "two late messages",
+    changes: { fates: [delayed("late", 6), delayed("late", 3)] },
+    facts: ["2 messages", "6 ms"]
+  },
+  {
+    what: "a late message and a late duplicate",
+    changes: { fates: [delayed("late", 3), delayed("twice", 9)] },
+    facts: ["message", "3 ms", "duplicate", "9 ms"]
+  },
+  {
+    what: "latency and a late message",
+    changes: { latency: 50, fates: [delayed("late", 7)] },
+    facts: ["50 ms", "7 ms"]
+  },
+  { what: "a delay below 1 ms", changes: { fates: [delayed("late", 0.3)] }, facts: ["0.3 ms"] }
+])("the explanation of a failure gives all delays of a shrunk run with $what", ({ changes, facts }) =>
+  assertMentions(explain("latency", { latency: 0, ...changes }), "fails", ...facts, "shrinking")
+)
+
+it("the explanation of a failure does not round a low rate of requests to 0", () => {
+  const [challenge] = challenges
+  assert.isDefined(challenge)
+  const [failing, passing] = [valuesOf(original), { ...challenge, rate: 0.2 }]
+  const { text } = explainCause(
+    { condition: "time_limit", changed: ["time_limit"], challenge, failing, passing },
+    { ...failure, script: original }
+  )
+  assertMentions(text, "passed", "0.2 requests")
+})
