@@ -386,3 +386,27 @@ it.effect.each([true, false])("a search announces a doubtful failure only if its
     assert.strictEqual((yield* TestConsole.errorLines).join().includes("Ctrl-C"), confirms)
   })
 )
+
+it.effect("a search does not name a condition that shrinking has removed from the failing run", () =>
+  Effect.gen(function* () {
+    const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", nodes: nodeIds(3), latency })
+    // The whole run fails only with latency, but a run with fewer requests fails without latency too.
+    const fails = ({ latency, requests }: Script): boolean => latency === 50 || requests.length < script.requests.length
+    const trial = (one: Script) => Effect.succeed(outcomeOf(fails(one) ? { ...failure, script: one } : undefined))
+    const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }), shrinkMs: 60_000 }
+    const { saved } = yield* search({ trial }, Infinity, Effect.never, options)
+    assert.isDefined(saved)
+    assert.strictEqual(toScenario(saved).latency, 0)
+    assert.notProperty(JSON.parse(String((yield* TestConsole.logLines)[0])), "cause")
+  })
+)
+
+it.effect.each([0, 1])("a search claims no failure if a node does not start in the run with index %d", (index) =>
+  Effect.gen(function* () {
+    const trial = ({ seed }: Script) =>
+      Effect.succeed(outcomeOf(seed === index ? { ...failure, hasRun: false } : undefined))
+    const { error } = yield* search({ trial }, Infinity, Effect.never, { isJson: false, jobs: 1 })
+    assert.strictEqual(error?._tag, "NoResult")
+    assert.notMatch(yield* printed, /confirmed|fails/)
+  })
+)

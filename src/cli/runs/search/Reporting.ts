@@ -64,7 +64,8 @@ const formatFound = (
       script
     })
   }
-  const origin = `Run ${number(index + 1)} (seed ${seed}) fails: ${SearchText.formatSize(failure.script)}.`
+  const outcome = failure.hasRun ? "fails" : "could not be made"
+  const origin = `Run ${number(index + 1)} (seed ${seed}) ${outcome}: ${SearchText.formatSize(failure.script)}.`
   return [
     ...CauseText.formatWhy(smallest, explanation),
     "",

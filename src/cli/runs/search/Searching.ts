@@ -69,7 +69,8 @@ export const search = Effect.fnUntraced(function* <E, R>(
       options.onProgress?.(state)
       result = resultOf(state, isRealTime)
       observer.update("searching", result)
-      if (result.found !== undefined) Deferred.doneUnsafe(firstConfirmed, Effect.succeed(result.found))
+      // A node that does not start makes the search inconclusive, so it is not announced as a failure.
+      if (result.found?.failure.hasRun === true) Deferred.doneUnsafe(firstConfirmed, Effect.succeed(result.found))
     }
   }).pipe(
     // A failure that was found stands, even if virtual time cannot make another run.
@@ -78,6 +79,6 @@ export const search = Effect.fnUntraced(function* <E, R>(
       () => Effect.void
     )
   )
-  yield* result.found === undefined ? Fiber.interrupt(announcing) : Fiber.join(announcing)
+  yield* result.found?.failure.hasRun === true ? Fiber.join(announcing) : Fiber.interrupt(announcing)
   return { result, hasDiverged }
 })
