@@ -1,5 +1,6 @@
 /**
- * Words what further runs have shown about a failure. Each sentence names the run that it rests on, and claims no more.
+ * Formats the explanation of a failure, which further runs have found. Each sentence describes the run that it is based
+ * on, and claims no more than that run shows.
  */
 import * as Range from "../../node/text/Range.ts"
 import { list, number, plural } from "../../node/text/Words.ts"
@@ -12,19 +13,19 @@ import { type Cause, type Condition, valuesOf } from "./Conditions.ts"
 import { type Script, toScenario } from "./Script.ts"
 import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
 
-/** What is said about a failure beside its evidence. */
+/** The explanation that is printed with the evidence of a failure. */
 export interface Explanation {
   readonly text: string
   /** Whether it is printed before the evidence. */
   readonly isFirst: boolean
-  /** The challenge that lacks the named condition. Its command may show more. */
+  /** The challenge that the failing run was compared with. The search runs that challenge's command at the end. */
   readonly challenge?: Challenge
 }
 
 /** How the run with the flags of a challenge ended. */
 export type ChallengeEnding =
   | ({ readonly _tag: "Judged" } & Pick<Outcome, "failure" | "isInconclusive">)
-  /** For example, virtual time cannot follow what the nodes do under these flags. */
+  /** The run could not be made, for example because the nodes did something that virtual time does not support. */
   | { readonly _tag: "NotMade" }
   | { readonly _tag: "OutOfTime"; readonly limitMs: number }
   | { readonly _tag: "Interrupted" }
@@ -85,7 +86,7 @@ const describeDelays = ({ fates }: Script): ReadonlyArray<string> =>
       : [`${number(delays.length)} ${noun}s that are up to ${longest} late`]
   })
 
-/** A condition as a recorded script has it. Such a script has no rate, and may delay single messages instead of all. */
+/** Describes a condition in a recorded script. Such a script lists requests instead of a rate, and may have fates. */
 const describeIn = (script: Script, condition: Condition): string => {
   const values = valuesOf(script)
   const { latency } = toScenario(script)
@@ -134,8 +135,8 @@ export const formatChallenge = (challenge: Challenge, ending: ChallengeEnding, i
 }
 
 /**
- * Names the condition of a failure, beside the evidence of `shrunk`. A run that passes does not excuse a wrong answer,
- * so its evidence comes first.
+ * Explains which condition a failure needs. A wrong answer is a bug even if another setting hides it, so in that case
+ * the evidence is printed before the explanation.
  */
 export const explainCause = (cause: Cause, failure: Failure, shrunk: Failure = failure): Explanation => ({
   text: formatCondition(cause, failure, shrunk),
@@ -151,7 +152,7 @@ export const explainSlowness = ({ script }: Failure, longerMs: number): Explanat
   isFirst: true
 })
 
-/** What is wrong with a run, the most telling part first, because a reader may get no further. */
+/** Formats the evidence and the explanation of a failure. The more important of the two comes first. */
 export const formatWhy = ({ evidence }: Failure, explanation: Explanation | undefined): ReadonlyArray<string> => {
   if (explanation === undefined) return evidence
   const lines = Terminal.wrap(explanation.text, Terminal.terminalWidth)

@@ -1,7 +1,8 @@
 /**
- * What `test` would warn of in the runs of a search that have passed.
+ * Collects the warnings of a search's passing runs. They are the same warnings that `test` prints.
  *
- * Many runs are too small for a fault to touch anything. So a kind is reported only if it had no effect in any run.
+ * Many runs are too small for a fault to affect anything. So a kind of fault is reported as ineffective only if it had
+ * no effect in any run.
  */
 import * as Order from "effect/Order"
 import type { IneffectiveFault } from "../checker/IneffectiveFaults.ts"
@@ -11,11 +12,11 @@ import type { Outcome } from "./Trial.ts"
 interface Effectiveness {
   /** In how many runs it had an effect. */
   readonly runs: number
-  /** Why it had none in the largest of the other runs. A small run would only advise a larger one. */
+  /** Why the fault had no effect, in the largest run without an effect. A small run's advice would be to enlarge it. */
   readonly idle?: Pick<Outcome, "nodeCount" | "requestCount"> & { readonly text: string }
 }
 
-/** The warnings so far. An index is that of the first run that had the warning. */
+/** The warnings so far. Each `index` identifies the first run that had the warning. */
 export interface Caveats {
   /** By the kind of finding. */
   readonly warnings: ReadonlyMap<string, { readonly index: number; readonly lines: ReadonlyArray<string> }>
@@ -31,7 +32,7 @@ const larger = Order.max<NonNullable<Effectiveness["idle"]>>(
   Order.Struct({ nodeCount: Order.Number, requestCount: Order.Number })
 )
 
-/** Adds the run with this index. One that went wrong has its warnings in its evidence. */
+/** Adds the warnings of the run with this index. A failed run is skipped, because its evidence has its warnings. */
 export const add = (caveats: Caveats, index: number, outcome: Outcome): Caveats => {
   const { failure, ineffectiveFaults = [], nodeCount, overload, requestCount } = outcome
   if (failure !== undefined) return caveats

@@ -9,7 +9,7 @@ import { fromScenario, type Script } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
 import type { Failure } from "./Trial.ts"
 
-/** The settings that a search draws, and that a challenge fixes. */
+/** The settings that a search chooses at random, and that the command of a challenge fixes. */
 export interface Values extends Pick<
   Scenario.Scenario,
   "latency" | "latency_dist" | "node_count" | "rate" | "time_limit" | "topology"
@@ -65,7 +65,10 @@ export const toScript = (challenge: Challenge, quietMs: number): Script =>
     quiet: quietMs
   })
 
-/** 3c is 3b with faults, and 6c is 6b with a stronger model. Of each pair, a run is compared with the nearer one. */
+/**
+ * 3c is 3b with faults, and 6c is 6b with a stronger model. From each pair, this accepts only the challenge that
+ * matches the script's faults or consistency models.
+ */
 const fits = ({ name }: Challenge, { consistency_models = [], faults }: Script): boolean =>
   name !== (faults.length === 0 ? "3c" : "3b") &&
   name !== (consistency_models.every((model) => model === "read-uncommitted") ? "6c" : "6b")
@@ -77,9 +80,12 @@ export const candidatesFor = (failure: Failure, fixed: Settings): ReadonlyArray<
   const all = challenges.filter((one) => one.workload === script.workload && fits(one, script))
   const chosen = all.filter(({ node_count }) => node_count === fixed.node_count)
   if (chosen.length > 0) return chosen
-  // Most bugs vanish on a single node. That explains something only if the nodes never tried to work together.
+  // Most bugs vanish on a single node. So consider a single-node challenge only if the nodes never tried to
+  // communicate.
   const mayNeedOne = !hasServerMessages && !hasSilence
-  // A large cluster masks faults by redundancy, but they do not make a node crash, or write to one that does not exist.
+  // A large cluster may pass only because its redundancy hides the effect of faults. So consider the other multi-node
+  // challenges only if faults do not explain the failure: there were none, a process failed, or a node wrote to an
+  // unknown destination.
   const mayNeedMany = script.faults.length === 0 || hasSilence || cause !== undefined
   return all.filter(
     ({ node_count }, index) =>

@@ -1,11 +1,13 @@
 /**
- * Finds the condition that exposes a failure: a setting that the search has drawn, and that the workload's challenge
- * does not have.
+ * Finds the condition of a failure: a setting that the failure needs, that the search chose at random, and that the
+ * workload's Gossip Glomers challenge does not have.
  *
- * The failing run is drawn again as flags would fix it. If it passes within the limits of the challenge, the cause is
- * the setting in which a failing and a passing run differ. Another size or load makes another run, which a rare bug
- * passes by chance. So such a setting is tried with several seeds, and is blamed only if all of them fail with it, and
- * none without. These runs are mostly far smaller than the challenge, so they do not show that the nodes pass that.
+ * The failing run is generated again from its seed, with the challenge's settings. If that run passes, the settings are
+ * changed one at a time, to find the setting that makes the difference. A change in size or load also changes the
+ * requests, so a rare bug may disappear by chance. Such a setting is therefore tried with several seeds. It is blamed
+ * only if every seed fails with the setting, and no seed fails without it.
+ *
+ * These runs are mostly far smaller than the challenge, so they do not show that the nodes pass the challenge.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -20,12 +22,12 @@ import type { Shrunk } from "./Shrinker.ts"
 import { minPatienceMs, type Settings } from "./Swarm.ts"
 import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
 
-/** What the flags of a search fix. */
+/** The settings that the user has fixed with flags. */
 export interface Fixed extends Settings {
   readonly clientsPerNode?: number | undefined
 }
 
-/** The settings that a search draws, the most telling first. */
+/** The settings that a search chooses at random. If several explain a failure, the first in this list is reported. */
 const conditions = [
   "latency",
   "latency_dist",
@@ -42,14 +44,14 @@ export type Condition = (typeof conditions)[number]
 /** A run keeps its requests and faults when one of these changes, so one seed shows the effect. */
 const paired: ReadonlySet<Condition> = new Set(["latency", "latency_dist", "topology"])
 
-/** Whether a run goes beyond a challenge. Less latency or load does not. */
+/** Whether a run's setting is outside what a challenge tests. Less latency or load than the challenge's is not. */
 const differs = (one: Condition, run: Values, challenge: Values): boolean => {
   if (one === "latency_dist") return run.latency > 0 && run[one] !== challenge[one]
   if (one === "topology") return run.node_count > 2 && run[one] !== challenge[one]
   return one === "node_count" ? run[one] !== challenge[one] : run[one] > challenge[one]
 }
 
-/** The settings of a drawn or a shrunk script. */
+/** The value of each condition in a script, before or after shrinking. */
 export const valuesOf = (script: Script): Values => {
   const scenario = toScenario(script)
   return {
@@ -63,13 +65,13 @@ export const valuesOf = (script: Script): Values => {
   }
 }
 
-/** A fixed number of clients fits only so many nodes. */
+/** Whether the user has fixed a setting. A fixed total of clients also fixes the nodes, since each needs a client. */
 const isFixed = (name: Condition, fixed: Fixed): boolean =>
   fixed[name] !== undefined || (fixed.concurrency !== undefined && (name === "node_count" || name === "clientsPerNode"))
 
 /**
- * Gives these conditions the values of a challenge. At a lower rate the run lasts longer, so that it keeps its requests
- * if it can.
+ * Fixes these conditions at the challenge's values. If that lowers the rate, the run is lengthened to keep its number
+ * of requests, but not beyond the challenge's duration.
  */
 const takeBack = (some: ReadonlyArray<Condition>, run: Values, challenge: Values, fixed: Fixed): Fixed => {
   const time_limit = Math.min(challenge.time_limit, Math.ceil((run.time_limit * run.rate) / challenge.rate))
@@ -81,7 +83,7 @@ type RunResult = Pick<Outcome, "failure" | "isInconclusive">
 /** Makes the runs of an experiment. */
 export interface Runner<E, R> {
   readonly trial: (script: Script) => Effect.Effect<RunResult, E, R>
-  /** If so, the runs are made at once. */
+  /** Runs in real time are made concurrently, and runs in virtual time one after another. */
   readonly isRealTime: boolean
 }
 
@@ -89,7 +91,9 @@ const seedCount = 3
 
 const concurrencyOf = ({ isRealTime }: { readonly isRealTime: boolean }) => (isRealTime ? "unbounded" : 1)
 
-/** Whether a script has such an outcome with its own seed and the next ones. The first other outcome ends the runs. */
+/**
+ * Whether a script has the expected outcome with each of `seeds` consecutive seeds. Stops at the first other outcome.
+ */
 const always =
   (isExpected: (outcome: RunResult) => boolean) =>
   <E, R>(runner: Runner<E, R>, script: Script, seeds = seedCount): Effect.Effect<boolean, E, R> =>
@@ -116,7 +120,7 @@ export interface Cause {
   readonly challenge: Challenge
 }
 
-/** Whether a script still has a condition. If shrinking could remove it, it was not the cause. */
+/** Whether a script still has the condition of a cause. A condition that shrinking has removed was not the cause. */
 export const isIn = ({ challenge, condition }: Pick<Cause, "challenge" | "condition">, script: Script): boolean =>
   differs(condition, valuesOf(script), challenge)
 
@@ -125,23 +129,26 @@ export interface Options<E, R> extends Runner<E, R> {
   readonly failure: Failure
   /** The settings that the user has chosen. They are never blamed. */
   readonly fixed: Fixed
-  /** Draws the failing run again, with these settings fixed. */
+  /** Generates the script of the failing run again from its seed, with these settings fixed. */
   readonly draw: (fixed: Fixed) => Script
 }
 
-/** The settings with which a failing script ends its run. */
+/** The settings that affect the checks at the end of a run. Experiments copy them from the failing script. */
 const endSettings = ["convergence_timeout", "liveness_timeout", "stale_reads"] as const
 
 /** A run with fewer requests passes or fails mostly by chance. It is made longer, up to the default duration. */
 const minRequests = 30
 
-/** Gives a drawn script the end of the failing one, and a duration that shows something at little cost. */
+/**
+ * Prepares a generated script for an experiment. It gets the quiet period and the final checks of the failing script,
+ * and a duration that is long enough to be meaningful, but no longer than needed.
+ */
 const prepare = <E, R>(drawn: Script, { failure, fixed, isRealTime }: Options<E, R>): Script => {
   const { rate, time_limit } = toScenario(drawn)
   const durationMs =
     fixed.time_limit === undefined
       ? Math.max(time_limit, Math.min(Scenario.defaults.time_limit, Math.ceil((1000 * minRequests) / rate)))
-      : // A user may fix a duration of hours, of which a run that was stopped has needed little.
+      : // The user may have fixed a duration of hours, although the failing run was stopped much earlier.
         Math.min(time_limit, Math.max(1000, durationOf(failure.script)))
   const script = {
     ...withQuiet(truncate(Struct.omit(drawn, endSettings), durationMs), toScenario(failure.script).quiet),
@@ -151,8 +158,8 @@ const prepare = <E, R>(drawn: Script, { failure, fixed, isRealTime }: Options<E,
 }
 
 /**
- * Finds the most telling cause. There is none if the run also fails within the limits of its challenge. With `shrunk`,
- * only the conditions that this script still has are suspects.
+ * Finds the first condition that explains the failure. Returns undefined if the run also fails with the challenge's
+ * settings. If `shrunk` is given, only the conditions that the shrunk script still has are considered.
  */
 export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, R>, shrunk?: Script) {
   const { draw, failure, fixed, isRealTime } = options
@@ -160,7 +167,7 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
   const original = drawAlike(fixed)
   const run = valuesOf(original)
   const concurrency = concurrencyOf(options)
-  // On a busy machine any run may fail, so failures that are all in doubt show nothing.
+  // On a busy machine any run may fail. So a repeated failure counts only if it or the original failure is confirmed.
   const alwaysFails = always(({ failure: again }) => again !== undefined && [failure, again].some(isConfirmed))
   const failsAtAll = yield* Effect.cached(Effect.map(neverFails(options, original), (isSo) => !isSo))
   const failsReliably = yield* Effect.cached(alwaysFails(options, original))
@@ -188,7 +195,8 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
         Effect.map(Option.getOrUndefined)
       )
     const necessary = yield* findSuspect(isNecessary)
-    // Of nodes that rely on several conditions, none is necessary for the failure, and each is sufficient.
+    // If the nodes rely on several of the challenge's settings, restoring just one setting does not make the run pass.
+    // Then look for a condition that makes the run fail by itself.
     const blamed = necessary ?? (yield* findSuspect(isSufficient))
     if (blamed === undefined) return undefined
     const changed = necessary === undefined ? differing : [blamed]
@@ -197,7 +205,10 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
   return undefined
 })
 
-/** The quiet period in ms that a shrunk run passes with, if it fails only because it waits no longer than `test`. */
+/**
+ * Checks whether the nodes of a shrunk run only converge too slowly for the quiet period of `test`. Returns a longer
+ * quiet period in ms with which the run passes, or else undefined.
+ */
 export const findSufficientQuiet = Effect.fnUntraced(function* <E, R>(runner: Runner<E, R>, shrunk: Shrunk) {
   const { ending, repeats, smallest } = shrunk
   const { quiet } = toScenario(smallest.script)

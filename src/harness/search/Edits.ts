@@ -1,6 +1,6 @@
 /**
- * Edits of a script. None that is kept shortens the quiet period or moves a fault into it, so correct nodes pass the
- * result.
+ * The edits that the shrinker makes to a script. Correct nodes must pass the shrunk script, so no edit that stays in
+ * that script shortens the quiet period or moves a fault into it.
  */
 import * as Struct from "effect/Struct"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -30,7 +30,7 @@ const editedSettings = [
   "topology"
 ] as const
 
-/** Undoes the changes that an edit made to fixed settings. */
+/** Restores the settings that the user has fixed, in case an edit changed them. */
 export const restoreSettings = (script: Script, fixed: Settings): Script => {
   const scenario = toScenario(script)
   const changed = editedSettings.filter((name) => fixed[name] !== undefined && fixed[name] !== scenario[name])
@@ -43,7 +43,7 @@ export const restoreSettings = (script: Script, fixed: Settings): Script => {
   return { ...script, ...Struct.pick(fixed, changed), faults }
 }
 
-/** Gives a script a longer quiet period, in which its nodes may send more messages. */
+/** Gives a script a longer quiet period, and raises its limit on messages in proportion to the longer run. */
 export const withQuiet = (script: Script, quietMs: number): Script => {
   const { max_messages, quiet, time_limit } = toScenario(script)
   const growth = (time_limit + quietMs) / (time_limit + quiet)
@@ -55,8 +55,8 @@ export const withQuiet = (script: Script, quietMs: number): Script => {
 }
 
 /**
- * In real time, candidates wait no longer for their nodes than Maelstrom does. A result is confirmed with the full
- * waits.
+ * Cuts the waits at the end of a run to about Maelstrom's quiet period, so that the shrinker's candidates run faster in
+ * real time. The shrinker confirms its final result with the full waits.
  */
 export const shortenWaits = (script: Script): Script => {
   const { convergence_timeout, liveness_timeout } = script
@@ -70,7 +70,7 @@ export const shortenWaits = (script: Script): Script => {
   }
 }
 
-/** Replaces the requests by some of them. A removed request takes the fates of its messages with it. */
+/** Keeps only the given requests. Also removes the fates of the messages that the other requests caused. */
 export const keepRequests = (script: Script, requests: Script["requests"]): Script => {
   const removed = new Set(script.requests.map(idOf))
   for (const request of requests) removed.delete(idOf(request))
@@ -96,8 +96,8 @@ export const excerpt = (script: Script, requests: Script["requests"]): Script =>
 
 /**
  * Makes faults last for the whole workload, and `loss` and `duplicate` hit every message. It then no longer matters
- * just when a message is sent. If the script demands availability, `loss` stays as it is: correct nodes may need some
- * messages for that.
+ * just when a message is sent. If the script demands availability, `loss` stays as it is: even correct nodes may be
+ * unavailable if all messages are lost.
  */
 export const saturate = (script: Script, faults: Script["faults"]): Script => {
   const time_limit = Math.max(durationOf(script), Math.ceil(script.requests.at(-1)?.at ?? 0) + excerptTailMs)
@@ -125,7 +125,7 @@ export const roundTimes = (script: Script): Script => ({
 /** The new name of a node, or none if it is removed. */
 type Rename = (node: NodeId) => ReadonlyArray<NodeId>
 
-/** Renames and removes the nodes of a fault. Returns no fault if it no longer affects any. */
+/** Renames or removes the nodes of a fault. Returns an empty list if the fault no longer affects any node. */
 export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault> => {
   switch (fault._tag) {
     case "Partition":
@@ -157,8 +157,8 @@ export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault
 }
 
 /**
- * Removes the other nodes, with their requests. The rest take the first names, because programs compute with the
- * numbers in them, and keep their randomness.
+ * Removes the nodes that are not in `kept`, with their requests. The kept nodes are renamed to the script's first names
+ * (n0, n1, …), because programs may use the number in a name as an index. Each kept node keeps its random seed.
  */
 export const keepNodes = (script: Script, kept: ReadonlyArray<NodeId>): Script => {
   const nodes = script.random_names === true ? kept : script.nodes.slice(0, kept.length)
@@ -206,7 +206,7 @@ export const collide = (script: Script, addsClients: boolean): Script => {
   return addsClients ? renumberClients({ ...script, requests }) : { ...script, requests }
 }
 
-/** Gives the requests of one node to further clients of another. */
+/** Moves the requests of node `from` to node `to`, where additional clients send them. */
 export const moveRequests = (script: Script, from: NodeId, to: NodeId): Script =>
   renumberClients({
     ...script,
@@ -223,7 +223,7 @@ const momentsOf = (script: Script): ReadonlyArray<number> => {
   return [...new Set([0, ...times, durationOf(script)])].toSorted((a, b) => a - b)
 }
 
-/** The time from each moment of a script to the next. */
+/** The gaps in ms between the consecutive times at which something begins or ends in a script. */
 export const gapsOf = (script: Script): ReadonlyArray<number> =>
   momentsOf(script).flatMap((moment, index, all) => (index === 0 ? [] : [moment - (all[index - 1] ?? 0)]))
 

@@ -12,8 +12,8 @@ import { earliest, type FailedRun, type Preference } from "./Preference.ts"
 import { type Failure, isConfirmed, isSame, type Monitor, type Outcome } from "./Trial.ts"
 
 /**
- * No run begins after this many, or when the time is over. Settling the runs that have gone wrong may take as long
- * again.
+ * The limits of a search: no run begins after `runs` runs, or after `timeMs`. Runs with a suspected failure get up to
+ * another `timeMs` to confirm it or rule it out.
  */
 export interface Budget {
   readonly runs: number
@@ -28,8 +28,8 @@ export const within = <A, E, R>(timeMs: number, effect: Effect.Effect<A, E, R>):
       ? Effect.undefined
       : Effect.timeoutOrElse(effect, { duration: timeMs, orElse: () => Effect.undefined })
 
-// Literals of `Tally` that were written for earlier versions lack fields that later programs read as numbers. Only
-// `any` allows both: every other type of an optional field is read with `undefined`.
+// The type of the counts that were added to `Tally` after its release. Users' code must be able both to omit them in a
+// literal and to read them as plain numbers. Only `any` allows both: any other optional field may be `undefined`.
 // oxlint-disable-next-line typescript/no-explicit-any -- see above
 type OptionalCount = any
 
@@ -44,7 +44,7 @@ export interface Tally {
   /** How many runs could not be judged: too few requests succeeded, or the nodes sent too much during a fault. */
   readonly inconclusive: number
   /**
-   * How many runs went wrong and are still in doubt: a lack of time may explain them, and no replay has settled that.
+   * How many runs have an unconfirmed failure: a lack of time may explain it, and no replay has decided that.
    *
    * @since 0.4.0
    */
@@ -56,7 +56,7 @@ export interface Tally {
    */
   readonly late?: OptionalCount
   /**
-   * How many more runs were stopped early.
+   * How many runs were stopped before their end. They are not counted in `runs`.
    *
    * @since 0.5.0
    */
@@ -113,11 +113,11 @@ const count = (tally: FullTally, outcome: Outcome): FullTally => {
 export interface State {
   readonly tally: FullTally
   readonly caveats: Caveats.Caveats
-  /** All runs that went wrong: confirmed or in doubt, the preferred one first. */
+  /** All runs with a confirmed or unconfirmed failure. The run that is preferred for shrinking comes first. */
   readonly failures: ReadonlyArray<FailedRun>
   /** How many runs have begun. */
   readonly begun: number
-  /** Those of them that have no outcome yet, by index. */
+  /** The indices of the runs that have begun, but have no outcome yet. */
   readonly unfinished: ReadonlyArray<number>
 }
 
@@ -132,7 +132,7 @@ export const initial: State = {
   unfinished: []
 }
 
-/** The tally as a search reports it: with those of the allowed faults that it has not tested. */
+/** The tally for the user. It adds the kinds of fault that were allowed, but had no effect in any run. */
 export const summarize = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): FullTally => {
   const ineffective = Caveats.findIneffective(caveats, nemesis)
   return ineffective.length === 0 ? tally : { ...tally, ineffective_faults: ineffective }
@@ -144,23 +144,27 @@ export interface Options<E, R> {
   /** Chooses among the failures of concurrent runs. Default: the earliest run. */
   readonly preference?: Preference | undefined
   /**
-   * For real time: replays a run whose failure is in doubt, while no other runs. Returns the failure that confirms it.
+   * For real time: replays a run with an unconfirmed failure, while no other run is in progress. Returns the replay's
+   * failure if that confirms the suspicion.
    */
   readonly recheck?: ((doubted: FailedRun) => Effect.Effect<Failure | undefined, E, R>) | undefined
   readonly budget: Budget
   /**
-   * For virtual time, in which some nodes compute for minutes: the share of the budget that a run may take. Default:
-   * all.
+   * The share of the time budget after which a single run is stopped. In virtual time, some nodes compute for minutes
+   * in one run. Default: 1.
    */
   readonly maxBudgetShare?: number | undefined
   readonly concurrency: number
   /** The state of an earlier exploration to continue. Its unfinished runs begin again. Default: none. */
   readonly from?: State | undefined
-  /** An interruption calls it too, with what unfinished runs have shown. */
+  /** Called when a run or a recheck ends. After an interruption it gets the failures that unfinished runs had shown. */
   readonly onProgress?: (state: State) => void
 }
 
-/** A run may always take this many times as long as the first, which tells how slow the nodes and the machine are. */
+/**
+ * Despite `maxBudgetShare`, a run may take this many times as long as the first run. That allows for slow nodes and a
+ * slow machine.
+ */
 const firstRunFactor = 4
 
 const waitUntil = Effect.fnUntraced(function* (condition: () => boolean) {
@@ -170,15 +174,15 @@ const waitUntil = Effect.fnUntraced(function* (condition: () => boolean) {
 /** The status of a run that has begun and has not passed. */
 type Status =
   | { readonly _tag: "Running"; readonly getPartialOutcome?: () => Outcome }
-  /** It had shown nothing wrong, and may begin again. */
+  /** The run was stopped before it showed a failure. It may be started again. */
   | { readonly _tag: "Stopped" }
   /**
-   * An open failure halts the search: it is confirmed, or awaits its recheck. Any other stays in doubt, and is only
-   * reported.
+   * `isOpen` means that the failure is confirmed or awaits its recheck. No new run begins while a failure is open. A
+   * failure that is not open stays unconfirmed, and is only reported.
    */
   | { readonly _tag: "Failed"; readonly failure: Failure; readonly isOpen: boolean }
 
-/** Makes the run of each index, from 0. */
+/** Makes the runs 0, 1, 2, … until a failure is confirmed or the budget is spent. Returns the final state. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const { budget, concurrency, from = initial, maxBudgetShare = 1, preference = earliest, recheck, run } = options
   const clock = yield* Clock.Clock
@@ -207,7 +211,7 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
   const record = (index: number, outcome: Outcome | undefined): void => {
     if (outcome === undefined) statuses.set(index, { _tag: "Stopped" })
     else if (outcome.failure === undefined) statuses.delete(index)
-    // A recheck has no longer quiet period, so it could blame nodes that are only late.
+    // A recheck does not wait for a backlog to clear, so it must not judge nodes that may only be slow.
     else fail(index, outcome.failure, outcome.lateness === undefined)
     if (outcome !== undefined) {
       tally = count(tally, outcome)
@@ -215,14 +219,17 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     }
     options.onProgress?.(state())
   }
-  /** The outcome so far of a run in progress, if it has gone wrong and no other failure is confirmed. */
+  /** The partial outcome of a run in progress, if it shows a failure and no other run has a confirmed failure. */
   const getFailingOutcome = (index: number): Outcome | undefined => {
     const status = statuses.get(index)
     const outcome = status?._tag === "Running" && !hasConfirmed() ? status.getPartialOutcome?.() : undefined
     return outcome?.failure && outcome
   }
 
-  /** Ends when a run is to be stopped. One that has gone wrong goes on, also if another awaits its recheck. */
+  /**
+   * Completes when a run should be stopped. A run with an unconfirmed failure gets extra time, even if another run is
+   * waiting for its recheck.
+   */
   const supervise = Effect.fnUntraced(function* (index: number) {
     const sinceMs = elapsedMs()
     const isHog = () => elapsedMs() - sinceMs >= Math.max(maxBudgetShare * budget.timeMs, firstRunFactor * firstRunMs)
@@ -233,7 +240,7 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     return getFailingOutcome(index)
   })
 
-  /** Begins runs until one goes wrong, or none is left. Those that an earlier batch has stopped come first. */
+  /** Starts runs until a failure is open or the budget is spent. Runs that an earlier batch stopped restart first. */
   const runBatch = Effect.suspend(() => {
     const resumed = unfinished()
     const worker = Effect.gen(function* () {
@@ -255,7 +262,7 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
   yield* runBatch
   for (let [best] = open(); best && !isConfirmed(best.failure); [best] = open()) {
     const confirmed = recheck && (yield* within(overtimeLeftMs(), recheck(best)))
-    // One run stands for all that have failed in the same way.
+    // One recheck is enough for all runs that failed in the same way.
     for (const { failure, index } of open()) if (isSame(failure, best.failure)) fail(index, failure, false)
     if (confirmed !== undefined) fail(best.index, confirmed, false)
     options.onProgress?.(state())

@@ -1,12 +1,13 @@
 /**
- * Tells a node that is late from one that is wrong.
+ * Distinguishes nodes that converge slowly from nodes that are wrong.
  *
- * A run with a `convergence_timeout` repeats its final reads, and they may become right for two reasons: the nodes had
- * a backlog, or the reads themselves cured a stale copy. Only the first is innocent. So such a run is made again, with
- * a quiet period that is ample for the backlog, a single round of reads, and a seq-kv that is never fresh by chance.
+ * A run with a `convergence_timeout` repeats its final reads. Wrong reads may become right for two reasons. The nodes
+ * may have been working off a backlog, which is fine. Or the first read may have refreshed a stale copy, which is a
+ * bug. To tell which, the run is replayed with a longer quiet period and only one round of reads. In that replay,
+ * seq-kv returns stale values whenever it may.
  *
- * This can clear a failure, but never confirms one: a replay that fails counts as any other run does, with its own
- * doubts.
+ * A replay that passes rules out the failure. A replay that fails is treated like any other failed run, so its failure
+ * may still need a confirmation.
  */
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
@@ -16,8 +17,9 @@ import { type Script, toScenario } from "./Script.ts"
 import { type Monitor, type Outcome, realTimeReplays, type Trial } from "./Trial.ts"
 
 /**
- * Replays a run that may have been late. Returns a replay that fails, a pass that clears the run, or else `first` in
- * doubt.
+ * Replays a run whose nodes may only have been slow. `first` is the outcome of that run. Returns the outcome of a
+ * replay that fails, or a passing outcome if the replays rule out the failure. If they decide nothing, returns `first`,
+ * whose failure stays unconfirmed.
  */
 export const settle = Effect.fnUntraced(function* <E, R>(
   trial: Trial<E, R>,
@@ -48,8 +50,8 @@ export const settle = Effect.fnUntraced(function* <E, R>(
     const last = outcomes.at(-1) ?? first
     if (last.failure === undefined) {
       if (outcomes.some(({ isInconclusive }) => isInconclusive)) return first
-      // A rare race passes with any quiet period. Unless the nodes were seen to catch up, the short one must fail
-      // again.
+      // In real time, the replay may have passed only because the failure is a rare race. So unless the nodes were seen
+      // to catch up, check that the script with the original quiet period fails again.
       const control = isRealTime && !hasCaughtUp ? yield* trial(script) : first
       if (control.failure === undefined) return first
       return control.lateness === undefined ? control : { ...last, lateness, overload: first.overload ?? last.overload }

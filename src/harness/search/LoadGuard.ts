@@ -1,9 +1,9 @@
 /**
- * Keeps the load of the machine out of the verdicts of a search in real time.
+ * Keeps a search in real time from blaming the nodes for an overloaded machine.
  *
- * A run is admitted only while the machine has room for it. That is an estimate, so a failure that load may explain is
- * doubted. Its run is then replayed alone, with waits that are stretched by as much as other programs slow the machine
- * down.
+ * A run starts only while the machine seems to have spare capacity. That estimate can be wrong, so a failure that load
+ * may explain is marked as unconfirmed. The run is then replayed alone. The replay's timeouts are multiplied by the
+ * factor by which other programs slow the machine down.
  */
 import { availableParallelism } from "node:os"
 import * as Effect from "effect/Effect"
@@ -14,15 +14,15 @@ import { withQuiet } from "./Edits.ts"
 import { type Script, toScenario } from "./Script.ts"
 import { doubt, type Failure, isConfirmed, type Monitor, type Outcome, realTimeReplays, type Trial } from "./Trial.ts"
 
-/** Nodes mostly wait, so a core bears many runs. */
+/** The default number of concurrent runs. Nodes are idle most of the time, so one core can serve many runs. */
 export const defaultJobs = (): number => Math.min(48, 12 * availableParallelism())
 
-/** Other programs may keep the machine crowded for good. This many nodes for each core run all the same. */
+/** Up to this many nodes per core may run even on a busy machine, because other programs may keep it busy forever. */
 const minNodesPerCore = 20
 
 const maxSlowdown = 10
 
-/** Maelstrom's timeout for `init`. A longer timeout for requests replaces it. */
+/** Maelstrom's timeout for `init`. If a script's `request_timeout` is longer, `init` gets that timeout instead. */
 const initTimeoutMs = 10_000
 
 const pollMs = 50
@@ -47,22 +47,22 @@ export interface Options<E, R> {
   readonly machine?: Machine.Machine
 }
 
-/** Runs that share the machine. */
+/** Schedules the concurrent runs of a search on one machine. */
 export interface Guard<E, R> {
-  /** Waits for room, and runs a script. */
+  /** Waits until the machine has spare capacity, and then runs a script. */
   readonly trial: Trial<E, R>
   /**
-   * Replays a script whose failure is in doubt, while nothing else runs. Returns the failure that confirms it, if there
-   * is one.
+   * Replays a script with an unconfirmed failure. Call it while no other run is in progress. Returns the failure of the
+   * replay if that confirms the suspicion, and otherwise undefined.
    */
   readonly recheck: (script: Script, doubted: Failure) => Effect.Effect<Failure | undefined, E, R>
 }
 
-/** Gives nodes that other programs slow down by a factor as much more time. */
+/** Lengthens a script's request timeout and quiet period, for a machine that is `slowdown` times slower than usual. */
 const stretch = (script: Script, slowdown: number, timeoutMs: number): Script => {
   if (slowdown === 1) return script
-  // Just Maelstrom's part of the quiet period is stretched: any more is time in which the nodes were seen to make no
-  // progress.
+  // Only the default 10 s of the quiet period are multiplied. Any time beyond that was added while the search waited in
+  // vain for the nodes to make progress.
   const { quiet } = toScenario(script)
   const quietMs = quiet + (slowdown - 1) * Math.min(quiet, Scenario.defaults.quiet)
   return { ...withQuiet(script, quietMs), request_timeout: slowdown * timeoutMs }
@@ -75,7 +75,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const machine = options.machine ?? (yield* Machine.watch)
   const queue = yield* Semaphore.make(1)
   const [running, starting] = [new Set<Script>(), new Set<Script>()]
-  // Starting a process costs more than anything that it does later.
+  // Starting its processes is the most expensive part of a run, so the runs that are starting have their own limit.
   let [maxRunning, maxStarting] = [jobs, cores]
 
   const isBelowFloor = (): boolean =>
@@ -90,7 +90,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
 
   const admitAndRun = (script: Script, monitor?: Monitor) =>
     Effect.suspend(() => {
-      // The same script may run several times at once.
+      // The same script may run several times at once, so each run needs its own object in the sets.
       const ticket = { ...script }
       const admit = Effect.gen(function* () {
         while (!hasRoom()) yield* Effect.sleep(pollMs)
@@ -112,7 +112,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       ),
     recheck: Effect.fnUntraced(function* (script, doubted) {
       const slowdown = Math.min(maxSlowdown, Math.round(yield* machine.measureSlowdown))
-      // The measurement is a stall itself.
+      // Measuring the slowdown blocks this process. Wait, so that this stall is not counted against the replay.
       yield* Effect.sleep(2 * pollMs)
       const stretched = stretch(script, slowdown, doubted.cause === "timeout" ? initTimeoutMs : timeoutMsOf(script))
       for (let left = realTimeReplays; left > 0; left--) {

@@ -36,7 +36,7 @@ export const untilUnchanged = (pass: Pass): Pass =>
     }
   }
 
-/** Accepts the first of some candidates that fails. */
+/** Makes a pass that tries candidates in order, and accepts the first candidate that still fails. */
 const firstOf = (candidatesOf: (script: Script, best: Failure) => Iterable<Script>): Pass =>
   function* (best) {
     for (const candidate of candidatesOf(best.script, best)) {
@@ -119,7 +119,7 @@ export const shortenWorkload: Pass = sequence(
 
 type Requests = Script["requests"]
 
-/** The requests that the finding names, and then all with the same `key`; nothing if it names none. */
+/** Two lists: the requests that the finding names, and all requests for their keys. No lists if it names no request. */
 const suspectsOf = ({ script, suspects }: Failure): ReadonlyArray<Requests> => {
   const named = script.requests.filter((request) => suspects.includes(Edits.idOf(request)))
   const keys = new Set(named.map(({ request }) => request?.["key"]))
@@ -134,7 +134,7 @@ export const keepSuspects: Pass = firstOf((script, best) =>
   suspectsOf(best).map((requests) => Edits.keepRequests(script, requests))
 )
 
-/** The runs of `size` consecutive requests that take the least time, without overlaps. Races happen there. */
+/** The `count` shortest disjoint windows of `size` consecutive requests. Races are most likely in these windows. */
 const densestWindows = (requests: Requests, size: number, count: number): ReadonlyArray<Requests> => {
   const spanFrom = (start: number) => (requests[start + size - 1]?.at ?? 0) - (requests[start]?.at ?? 0)
   const starts = Array.from({ length: Math.max(0, requests.length - size + 1) }, (_, start) => start)
@@ -145,17 +145,22 @@ const densestWindows = (requests: Requests, size: number, count: number): Readon
   return chosen.map((start) => requests.slice(start, start + size))
 }
 
-/** The requests from shortly before the first suspect to the last one. They made the values that the suspects saw. */
+/**
+ * Windows of requests from shortly before the first suspect to the last suspect. A suspect is a request that the
+ * finding names. The requests around the suspects probably wrote the values that the suspects saw.
+ */
 const surroundingsOf = (suspects: Requests, requests: Requests): ReadonlyArray<Requests> => {
   const [first, last] = [suspects.at(0), suspects.at(-1)]
   if (first === undefined || last === undefined || first === last) return []
   return [0, 300, 1500].map((leadMs) => requests.filter(({ at }) => first.at - leadMs <= at && at <= last.at))
 }
 
-/** Stretching must not make the runs of all further candidates long. */
+/** The most time that spreading out the arrivals may add to a script. Every later candidate takes that much longer. */
 const maxAddedMs = 5000
 
-/** A script with its timing pinned for real time, with the widest margin first. */
+/**
+ * Variants of a script with pinned timing, for real time. The variant with the widest gaps between arrivals is first.
+ */
 const stretchings = (script: Script, timing: Timing.Timing): ReadonlyArray<Script> => {
   const plain = Timing.pinAndStretch(script, timing, 0)
   // Longer delays may make requests time out, which a script that demands availability does not allow.
@@ -169,8 +174,8 @@ const stretchings = (script: Script, timing: Timing.Timing): ReadonlyArray<Scrip
 const maxWindows = 8
 
 /**
- * Scripts with a single fault: of each kind, the one that is active at the first request or comes next. A fault of the
- * network is saturated.
+ * Variants of a script with only one fault each. For each kind, the fault that is active at the first request or comes
+ * next is kept. A network fault is extended to the whole workload: see `Edits.saturate`.
  */
 const withOneFault = (script: Script): ReadonlyArray<Script> => {
   const ofProcesses = new Set(Timing.withoutNetworkFaults(script))
@@ -181,12 +186,14 @@ const withOneFault = (script: Script): ReadonlyArray<Script> => {
   )
 }
 
-/** Keeps one fault, and if it can makes that independent of timing, which real time cannot repeat exactly. */
+/**
+ * Keeps only one fault. A network fault then lasts for the whole workload, since real time cannot repeat its timing.
+ */
 export const keepOneFault: Pass = firstOf(withOneFault)
 
 /**
- * Guesses at the few requests that matter, the boldest guess first. Delta debugging needs many steps one after the
- * other, which real time cannot afford. Guesses can all be tried at once.
+ * Guesses at the few requests that matter, starting with the guess that removes the most. Delta debugging needs many
+ * steps one after the other, which real time cannot afford. Guesses can all be tried at once.
  */
 export const guessRequests = ({
   addsClients,
@@ -212,7 +219,8 @@ export const guessRequests = ({
       ...(pinsTiming ? surroundingsOf(named, related.filter(isRelevant)) : []).flatMap((requests) =>
         stretchings(only(requests), best.timing)
       ),
-      // These runs are as long as the failing one. Answers are taken in order, so the guesses after them wait for them.
+      // These candidates run as long as the failing run. Results are processed in order, so they delay all later
+      // guesses.
       ...boldest.map(only),
       // A race that took many requests to occur by chance may need only a few that arrive together.
       ...[...windowsOf(fewRequests, 2), ...windowsOf(2 * fewRequests, 1)].map((requests) =>
@@ -224,12 +232,12 @@ export const guessRequests = ({
     ].filter(({ requests }) => requests.length > 0 && requests.length < script.requests.length)
   })
 
-/** Fixes the random choices of seq-kv. A stale read then shows in every run, however few requests are left. */
+/** Makes seq-kv return stale values whenever it may. A stale read then shows however few requests are left. */
 export const fixStaleReads: Pass = firstOf((script, { usesSeqKv }) =>
   usesSeqKv ? [{ ...script, stale_reads: true }] : []
 )
 
-/** A candidate that needs one draw in seven is among this many seeds nine times in ten. */
+/** How many seeds are tried. A failure that one seed in seven shows is then found with a probability of 90 %. */
 const guessedSeeds = 15
 
 /**
@@ -290,13 +298,13 @@ export const isolateMessages: Pass = function* (best) {
   const distinct = new Map(best.fates.map((fate) => [`${fate.fate} ${keyOf(fate)}`, fate]))
   const converted = yield { ...script, faults, fates: [...distinct.values()] }
   if (converted === undefined) return best
-  // Give up as soon as it is clear that many are needed: each costs several runs.
+  // Limit the candidates, to give up early if the failure needs many fates. Isolating each fate costs several runs.
   const isolated = yield* withMaxCandidates(2 * maxFates * Math.log2(2 + distinct.size), deltaDebug("fates")(converted))
   const allowed = Math.max(maxFates, script.faults.length - faults.length + script.fates.length)
   return isolated !== undefined && isolated.script.fates.length <= allowed ? isolated : best
 }
 
-/** Removes the fates that no message had. */
+/** Removes the fates that matched no message. */
 const removeUnusedFates: Pass = firstOf((script, { fates }) => {
   const used = new Set(fates.map(keyOf))
   return [{ ...script, fates: script.fates.filter((fate) => used.has(keyOf(fate))) }]
@@ -322,9 +330,7 @@ const removePinned: Pass = sequence(
   untilUnchanged(sequence(removeRequests, removeUnusedFates, deltaDebug("fates")))
 )
 
-/**
- * Removes requests from a run whose failure depends on its timing, with that pinned. Gives up if many fates are needed.
- */
+/** Pins the timing with the pass `pin`, and then removes requests. Discards the result if it needs many fates. */
 const withPinned = (pin: Pass): Pass =>
   ifManyRequests(function* (best) {
     const { script } = best
@@ -369,7 +375,7 @@ export const simplifyRequests = (simplify: (request: WireBody) => ReadonlyArray<
     return best
   }
 
-/** The nodes that a fault hits one by one. */
+/** The nodes that a fault targets individually, as a crash does. Empty for a fault such as a partition. */
 const targetsOf = (fault: Fault) => ("nodes" in fault || fault._tag === "Clock" ? descriptorOf(fault).nodes : [])
 
 /** Takes nodes out of the faults that hit several. */
@@ -397,10 +403,10 @@ export const removeMessageLimit: Pass = firstOf((script, { category }) =>
 
 const gapLimitsMs = [10, 100, 1000]
 
-/** With more gaps than this, only all are closed at once. */
+/** If a script has more gaps than this, they are not shortened one by one. */
 const maxSingleGaps = 12
 
-/** Closes all gaps in time at once, to the first of these limits that works, and rounds them to whole ms. */
+/** Caps all idle gaps of a script at the first of these limits with which it still fails. Rounds times to whole ms. */
 export const closeAllGaps = (limitsMs: ReadonlyArray<number>): Pass =>
   firstOf((script) =>
     limitsMs.map((limitMs) => ({
@@ -410,8 +416,8 @@ export const closeAllGaps = (limitsMs: ReadonlyArray<number>): Pass =>
   )
 
 /**
- * Shortens the idle time at the start, which every run in real time must sit through. Nodes may need some for an
- * election.
+ * Shortens the idle time at the start, which every run in real time must sit through. The second candidate keeps 5 s,
+ * in case the nodes need time to elect a leader.
  */
 export const shortenLead: Pass = firstOf((script) =>
   [100, 5000]
@@ -419,7 +425,7 @@ export const shortenLead: Pass = firstOf((script) =>
     .map((leadMs) => Edits.resizeGaps(script, (gapMs, index) => (index === 0 ? leadMs : gapMs)))
 )
 
-/** Closes the gaps in time: all at once, and then one by one. */
+/** Shortens the idle gaps between the events of a script: first all at once, and then one by one. */
 export const closeGaps: Pass = function* (start) {
   let best = yield* closeAllGaps([...gapLimitsMs, Infinity])(start)
   const { length } = Edits.gapsOf(best.script)

@@ -13,9 +13,9 @@ export interface FailedRun {
   readonly failure: Failure
 }
 
-/** A choice among failures. */
+/** A policy for choosing one of several failed runs. */
 export interface Preference {
-  /** Whether a run in progress may still fail in a better way than these have, and so is waited for. */
+  /** Whether to wait for the run with this index, because its failure could be preferred to the known failures. */
   readonly isAwaited: (index: number, failures: ReadonlyArray<FailedRun>) => boolean
   /** Sorts failures, the best first. */
   readonly rank: <Run extends FailedRun>(failures: ReadonlyArray<Run>) => ReadonlyArray<Run>
@@ -32,7 +32,8 @@ export const earliest: Preference = {
  * that did not start come last, because that cannot be shrunk.
  *
  * The first failure to show is often a rare race, which hardly shrinks: a crash ends its run at once, while a lost
- * value takes half a minute. So the small runs are waited for, unless there is nothing to shrink.
+ * value takes half a minute. So the search waits for its first, small runs, unless all failed runs already have only a
+ * few requests.
  */
 export const mostFrequent: Preference = {
   isAwaited: (index, failures) =>

@@ -87,7 +87,7 @@ export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
   endings[ending](plural(runs, "run", "runs")) +
   (repeats === undefined ? "" : ` The result failed in ${repeats.failed} of ${repeats.of} further runs.`)
 
-/** What `test` would warn of in the runs that passed: each kind once, as a paragraph. */
+/** Formats the warnings of the runs that passed: one paragraph for each kind of warning. */
 export const formatWarnings = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
   const { overload, warnings } = caveats
   const warn = (text: string) => Terminal.paragraph(`warning: ${text}`)

@@ -16,10 +16,10 @@ import type { Script } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
 import { dependsOnSize, type Failure, isSame, type Outcome } from "./Trial.ts"
 
-/** Simpler requests to try in the place of one. */
+/** Returns simpler variants of a request, which the shrinker tries in its place. */
 export type Simplify = (request: WireBody) => ReadonlyArray<WireBody>
 
-/** The simplifications of a workload, on bodies as they are sent. */
+/** Adapts a workload's `simplify` to the raw request bodies that a script contains. */
 export const simplifierOf =
   <Op extends Operation>(workload: Workload<Op>): Simplify =>
   (body) =>
@@ -53,15 +53,17 @@ export const defaultRuns = 1000
 const { ifManyRequests, sequence, untilUnchanged } = Passes
 
 const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Passes.Pass => {
-  // A fixed number of clients has no room for the requests of a removed node.
+  // Moving the requests of a removed node to another node adds clients, which a fixed `concurrency` forbids.
   const keepsNodes = fixed.node_count !== undefined || fixed.concurrency !== undefined
   const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
-  // Removing a pinned delay reorders messages, which a constant latency never does.
+  // Pinning turns the latency into a delay for each message. Removing some of those delays reorders messages, which the
+  // nodes need not survive if the user has fixed a constant latency.
   const pinsTiming = fixed.latency === undefined && fixed.latency_dist !== "constant"
   const pinTiming = pinsTiming ? (isRealTime ? Passes.stretchTiming : Passes.pinTiming) : sequence()
   const reseed = ifManyRequests(Passes.withMoreSeeds(remove))
   const simplifyRequests = Passes.simplifyRequests(simplify)
-  // Real time allows a dozen accepted edits, so it goes for the requests first, and leaves out the polish.
+  // In real time the budget suffices for only about a dozen accepted edits. So remove requests first, and skip the
+  // cosmetic passes.
   if (isRealTime) {
     const removeManyRequests = untilUnchanged(
       sequence(ifManyRequests(Passes.removeRequests), ifManyRequests(simplifyRequests))
@@ -106,11 +108,11 @@ const needsDisks = ({ faults }: Script): boolean =>
 
 const restOf = ({ script: { fates, faults, nodes } }: Failure): number => faults.length + fates.length + nodes.length
 
-/** Beyond a few, a fate is as hard to read as a request. */
+/** The length of a script for its reader: the number of requests, plus the number of fates beyond the first few. */
 const lengthOf = ({ script: { fates, requests } }: Failure): number =>
   requests.length + Math.max(0, fates.length - Passes.maxFates)
 
-/** The shortest first, and then the one with the fewest other parts; among equals, the latest. */
+/** Sorts failures by length, and then by their number of faults, fates and nodes. On a tie, the latest comes first. */
 const bySize = (failures: ReadonlyArray<Failure>): ReadonlyArray<Failure> =>
   failures.toReversed().toSorted((a, b) => lengthOf(a) - lengthOf(b) || restOf(a) - restOf(b))
 
@@ -120,7 +122,7 @@ const confirmations = 3
 /** How many runs measure how often a result repeats in real time. */
 const maxConfirmingRuns = 10
 
-/** The next larger script is the better regression test if it fails more than this many times as often. */
+/** The second smallest script is reported instead of the smallest if it fails more than this many times as often. */
 const reliabilityFactor = 3
 
 /** Options for a shrink. */
@@ -130,7 +132,7 @@ export interface Options<E, R> {
   readonly simplify: Simplify
   /** Settings that the nodes may depend on. All are kept, except for the load: `rate` and `time_limit`. */
   readonly fixed: Settings
-  /** It does not include the runs that confirm the result. In real time, those may take as long again. */
+  /** The budget for trying candidates. Confirming the result is extra, and in real time may take as long again. */
   readonly budget: Budget
   /** For runs in real time: how many are made at once. Default: runs are in virtual time, and are made one by one. */
   readonly realTimeJobs?: number | undefined
@@ -144,7 +146,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   const isRealTime = realTimeJobs !== undefined
   const passes = isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed, isRealTime)
   const prepared: Script = {
-    // Without latency, say, nodes may send without end.
+    // An edit, such as removing the latency, may make the nodes send messages in an endless loop.
     max_messages: 20_000 + 10 * failure.messageCount,
     ...failure.script,
     ...(!isSizeDependent && { allow_inconclusive: true }),
@@ -154,7 +156,8 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   const accepted: Array<Failure> = []
   let runs = 0
   const smallest = (): Failure => bySize(accepted)[0] ?? failure
-  // Real time has too few runs to insist on the name of an anomaly, which often changes with the size of a run.
+  // The kind of an anomaly often changes as a run shrinks, and real time allows too few runs to insist on one kind. So
+  // there, any two safety violations count as the same failure, unless a process failed.
   const isAlike = (found: Failure): boolean =>
     isSame(found, failure) ||
     (isRealTime && [found, failure].every(({ category, cause }) => category === "safety" && !cause))
@@ -178,7 +181,8 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   if (!isRealTime) {
     const repeats = ({ digest, script }: Failure) => Effect.map(attempt(script), (again) => again?.digest === digest)
     const start = yield* attempt(prepared)
-    // The additions to the script may explain a difference. Only another run of the same script tells.
+    // The messages may differ from the original run's only because `prepared` has extra settings. To test determinism,
+    // run `prepared` a second time.
     if (start === undefined || (start.digest !== failure.digest && !(yield* repeats(start)))) return unshrunk()
     accepted.push(start)
     const effort = { width: 1, confirmations: 0 }
@@ -188,7 +192,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
     return (yield* repeats(result)) ? end(result, done !== undefined) : unshrunk()
   }
 
-  // Real time has no use for simulated noise.
+  // Real time has its own jitter, so the simulated jitter is turned off.
   const start = { ...failure, script: { ...roundTimes(prepared), scatter: 0, timer_lateness: 0 } }
   accepted.push(start)
   const effort = { width: Math.max(1, realTimeJobs - confirmations), confirmations }

@@ -1,6 +1,7 @@
 /**
- * Swarm testing (Groce et al., 2012): each seed draws its own size, load, network and subset of the faults. Faults mask
- * each other, and most bugs need a short run that is dense in one of them, so varied runs find more than equal ones.
+ * Swarm testing (Groce et al., 2012): each run gets a random size, load, network and subset of the faults. One fault
+ * can hide the effect of another, and most bugs need a short run with many faults of one kind. So varied runs find more
+ * bugs than runs that all have the same settings.
  *
  * The first runs are small, and later ones may be larger: most bugs show in a small run, which is cheap to make and to
  * shrink.
@@ -24,7 +25,7 @@ export interface Space<Kind extends Faults.Kind> {
   readonly fixed: Settings
   /** The seed of the first run. */
   readonly seed: number
-  /** Fixes the clients in proportion to the nodes. Default: as `fixed.concurrency` says, or drawn. */
+  /** A fixed number of clients for each node. Default: `fixed.concurrency` in total, or else a random number. */
   readonly clientsPerNode?: number | undefined
 }
 
@@ -34,22 +35,22 @@ const pick = <const A>(random: Random.Random, values: readonly [A, ...Array<A>])
 const logUniform = (random: Random.Random, minimum: number, maximum: number): number =>
   Math.round(minimum * (maximum / minimum) ** random.nextDoubleUnsafe())
 
-/** The kinds of run, each as often as it is drawn. */
+/** The shapes (kinds of run) to choose from. A shape that is listed twice is twice as likely. */
 const shapes = ["light", "light", "overlap", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
 type Shape = (typeof shapes)[number] | "ring" | "sick"
 
-/** On a broker, runs take these shapes in turn. The first is drawn. */
+/** With a simulated NATS broker, runs cycle through these shapes. `undefined` stands for a random one of `shapes`. */
 const brokerShapes: ReadonlyArray<Shape | undefined> = [undefined, "ring", "sick", "ring"]
 
-/** What a kind of run prescribes. The other settings are drawn alike for all. */
+/** Chooses the settings that are specific to a shape. {@link drawSettings} chooses the other settings. */
 const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenario.Scenario, "rate" | "time_limit"> => {
   switch (shape) {
     case "light": {
       const seconds = logUniform(random, 1, 30)
       return { time_limit: 1000 * seconds, rate: Math.ceil(logUniform(random, 10, 300) / seconds) }
     }
-    // For a late message, or a late copy, that lands between other requests. Its delay spans several of them, but no
-    // timeout.
+    // For bugs that need a late or duplicated message to arrive between other requests. The delay is long enough for
+    // several requests, but too short to cause a timeout.
     case "overlap":
       return {
         time_limit: 4000,
@@ -59,7 +60,7 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         duplicate_rate: pick(random, [0.5, 1]),
         reorder_jitter: pick(random, [100, 300])
       }
-    // For requests that must meet within a millisecond.
+    // For races between requests that arrive within a millisecond of each other.
     case "burst":
       return {
         time_limit: logUniform(random, 200, 1000),
@@ -82,7 +83,8 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         latency: pick(random, [5, 20, 50]),
         latency_dist: "exponential"
       }
-    // For a membership: more nodes than watch each other, in any order, and faults that outlast its timeouts.
+    // For membership bugs: clusters so large that not every node monitors every other, a random order of the names, and
+    // faults that outlast the failure timeout.
     case "ring":
       return {
         time_limit: 40_000,
@@ -92,8 +94,8 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         random_names: true,
         ...pick(random, [{}, {}, { failure_timeout: 60_000 }])
       }
-    // For a service: one fault that lasts, so that a backlog builds up, or the other nodes meet a second fault without
-    // these.
+    // For availability bugs: one fault lasts to the end of the workload. A backlog builds up, or a second fault hits
+    // while the first still keeps some nodes out of service.
     case "sick":
       return {
         time_limit: 40_000,
@@ -114,10 +116,10 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
   }
 }
 
-/** The limits on the size of a run double with every so many runs. */
+/** The limits on the duration and the requests of a run double after this many runs. */
 const runsPerDoubling = 4
 
-/** The workloads of the first so many runs last about 10 s at most, unless the duration is fixed. */
+/** The number of small runs at the start of a search. Each lasts about 10 s at most, unless the duration is fixed. */
 export const smallRuns = 2 * runsPerDoubling
 
 /** Cuts a shape down to the size that the run with this index may have. */
@@ -129,7 +131,7 @@ const limitSize = (
   const scale = 2 ** (index / runsPerDoubling)
   const [maxRequests, maxMs] = [25 * scale, 3000 * scale]
   const { nemesis_interval, node_count, rate } = settings
-  // Some shapes are about their duration, and the others about their rate.
+  // To stay within `maxRequests`, shapes that need a long duration lower their rate. The other shapes end earlier.
   const keepsRate = !["long", "quorum", "ring", "sick"].includes(shape)
   const time_limit = Math.ceil(Math.min(settings.time_limit, maxMs, keepsRate ? (1000 * maxRequests) / rate : Infinity))
   return {
@@ -151,9 +153,9 @@ const spreadOver = (
 })
 
 /**
- * Splits the cluster into a bare majority and the rest, again and again, after a calm in which a leader may be elected.
- * Whatever the protocol, the leader ends up in the majority. So each minority is taken from the majority before it, and
- * most likely has the leader in it, with just too few followers.
+ * Partitions the cluster repeatedly into a bare majority and a minority. The first fifth of the run has no partition,
+ * so that a leader can be elected. In any consensus protocol, the majority ends up with the leader. So each minority is
+ * taken from the previous majority: it then probably has the leader, with just too few followers.
  */
 const drawSplits = (
   random: Random.Random,
@@ -177,8 +179,8 @@ const drawSplits = (
 const lossless: ReadonlyArray<Faults.Kind> = ["duplicate", "reorder"]
 
 /**
- * Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no
- * late copy.
+ * Families of similar faults, which are injected together. A fault of another family would often hide their effect: for
+ * example, a message that is lost cannot arrive late.
  */
 const families: ReadonlyArray<ReadonlyArray<Faults.Kind>> = [["partition", "one-way", "loss"], lossless]
 
@@ -195,7 +197,7 @@ const drawKinds = <Kind extends Faults.Kind>(
     return present[randomInt(random, present.length)] ?? []
   }
   const half = Math.ceil(kinds.length / 2)
-  // A busy run costs several others, so it is not spent on a single kind.
+  // A busy run costs as much as several other runs, so it tests at least half of the kinds of fault.
   const count =
     shape === "busy"
       ? pick(random, [half, kinds.length])
@@ -203,7 +205,7 @@ const drawKinds = <Kind extends Faults.Kind>(
   return shuffle(random, kinds).slice(0, count)
 }
 
-/** The kinds of fault for the nemesis, and the faults that the shape of a run prescribes if they are allowed. */
+/** Chooses a run's faults among the allowed kinds: kinds to inject at random, and the timed faults of its shape. */
 const drawFaults = <Kind extends Faults.Kind>(
   random: Random.Random,
   kinds: ReadonlyArray<Kind>,
@@ -223,14 +225,18 @@ const drawFaults = <Kind extends Faults.Kind>(
       lasting === undefined ? [] : [{ from, to, fault: Faults.draw(lasting, random, nodes, settings, from) }]
     return { nemesis: others.slice(0, pick(random, [0, 1, 1])), faults }
   }
-  // A copy does harm only if it is late. The nemesis would have both faults active for only a quarter of the time.
+  // A duplicate does harm only if it is also late, so `duplicate` and `reorder` last for the whole workload. Under the
+  // nemesis they would overlap for only a quarter of the time.
   const steady = kinds
     .filter((kind) => shape === "overlap" && lossless.includes(kind))
     .map((kind) => ({ from: 0, to: settings.time_limit, fault: Faults.draw(kind, random, nodes, settings) }))
   return { nemesis: steady.length === 0 ? drawKinds(random, kinds, shape) : [], faults: steady }
 }
 
-/** Requests can meet at a node only if it has several clients. With few, lin-kv keeps to one key for longer. */
+/**
+ * The choices for the number of clients per node. A node gets concurrent requests only if it has several clients. With
+ * few clients, the workload lin-kv stays on one key for longer.
+ */
 const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number>]>> = {
   light: [1, 2, 2, 4],
   long: [1, 2, 2, 4],
@@ -274,8 +280,8 @@ export const hasFewRequests = ({ rate, time_limit }: typeof baselineSize): boole
   rate * time_limit < baselineSize.rate * baselineSize.time_limit
 
 /**
- * The first run has no faults, and Maelstrom's own verdict: every type of request must succeed, unless it is fixed too
- * small.
+ * The settings of the first run, which has no faults. As in Maelstrom, every type of request must succeed at least
+ * once, unless the user's flags make the run too small for that.
  */
 const baselineSettings = (fixed: Settings) => {
   const given = { node_count: Math.min(3, fixed.concurrency ?? 3), ...baselineSize, ...fixed }
@@ -283,10 +289,10 @@ const baselineSettings = (fixed: Settings) => {
   return { concurrency: 2 * given.node_count, allow_inconclusive, ...given }
 }
 
-/** Whether the run with this index is the one that `test` makes with the same flags: every eighth, from the fourth. */
+/** Whether the run with this index has the settings that `test` would use. That holds for runs 4, 12, 20 and so on. */
 export const usesTestDefaults = (index: number): boolean => index % smallRuns === runsPerDoubling - 1
 
-/** The defaults of `test`. Only its minute is cut down to the size that the run may have. */
+/** The default settings of `test`, except that its duration of 60 s is shortened early in the search. */
 const settingsOfTest = (fixed: Settings, index: number) => ({
   time_limit: limitSize("long", { rate: Scenario.defaults.rate, time_limit: 60_000 }, index).time_limit,
   node_count: Math.min(Scenario.defaults.node_count, fixed.concurrency ?? Infinity),
@@ -297,7 +303,7 @@ const settingsOfTest = (fixed: Settings, index: number) => ({
 /** The least time without progress for which a search waits before it blames the nodes. */
 export const minPatienceMs = 20_000
 
-/** For each pair of nodes, this allows ten messages per request, and a timer of 5 ms. */
+/** The limit on a run's messages. For each pair of nodes, it allows ten messages per request and one every 5 ms. */
 const messageLimit = (scenario: Omit<Scenario.Scenario, "nemesis">): number => {
   const { liveness_timeout = 0, node_count, quiet, rate, time_limit } = scenario
   const durationMs = time_limit + quiet + liveness_timeout
@@ -322,10 +328,10 @@ export const draw = <Kind extends Faults.Kind>(
         ? settingsOfTest(fixed, index)
         : drawSettings(random, shape, fixed, index))
   }
-  // A backoff that has doubled throughout the workload may take as long again.
+  // A node whose retry backoff has doubled throughout the workload may wait as long again before its next retry.
   const patienceMs = Math.max(minPatienceMs, settings.time_limit)
-  // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they may
-  // be late.
+  // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they get
+  // extra time to converge.
   const mayBeLate = !isLikeTest && !(index === 0 && fixed.rate !== undefined)
   const scenario = {
     liveness_timeout: patienceMs,

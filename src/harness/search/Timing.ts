@@ -1,9 +1,10 @@
 /**
- * Pins the timing of a run: the same arrival times, on a network without latency.
+ * Pins the timing of a run: replaces the network's latency by a `late` fate for each message, so that all messages keep
+ * their arrival times.
  *
  * With latency, a message waits behind others in its receiver's inbox, so a failure may depend on requests that have
- * nothing to do with it. A late message blocks nothing. So once every delay is a fate, requests can be removed
- * independently.
+ * nothing to do with it. A message that a fate delays blocks no other message. So once every delay is a fate, requests
+ * can be removed independently.
  */
 import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
@@ -17,7 +18,7 @@ import type { Script } from "./Script.ts"
 export interface Timing {
   /** For each request by its id, when it reached its node, in ms since the start of the workload. */
   readonly arrivals: ReadonlyMap<Cause, number>
-  /** The fates that give each message between servers its whole transit time, or lose it. */
+  /** Fates that reproduce the transit time, loss or duplication of each message among nodes and services. */
   readonly fates: ReadonlyArray<MessageFate>
   /** For each of those messages by its key, when it was sent, in ms since the start of the workload. */
   readonly departures: ReadonlyMap<string, number>
@@ -29,7 +30,7 @@ const networkFaults: ReadonlySet<string> = new Set<Kind>(["partition", "one-way"
 export const withoutNetworkFaults = ({ faults }: Script): ReadonlyArray<TimedFault> =>
   faults.filter(({ fault }) => !networkFaults.has(descriptorOf(fault).name))
 
-/** A request that waited behind a message must not tie with it. */
+/** Added to the time of a request that waited behind a message, so that the replay keeps the two in that order. */
 const tieBreakMs = 0.001
 
 /** When a message reached its receiver, even one that was down; undefined if it did not. */
@@ -52,7 +53,8 @@ const arrivalsOf = ({ inputs, transmissions }: History): Timing["arrivals"] => {
 const messagesOf = ({ inputs, lastRequestsAt, operations, transmissions }: History): Omit<Timing, "arrivals"> => {
   const { begunAt = 0 } = inputs ?? {}
   const endMs = operations.reduce((latest, { completed }) => Math.max(latest, completed), lastRequestsAt)
-  // A message that the run has not waited for is late, not lost: the nodes may not promise to survive a loss.
+  // A message that was still in flight at the end is delayed beyond the end. It must not become a lost message, because
+  // the nodes may not promise to survive a loss.
   const transitOf = (message: Transmission): number =>
     (message.fate._tag === "InFlight" ? Math.max(endMs, message.sent) + 1 : (arrivalOf(message) ?? Infinity)) -
     message.sent
@@ -112,8 +114,8 @@ const spreadOut = (moments: ReadonlyArray<number>, marginMs: number): ((moment: 
 }
 
 /**
- * Pins the requests of a script with the messages that they caused, and leaves a margin between any two arrivals. These
- * then keep their order in real time, even if they were only a millisecond apart.
+ * Like {@link pin}, but keeps only the fates of messages that the script's requests caused, and moves arrivals
+ * `marginMs` apart. Arrivals then keep their order in real time, even if they were only a millisecond apart.
  */
 export const pinAndStretch = (script: Script, timing: Timing, marginMs: number): Script => {
   const pinned = pin(script, timing)
@@ -136,7 +138,7 @@ export const pinAndStretch = (script: Script, timing: Timing, marginMs: number):
   const byCause = Arr.groupBy(delivered, ({ fate }) => `cause ${fate.cause}`)
   const fates = messages.map(({ arrivedAt, fate, sentAt }) => {
     if (fate.delay === undefined) return fate
-    // A message leaves when the one that it reacts to has arrived, and so moves with that one.
+    // A message is sent in reaction to an earlier arrival. Moving that arrival already moves the time of sending.
     const earlier = (byCause[`cause ${fate.cause}`] ?? []).filter((one) => one.arrivedAt < sentAt)
     const triggeredAt = Math.max(requestedAt.get(fate.cause) ?? 0, ...earlier.map((one) => one.arrivedAt))
     const stretchedMs = move(arrivedAt) - move(triggeredAt) - (sentAt - triggeredAt)

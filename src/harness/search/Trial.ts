@@ -1,5 +1,5 @@
 /**
- * What a search keeps of a run. It is plain data, so that a worker thread can return it.
+ * The summary that a search keeps of each run. It is plain data, so that a worker thread can return it.
  */
 import type * as Effect from "effect/Effect"
 import * as Hash from "effect/Hash"
@@ -24,28 +24,25 @@ import * as Timing from "./Timing.ts"
 
 /** A run that failed. */
 export interface Failure {
-  /** The finding that it is blamed on. */
+  /** The kind of the run's main finding. */
   readonly kind: string
   readonly category: Category | undefined
-  /** If that is the failure of a process: how it failed. */
+  /** How a node's process failed, if that is the main finding. */
   readonly cause?: NodeFailure["cause"] | undefined
   /**
    * The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked.
    */
   readonly exception: string | undefined
   /**
-   * Whether a node was ignored after it wrote to a name that nobody has. That explains most of what follows. Default:
-   * false.
+   * Whether a node's output was ignored after it wrote to an unknown destination. That usually causes the other
+   * findings. Default: false.
    */
   readonly hasSilence?: boolean
   /** How often the run has that kind of finding. */
   readonly count: number
-  /** Whether correct nodes might have shown it too, for lack of time. Default: false. */
+  /** Whether the failure is unconfirmed: correct nodes might fail in this way if they lacked time. Default: false. */
   readonly isDoubtful?: boolean
-  /**
-   * That finding with its likely causes and requests, and then the other findings and warnings that `test` shows, as
-   * lines.
-   */
+  /** The lines to print: the main finding with its likely causes and requests, then other findings and warnings. */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
   /** When the workload began, in ms since the start of the run. */
@@ -56,7 +53,7 @@ export interface Failure {
   readonly suspects: ReadonlyArray<Cause>
   /** The types of request that change nothing. */
   readonly queries: ReadonlyArray<string>
-  /** The types of scripted request by which a client leaves, and sends nothing. Default: none. */
+  /** The types of scripted request that send nothing, but make the client crash on purpose. Default: none. */
   readonly leavingTypes?: ReadonlyArray<string>
   readonly usesSeqKv: boolean
   /** Whether any node wrote to another, or to a service. */
@@ -72,8 +69,11 @@ export interface Failure {
 }
 
 /**
- * Why a failure may be mere lateness: the final reads were right when they were repeated, or the run could not wait for
- * that. The final polls of kafka cannot be repeated, and the limit on messages may end a run while it waits.
+ * Why the nodes of a failed run may only have been slow:
+ *
+ * - `CaughtUp`: the final reads were right when they were repeated.
+ * - `NotAwaited`: the run could not wait for the nodes to catch up. The final polls of kafka cannot be repeated, and
+ *   the limit on messages may end a run while it waits.
  */
 export type Lateness = { readonly _tag: "CaughtUp"; readonly afterMs: number } | { readonly _tag: "NotAwaited" }
 
@@ -85,12 +85,14 @@ export interface Outcome {
   readonly nodeCount: number
   readonly requestCount: number
   readonly succeededCount: number
-  /** Set if the nodes may only have been late. Without a failure, replays have shown that they were. */
+  /**
+   * Set if the nodes may only have been slow. If `failure` is undefined, replays have shown that they were only slow.
+   */
   readonly lateness: Lateness | undefined
   /** The kind of each fault that was injected. */
   readonly faults: ReadonlyArray<string>
   /**
-   * For a run that passes: what `test` would warn of, as lines by kind of finding. A failure has that in its evidence.
+   * For a run that passes: the lines of each warning, by kind of finding. A failure has its warnings in its evidence.
    */
   readonly warnings?: ReadonlyMap<string, ReadonlyArray<string>>
   /** For a run that passes: the kinds in `faults` that had no effect. */
@@ -99,13 +101,13 @@ export interface Outcome {
   readonly overload?: string | undefined
 }
 
-/** Receives the function that judges a run in progress as far as it has got. */
+/** A run calls its monitor with a function that judges the run so far. The search uses that when it stops the run. */
 export type Monitor = (getPartialOutcome: () => Outcome) => void
 
 /** Runs a script, and checks the history. */
 export type Trial<E, R> = (script: Script.Script, monitor?: Monitor) => Effect.Effect<Outcome, E, R>
 
-/** In real time a failure may be a race, which not every replay repeats. */
+/** How often a failed run is replayed in real time. The failure may be a race, which not every replay repeats. */
 export const realTimeReplays = 3
 
 const fatesOf = ({ inputs, transmissions }: History): ReadonlyArray<MessageFate> => [
@@ -130,7 +132,7 @@ const scriptOf = (report: Report<Told>, { category, event }: Finding): Script.Sc
   const hasFailedInRecovery = [event, ...failures].some((one) => one && recovery && one.at >= recovery.since)
   if (category === "liveness" || hasFailedInRecovery) return script
   const checked = Struct.omit(script, ["liveness_timeout"])
-  // The time for which the final reads stayed wrong becomes part of the quiet period, and they are made once.
+  // Instead of repeating the final reads, the script waits for the same time in its quiet period, and reads once.
   const waitedMs = recovery === undefined ? 0 : Math.round(lastRequestsAt - recovery.since)
   return waitedMs > 0
     ? { ...Struct.omit(checked, ["convergence_timeout"]), quiet: report.scenario.quiet + waitedMs }
@@ -142,7 +144,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
   const { event } = finding
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
   const script = scriptOf(report, finding)
-  // Only a script that probes its nodes shows again that they are stuck.
+  // Omit the finding `stuck` if the script has no liveness probes, because a replay would not show that finding.
   const repeated = others.filter(({ kind }) => kind !== stuck || script.liveness_timeout !== undefined)
   const all = Evidence.collect(history, [finding, ...repeated], 1)
   const [evidence, further] = [all.slice(0, 1), all.slice(1).filter((one) => isWorthShowing(verdict, one))]
@@ -152,10 +154,11 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
   const times = [...named.map(({ completed }) => completed), ...(event ? [event.at] : [])]
   const failed = history.failures?.find(({ at, node }) => at === event?.at && node === event.node)
   const exited = failed?.cause === "exit" || failed?.cause === "signal" ? failed.node : undefined
-  // Crashes have the same exit code, so only this tells them apart. The report has a note of it.
+  // Different crashes have the same exit code, so only the logged exception tells them apart. The evidence already
+  // quotes that exception, so a line of stderr is added only if no exception was recognized.
   const exception = exited === undefined ? undefined : history.crashes?.[exited]
   const stderr = exited === undefined || exception !== undefined ? [] : (history.logs?.[exited] ?? [])
-  // Node.js ends every crash with its version.
+  // Take the last line that says something. Node.js prints its version as the last line of every crash.
   const shown = stderr.findLast((line) => !/^(Node\.js v.*)?$/.test(line))
   const error = finding.category === "availability" && failed === undefined ? finding.text : exception
   return {
@@ -195,10 +198,10 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
 export const dependsOnSize = ({ category, script: { availability = 0 } }: Failure): boolean =>
   category === "inconclusive" || (category === "availability" && availability > 0 && availability < 1)
 
-/** Whether a failure stands, however much time the nodes may have lacked. */
+/** Whether a failure is confirmed: a lack of time cannot explain it. */
 export const isConfirmed = ({ isDoubtful = false }: Failure): boolean => !isDoubtful
 
-/** Puts the failure of a run in doubt, unless nothing can explain it. */
+/** Marks the failure of a run as unconfirmed, unless it is a safety violation, which no delay can explain. */
 export const doubt = ({ failure, ...rest }: Outcome): Outcome => ({
   ...rest,
   failure: failure && { ...failure, isDoubtful: failure.category !== "safety" }
@@ -208,13 +211,16 @@ export const doubt = ({ failure, ...rest }: Outcome): Outcome => ({
 export const isSame = (a: Failure, b: Failure): boolean =>
   a.kind === b.kind && a.category === b.category && a.exception === b.exception && a.hasSilence === b.hasSilence
 
-/** A process that fails leaves half a history, and otherwise the surest finding counts. */
+/**
+ * Chooses the main finding. It prefers a safety violation or an event at a node, such as a crash: a crash cuts the
+ * history short, which causes other findings. An inconclusive finding is the last choice.
+ */
 const blame = (failing: ReadonlyArray<Finding>): Finding | undefined =>
   failing.find(({ category, event }) => category === "safety" || event !== undefined) ??
   failing.find(({ category }) => category !== "inconclusive") ??
   failing[0]
 
-/** Inconclusive runs are counted in the tally instead. */
+/** The warnings of a passing run, by kind. Inconclusive findings are left out, because the tally counts such runs. */
 const warningsOf = (history: History, findings: ReadonlyArray<Finding>): ReadonlyMap<string, ReadonlyArray<string>> => {
   const warnings = findings.filter(({ category }) => category !== "inconclusive")
   const all = warnings.length === 0 ? [] : Evidence.collect(history, warnings, 1)
@@ -222,14 +228,15 @@ const warningsOf = (history: History, findings: ReadonlyArray<Finding>): Readonl
 }
 
 /**
- * Summarizes a run. If it has not ended, only findings of the `judged` categories count, and all but safety stay in
- * doubt.
+ * Summarizes a run. For a run that has not ended, `judged` lists the categories of finding that can already fail it.
+ * Such a failure is unconfirmed, unless it is a safety violation.
  */
 export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>): Outcome => {
   const { history, scenario, verdict } = report
   const { faults, nodes, operations, recovery } = history
   const { findings = [] } = verdict
-  // Correct nodes may retry for as long as a fault lasts, so only a healthy network shows that they never stop.
+  // Correct nodes may retry for as long as a fault lasts. So exceeding the limit on messages is a failure only in a run
+  // without faults.
   const isCutShort = faults.length > 0 && findings[0]?.category === "message-limit"
   const finalReads = operations.filter(({ invoked }) => invoked >= (recovery?.since ?? Infinity))
   const counted: ReadonlyArray<Category | undefined> | undefined = isCutShort
@@ -239,7 +246,8 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
   const finding = blame(meaningful.filter(({ fails }) => fails))
   const supersededReads = finalReads.filter(({ final }) => !final)
   const afterMs = recovery?.lateMs
-  // Only wrong reads are repeated, and a run that is stopped during the next round has no other trace of them.
+  // Final reads are repeated only if they were wrong. If the run was stopped during the next round, the superseded
+  // reads are the only sign of that.
   const wasWrong = afterMs !== undefined || (counted !== undefined && supersededReads.length > 0)
   const sequel = afterMs === undefined ? "the run was stopped" : `were right ${number(afterMs)} ms later`
   const [late] = reportFindings("late", wasWrong && finding === undefined ? [sequel] : [], () => ({

@@ -1,5 +1,5 @@
 /**
- * Validates a script before it runs, so that errors name its own fields.
+ * Validates a script before it runs, so that errors refer to the fields of the script, not of its scenario.
  */
 import * as Effect from "effect/Effect"
 import { names as serviceNames } from "../../node/kv/Services.ts"
@@ -36,7 +36,7 @@ export const validate = Effect.fnUntraced(function* <Op extends Operation>(scrip
   yield* Validation.validateInputs(scenario, workload, nodes)
 })
 
-/** The scenario of a script for simulated nodes, which have crash and amnesia in the place of kill. */
+/** Converts a script to a scenario for simulated nodes. Fails on the fault `kill`, which only executables have. */
 export const toSimulated = (script: Script) => {
   const { nemesis = [] } = script
   return nemesis.includes("kill")
