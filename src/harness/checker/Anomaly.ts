@@ -109,8 +109,8 @@ export const toFindings = (
   )
 
 /**
- * Keeps the first anomalies of each name, and reports them as findings and as a verdict's problems with a count of the
- * rest.
+ * Builds the `anomalies`, `findings` and `problems` of a verdict. Each lists only the first few anomalies of each name.
+ * `problems` also says how many were left out.
  */
 export const summarize = (all: ReadonlyArray<Anomaly>, defaultCategory?: Finding.Category) => {
   const { maxPerKind } = Finding

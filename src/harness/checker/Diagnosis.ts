@@ -17,7 +17,7 @@ interface Result {
   readonly findings?: ReadonlyArray<Finding.Finding>
 }
 
-/** Sentences that follow no template would otherwise make a kind each. */
+/** The limit on findings made from a checker's sentences. Free-form sentences could each become a separate kind. */
 const maxSentenceFindings = 30
 
 /** Turns the sentences of a checker without findings into findings, one kind for each pattern. */
@@ -55,7 +55,7 @@ export const ofChecker = (history: History, result: Result): ReadonlyArray<Findi
   return [...(problems.length === 0 ? unexplained(result) : fromSentences(history, result)), ...findings]
 }
 
-/** The findings that only say that a run has too little to check, as every run does that a node has cut short. */
+/** The kinds of finding that only say that there was too little to check. They are dropped if the cause is known. */
 const symptomKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The errors that are answers: a missing key, a failed compare-and-set, a conflict. They show that a node works,
- * although Maelstrom counts their requests as failed.
+ * Expected errors are normal results of a request: a missing key, a failed compare-and-set, a conflict. They show that
+ * a node works, although Maelstrom counts their requests as failed.
  */
 import * as Arr from "effect/Array"
 import { ErrorCode } from "../../node/protocol/Message.ts"
@@ -17,7 +17,7 @@ const expectedCodes: ReadonlySet<unknown> = new Set([
 /** Maelstrom leaves the codes from this one on to applications. */
 const firstCustomCode = 1000
 
-/** What a workload says about errors. */
+/** A workload's policy on which errors are expected. */
 export interface Policy {
   /**
    * Whether every node must serve every request, because no request has a precondition or needs a leader. If false, an

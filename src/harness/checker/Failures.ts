@@ -10,7 +10,7 @@ import * as Words from "../../node/text/Words.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
 import * as Finding from "./Finding.ts"
 
-/** Whether a node was asked anything. A client that leaves on purpose is an operation too, but sends nothing. */
+/** Whether an operation sent a request. A client that crashes on purpose is an operation too, but sends nothing. */
 export const isRequest = (operation: Operation): boolean => causeOf(operation) !== "client-crash"
 
 const ms = (time: number): string => `${Words.number(time)} ms`
@@ -67,10 +67,7 @@ export const findNeverSucceeded = (history: Exchanges): ReadonlyArray<Finding.Fi
     )
   )
 
-/**
- * A clause that says so if the demanded availability would be met, were expected errors counted as answers; otherwise
- * empty.
- */
+/** A clause to append if the run misses the demanded availability only because of expected errors; otherwise empty. */
 export const expectedErrorsClause = (history: Exchanges, demanded: number): string => {
   const { operations } = history
   const { size } = ExpectedErrors.find(history)
@@ -96,8 +93,8 @@ export const findUnavailable = (history: Exchanges, demanded: number): ReadonlyA
 export const stuck = "stuck"
 
 /**
- * Reports the first probe that hangs, with the request of the workload since which its node has answered none of that
- * type.
+ * Reports the first liveness probe that was never answered. The finding also cites the workload's request at which that
+ * node stopped answering requests of the same type.
  */
 export const findStuck = (history: History): ReadonlyArray<Finding.Finding> => {
   const { operations, recovery } = history
@@ -115,7 +112,7 @@ export const findStuck = (history: History): ReadonlyArray<Finding.Finding> => {
   }))
 }
 
-/** The problem of a cluster that does not answer again, if it has that. */
+/** The sentence for a cluster that is stuck after its faults have ended; an empty list if it is not stuck. */
 export const explainStuck = ({ recovery }: History): ReadonlyArray<string> =>
   (recovery?.hanging ?? [])
     .slice(0, 1)
@@ -146,7 +143,10 @@ export const findUnresponsiveNodes = (operations: ReadonlyArray<Operation>): Rea
   )
 }
 
-/** Finds the first late reply, if clients tolerate late replies. Otherwise it goes to an unknown destination. */
+/**
+ * Finds the first late reply, if clients tolerate late replies. If they do not, the reply is dropped, and is reported
+ * as a message to an unknown destination.
+ */
 export const findLateReply = (history: History): ReadonlyArray<Finding.Finding> => {
   const found = Unanswered.firstLateReply(history)
   if (found === undefined || found.answer.fate._tag === "Dropped") return []
@@ -181,7 +181,7 @@ export const explainFailedFinalReads = (
 /** The kind of finding for a node that was never sent its final read. */
 export const noFinalRead = "no-final-read"
 
-/** The name of the findings for final reads that showed nothing. Their kinds add the cause. */
+/** The name of the findings for final reads that did not succeed. Their kinds add the cause. */
 export const finalReadFailed = "final-read-failed"
 
 /** Reports that the final reads of these nodes did not succeed. */

@@ -58,7 +58,7 @@ export interface Finding {
    */
   readonly label?: string
   /**
-   * Absent if the checker does not say. A search then allows that more time might have helped.
+   * Absent if the checker gives no category. A search then assumes that a lack of time may explain the finding.
    *
    * @since 0.5.0
    */

@@ -1,6 +1,6 @@
 /**
- * Findings that only say that a run has too few successful requests to be judged. Maelstrom fails such a run. But a
- * correct node causes them, too, if the run is tiny or full of faults, as those of a search are.
+ * Findings that only say that a run has too few successful requests to be judged. Maelstrom fails such a run. But
+ * correct nodes get these findings too if a run is tiny or full of faults, as many runs of a search are.
  */
 import { signatureOf } from "./Diagnosis.ts"
 import { asWarning, type Finding } from "./Finding.ts"

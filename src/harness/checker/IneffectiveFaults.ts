@@ -15,7 +15,7 @@ import { keyOf, type MessageFate } from "../history/Inputs.ts"
  * @since 0.3.0
  */
 export interface IneffectiveFault {
-  /** The kind, as `--nemesis` names it, or `fates` for those of a script. */
+  /** The kind, as `--nemesis` names it, or `fates` for a script's faults of single messages. */
   readonly fault: string
   /** One sentence: why it had no effect, and what to change. */
   readonly text: string

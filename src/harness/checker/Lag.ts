@@ -10,7 +10,7 @@ const isOfCounter = (judgement: Judgement): judgement is CounterJudgement => "co
 
 const sum = (numbers: ReadonlyArray<number>): number => numbers.reduce((total, one) => total + one, 0)
 
-/** A node that cannot be read is further behind than any that can. */
+/** The lag of a node whose final read failed. It is larger than the lag of any node that answered. */
 const unreadLag = 1e9
 
 /** How far the reads are from a possible sum, and from the highest of them. */
@@ -22,14 +22,12 @@ const counterLag = ({ counter: { last_reads, possible } }: CounterJudgement, nod
       Infinity
     )
   const unread = nodeCount - new Set(last_reads.map(({ node }) => node)).size
-  // The spread counts for less, because it may grow while one node catches up before the others.
+  // The differences between nodes get a low weight, because they may grow while one node catches up before the others.
   const weight = 1 / (last_reads.length + 1)
   return unread * unreadLag + sum(last_reads.map(({ value }) => distanceOf(value) + weight * (highest - value)))
 }
 
-/**
- * The lag of a cluster of this size; undefined if the checker has nothing against its final reads. Lags have no unit.
- */
+/** The lag of the final reads, as a score without a unit; undefined if the checker accepts the final reads. */
 export const lagOf = (judgement: Judgement, nodeCount: number): number | undefined => {
   if (judgement.valid !== false && judgement.complete) return undefined
   if (isOfSet(judgement)) return sum(judgement.set.incomplete.map(({ nodes }) => nodes.length))

@@ -8,7 +8,10 @@ import * as Finding from "./Finding.ts"
 /** Formats a node failure that aborted the run. */
 export const formatFailure = ({ at, node, text }: Failure): string => `${node} ${text} (at ${number(at)} ms)`
 
-/** A busy machine can keep a process from starting, or have it killed. It cannot make it print nonsense. */
+/**
+ * Classifies a node failure. An overloaded machine can keep a process from starting or get it killed, so those failures
+ * count as `availability`. Load cannot cause invalid output, so a protocol error counts as `safety`.
+ */
 const categoryOf = ({ cause, hasRun }: Failure): Finding.Category => {
   if (!hasRun || cause === "timeout" || cause === "signal") return "availability"
   if (cause === undefined) return "message-limit"
@@ -20,7 +23,7 @@ export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<F
   const patternOf = Finding.patternFor(nodes)
   return Finding.reportByKind(
     failures,
-    // Only the first clause counts: what follows it quotes the node, or gives advice to the first node alone.
+    // The kind uses only the first clause of the text. The rest is quoted output or advice, which varies between nodes.
     ({ text }) => `node-failed: ${patternOf(text.split(/[,:;(]/, 1)[0] ?? "").trim()}`,
     (failure) => ({
       category: categoryOf(failure),
@@ -31,7 +34,7 @@ export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<F
   )
 }
 
-/** The request that the addressee of a silencing message had given up on, if it was a client. */
+/** If a node wrote to a client that no longer existed: the request on which that client had given up. */
 const abandonedRequest = (operations: History["operations"], { dest }: Silence): Operation | undefined =>
   operations.findLast(({ client, ending }) => client === dest && ending !== "ok")
 

@@ -64,7 +64,8 @@ interface FinalRead extends LastRead {
 
 /**
  * Reports each distinct sum that is not possible, with the first read that shows it. A node that lags shows the sum of
- * some of the additions. A sum beyond all those is no matter of time, and comes first.
+ * some of the additions. No lag explains a sum outside the range of such partial sums, so that is a safety violation,
+ * and is reported first.
  */
 const findWrongSums = (
   wrong: ReadonlyArray<FinalRead>,

@@ -1,5 +1,5 @@
 /**
- * Tells final polls that did not get to the end of the logs from messages that are gone.
+ * Distinguishes lost messages from messages that the final polls did not reach.
  *
  * Jepsen calls every acknowledged message that no poll shows `unseen`, and so does the verdict. But a poll that timed
  * out proves only that its node is slow, so the finding is then about that poll.
@@ -30,8 +30,8 @@ const progressOf = ({ reply, request }: Poll): number =>
 
 /**
  * The final poll that best shows why clients may not have come to the end: the first that did not succeed, or else the
- * slowest. Undefined if there was none, or if a node has answered one with nothing new, and so has said that it has no
- * more.
+ * slowest. Undefined if there was no final poll, or if some final poll returned nothing new, which shows that it
+ * reached the end of the logs.
  */
 export const findObstacle = (operations: ReadonlyArray<LogOperation>): Poll | undefined => {
   const polls = operations.filter((one) => one.f === "poll").filter(({ final }) => final)
@@ -39,7 +39,7 @@ export const findObstacle = (operations: ReadonlyArray<LogOperation>): Poll | un
   return polls.find(({ ending }) => ending !== "ok") ?? polls.toSorted((a, b) => durationMs(b) - durationMs(a))[0]
 }
 
-/** Jepsen's anomaly for such a message. */
+/** Jepsen's anomaly `unseen` for a message that the final polls did not reach. */
 export const toUnseen = ({ send, what }: Unreached): Anomaly => ({
   name: "unseen",
   category: "convergence",
@@ -59,7 +59,8 @@ export const report = (poll: Poll, unreached: ReadonlyArray<Unreached>): Readonl
     `${Failures.finalReadFailed}: ${cause}`,
     unreached,
     ({ what }) => ({
-      // These polls cannot be repeated. With this category, a search tries whether the nodes only had a backlog.
+      // These polls cannot be repeated. With this category, a search replays the run with a longer quiet period, in
+      // case the nodes only had a backlog.
       category: "convergence",
       text: `the final polls ${cause === "timeout" ? "were too slow" : "failed"} to reach ${what}: ${why}`,
       operations: [poll]

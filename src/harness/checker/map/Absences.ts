@@ -1,9 +1,9 @@
 /**
- * Checks that a key does not go missing at a process that has shown it. An old value is stale, but a missing key is a
- * lie.
+ * Checks that a key does not go missing at a process that has returned it. A replica may return an old value, but must
+ * not wrongly report that the key is absent.
  *
- * A key may be absent once all that the process has shown of it can have been removed or have expired, or while a
- * removal masks it.
+ * The key may be absent once every put that the process has returned can have been removed or have expired. It may also
+ * be absent during a mask: for a short time after a removal, a node hides the older versions that it still holds.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Anomaly } from "../Anomaly.ts"
@@ -39,14 +39,14 @@ interface Witness {
 const isExpired = ({ invoked, request: { ttl_ms = Infinity } }: Put, atMs: number): boolean =>
   invoked + ttl_ms - roundingMs <= atMs
 
-/** What one node has shown of one key. It takes that node's successful operations in the order of their completion. */
+/** Tracks what one node has returned for one key. Give it that node's successful operations in order of completion. */
 class Reader {
   readonly anomalies: Array<Anomaly> = []
   readonly #context: Context
   readonly #removals: ReadonlyArray<Remove>
-  /** Of the puts that the present process has shown, the one that must last longest. */
+  /** Among the puts that the node's current process has returned, the put whose earliest possible end is latest. */
   #witness: Witness | undefined
-  /** How many of the removals have explained a mask here, or are too old to. Each explains one. */
+  /** How many removals are used up: they have explained a mask at this node, or are too old. Each explains one mask. */
   #usedRemovals = 0
   #maskedUntilMs = -Infinity
 
@@ -84,8 +84,8 @@ class Reader {
   }
 
   /**
-   * `fallback` is the put of the key that can have ended first. Some put was shown, or a watcher would not be told that
-   * it went.
+   * Checks a watch event. An event that says that the key is gone implies that the node had some put of the key. In
+   * case that put is unknown, `fallback` is the most lenient choice: the put that can have ended first.
    */
   onEvent({ previous, sinceMs, source, type, watch }: Event, fallback: Put | undefined): void {
     if (type === "put") return source?.f === "map_put" ? this.onShown(source, watch) : undefined
@@ -109,13 +109,13 @@ class Reader {
   }
 
   /**
-   * Whether a mask can hide the key. A removal may arrive at any time after it was made, so its mask begins when it is
-   * first needed.
+   * Whether a mask can hide the key. A removal may arrive at any time after it was made, so the checker assumes that
+   * its mask begins at the first read that only a mask can explain.
    */
   #mayBeMasked({ completed, invoked, node }: Read): boolean {
     const { disturbances } = this.#context
     const lastsMs = maxMaskMs + disturbances.delayMs
-    // A mask that has run out in a pause is lifted by the first tick after it.
+    // If a mask expires while the node is paused, the node lifts the mask only at its first timer tick after the pause.
     const isLate = this.#usedRemovals > 0 && disturbances.wasPaused(node, invoked - disturbances.delayMs, completed)
     if (invoked <= this.#maskedUntilMs || isLate) return true
     for (let next = this.#removals[this.#usedRemovals]; next !== undefined; next = this.#removals[this.#usedRemovals]) {

@@ -1,6 +1,6 @@
 /**
- * Checks announced keys: they are there while their process lives and can be reached, and they go with it. All times
- * are in ms since the start.
+ * Checks announced keys: a key must be visible while the process that announced it (its owner) is alive and reachable,
+ * and must disappear when that process ends. All times are in ms since the start.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -40,9 +40,9 @@ export interface Context {
 /** For how long an announcement has lasted at its own node. */
 interface Lifetime {
   readonly announce: Announce
-  /** It lasted from its reply until this time at least. */
+  /** The announcement certainly lasted from its acknowledgement until this time. */
   readonly minEndMs: number
-  /** The first operation by which its process has certainly ended it. */
+  /** The first operation of the same process that certainly withdrew or replaced the announcement. */
   readonly endedBy: Announce | Withdraw | undefined
   /** When its process was killed or told to shut down; infinite if never. */
   readonly processEndMs: number
@@ -62,7 +62,7 @@ const lifetimesOf = (
     const { ending, invoked, node } = announce
     const madeMs = deadlineOf(announce)
     const nextMs = updates[index + 1]?.invoked ?? Infinity
-    // At the instant of a restart, the new process may be the one that has made it.
+    // If the node restarted at that very instant, the new process may have made the announcement.
     const processEndMs = Math.max(madeMs, disturbances.processEnd(node, madeMs + instantMs))
     const end = certainEnds[firstIndexWhere(certainEnds, (update) => update.invoked > madeMs)]
     return {
@@ -76,7 +76,7 @@ const lifetimesOf = (
 
 /**
  * Whether a reader should have learned of a change at the owner: at once if no message was lost since, or else within
- * `recoveryMs`. On a broker, what was lost comes back with the views of the membership.
+ * `recoveryMs`. On a broker, a lost change is recovered only when the membership lists converge again.
  */
 const isOverdue = (
   { read }: Observation,
@@ -102,7 +102,10 @@ const isOverdue = (
 const timeoutMs = ({ disturbances: { delayMs, hasBroker }, nodeCount }: Context): number =>
   (hasBroker ? detectionMs : missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs) + 3 * delayMs
 
-/** How much of a node's time after a pause may go by before it listens. Without a broker, a pause renews all leases. */
+/**
+ * How long after a pause a node may take to resume timing out its peers. It is infinite without a broker, because a
+ * pause then renews all leases.
+ */
 const settleMs = ({ disturbances: { delayMs, hasBroker } }: Context): number =>
   hasBroker ? checkIntervalMs + 2 * delayMs : Infinity
 
@@ -110,14 +113,14 @@ const settleMs = ({ disturbances: { delayMs, hasBroker } }: Context): number =>
 const mayTimeOut = ({ disturbances, nodeCount }: Context): boolean =>
   disturbances.delayMs >= (missedHeartbeats - 1) * heartbeatIntervalMs(nodeCount)
 
-/** A list shows one entry for a key, so any will do. */
+/** Whether a read shows an announcement. `map_list` returns only one entry for a key, so there any entry counts. */
 const shows = ({ announcements, entries, read }: Observation, announce: Announce): boolean =>
   read.f === "map_list" ? entries.length > 0 : announcements.includes(announce)
 
 const describe = ({ node, request: { key, value } }: Announce): string =>
   `${node} announced ${formatValue(value)} for the key ${formatKey(key)} by #1`
 
-/** The anomaly of a read that shows an announcement that has ended, if it is one. */
+/** Reports a read that still shows an announcement too long after the announcement ended. */
 const findGhost = (observation: Observation, lifetime: Lifetime, context: Context): Anomaly | undefined => {
   const { announce, endedBy, processEndMs } = lifetime
   const { disturbances } = context
@@ -132,14 +135,15 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   const isOverdueSince = (fromMs: number, toMs: number, allowedMs = recoveryMs) =>
     isOverdue(observation, owner, { fromMs, toMs, recoveryMs: allowedMs }, isOwnerHeard, context)
 
-  // A peer times out in the time in which the reader runs. A pause or a broker may hold up its last words.
+  // The owner's timeout runs only while the reader runs. It starts with the owner's last message, which a pause or the
+  // broker may have delayed.
   const isKilled = disturbances.wasKilled(owner, processEndMs, processEndMs)
   const silentSinceMs = disturbances.heldUntil(
     isKilled ? processEndMs : Math.max(disturbances.drainEnd(owner, processEndMs), read.invoked - recoveryMs)
   )
   const isOwnerSilent = isKilled || !wasPaused(owner, silentSinceMs)
-  // A reader that does not watch the owner hears of its silence from the watchers, and a partition or loss may keep
-  // that from it. Then its view has to heal first.
+  // Only a few nodes monitor the owner's heartbeats, and they tell the others when it goes silent. A partition or loss
+  // may drop that message. The reader then finds out only when the membership lists converge.
   const mayHaveMissedSuspicion =
     disturbances.hasBroker &&
     context.nodeCount > watcherCount + 1 &&
@@ -152,7 +156,7 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
     isOwnerSilent &&
     !mayHaveMissedSuspicion &&
     [silentSinceMs, Math.max(silentSinceMs, read.invoked - recoveryMs - instantMs)].some(hasListenedSince)
-  // The reader's own faults are no excuse for saying that it is current.
+  // A reader that reports `current` must meet the staleness bound, even if the reader itself was slow or paused.
   const isBeyondBound =
     isKilled &&
     saysCurrent(read) &&
@@ -167,7 +171,7 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   return { name: "stale-announcement", text, requests: [announce, endedBy, read], value: request.value }
 }
 
-/** The anomaly of a read that lacks an announcement that lasts, if it is one. */
+/** Reports a read that lacks a live announcement, although the reader should have received the announcement by then. */
 const findMissing = (observation: Observation, lifetime: Lifetime, context: Context): Anomaly | undefined => {
   const { announce, minEndMs } = lifetime
   const { disturbances, nodeCount } = context
@@ -185,7 +189,7 @@ const findMissing = (observation: Observation, lifetime: Lifetime, context: Cont
     const text = `${describe(announce)}; ${read.node} has connected since, and says at #2 that it is current, but does not show it`
     return { name: "current-too-early", text, requests: [announce, read], value: announce.request.value }
   }
-  // The next heartbeat, the question for the entries, and the answer.
+  // Recovery takes the wait for the next heartbeat, and three messages: that heartbeat, a request, and the entries.
   const recoveryMs = heartbeatIntervalMs(nodeCount) + 3 * disturbances.delayMs
   const change = { fromMs: announce.invoked, toMs: announce.completed, recoveryMs }
   const isOwnerHeard = (sinceMs: number) => disturbances.wasRunning(announce.node, sinceMs, read.completed)
@@ -194,7 +198,7 @@ const findMissing = (observation: Observation, lifetime: Lifetime, context: Cont
   return { name: "missing-announcement", text, requests: [announce, read], value: announce.request.value }
 }
 
-/** The anomaly of a read that lacks an announcement which its process still showed at `shownMs`, if it is one. */
+/** Reports a read that lacks a live announcement, although the reading process still showed it at `shownMs`. */
 const findVanished = (read: Read, shownMs: number, lifetime: Lifetime, context: Context): ReadonlyArray<Anomaly> => {
   const { announce, minEndMs } = lifetime
   const { disturbances } = context
@@ -207,7 +211,7 @@ const findVanished = (read: Read, shownMs: number, lifetime: Lifetime, context: 
   return [{ name: "vanished-announcement", text, requests: [announce, read], value: announce.request.value }]
 }
 
-/** The anomalies of the reads and events by which an announcement that lasts has gone from a process. */
+/** Reports the reads and watch events in which a live announcement has disappeared from a process that showed it. */
 const findAllVanished = (
   { events, observations }: KeyHistory,
   lifetimes: ReadonlyMap<Announce, Lifetime>,
@@ -217,10 +221,7 @@ const findAllVanished = (
     const lifetime = lifetimes.get(announce)
     return lifetime === undefined ? [] : findVanished(read, shownMs, lifetime, context)
   }
-  /**
-   * For each node, the announcements that it has shown and not been seen without, each with the last read that has
-   * shown it.
-   */
+  /** For each node, the announcements that it showed when last read, each with the last read that showed it. */
   const shownAt = new Map<NodeId, Map<Announce, Read>>()
   const byReads = observations.flatMap((observation) => {
     const { announcements, read } = observation
@@ -240,7 +241,8 @@ const findAllVanished = (
 /** The anomalies of the announcements of one key. */
 export const check = (history: KeyHistory, context: Context): ReadonlyArray<Anomaly> => {
   const { observations, updates } = history
-  // A node that stalls for long takes that for a pause, and extends its leases. Then no time limit holds.
+  // A node treats a long stall as a pause, and extends its leases. If stalls can be that long, no deadline can be
+  // checked.
   if (context.maxStallMs + checkIntervalMs >= heartbeatIntervalMs(context.nodeCount)) return []
   const ofOwners = Object.values(
     Arr.groupBy(

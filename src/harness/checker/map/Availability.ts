@@ -1,7 +1,7 @@
 /**
- * Checks that one sick node takes no other out of service: while the broker works, the nodes without a fault are never
- * all unready for longer than {@link maxOutageMs}, if one of them has been ready before. All times are in ms since the
- * start.
+ * Checks that one faulty node does not take the other nodes out of service: while the broker works, the nodes without a
+ * fault are never all unready for longer than {@link maxOutageMs}, if one of them has been ready before. All times are
+ * in ms since the start.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -11,7 +11,7 @@ import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
 import { type Period, Periods } from "./Periods.ts"
 
-/** For how long all healthy nodes may be unready, besides the time of their messages. */
+/** For how long all healthy nodes may be unready, before an allowance for message delays is added. */
 const maxOutageMs = 10_000
 
 /** The windows that are checked begin at this interval. */
@@ -47,7 +47,7 @@ export const check = (history: History, disturbances: Disturbances): ReadonlyArr
     const working = nodes.filter(
       (node) => disturbances.wasRunning(node, fromMs, toMs) && disturbances.wasLinked(node, fromMs, toMs)
     )
-    // A limit that all nodes have is not the fault of some.
+    // A node with a lowered limit counts as unhealthy, unless all working nodes have a lowered limit.
     const unlimited = working.filter((node) => !disturbances.wasLimited(node, fromMs, toMs))
     const healthy = unlimited.length > 0 ? unlimited : working
     if (healthy.some((node) => during(node, fromMs, toMs).some(({ isReady }) => isReady))) return undefined

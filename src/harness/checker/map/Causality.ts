@@ -2,15 +2,15 @@
  * Which write can have replaced which: Lamport's happens-before relation over the messages of a run, whatever they
  * carry.
  *
- * It takes vector clocks whose entries are real times, and so time in proportion to messages times nodes.
+ * It uses vector clocks whose entries are times instead of counters. The cost is O(messages × nodes).
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { History, Operation, Transmission } from "../../history/History.ts"
 import { isWrite, type KeyHistory, type Put, type Write } from "./KeyHistory.ts"
 
 /**
- * When a node may have read a message; infinite if it did not. A message also counts as dropped if a crash seems to
- * have lost its records, so these are included.
+ * When a node may have read a message; infinite if it did not. Messages that are marked as dropped by a crash count as
+ * read, because the node may have read them just before it crashed.
  */
 const arrivalMs = ({ fate }: Transmission): number =>
   fate._tag === "Delivered" || (fate._tag === "Dropped" && fate.why === "crash") ? fate.at : Infinity
@@ -72,7 +72,10 @@ const vectorClocks = (
   return found
 }
 
-/** From `atMs` on, the puts that a write has seen may have no successor. After an expiry, neither has the write. */
+/**
+ * From `atMs` on, the puts that `write` has seen may be gone, with no value in their place. If `isExpiry` is true, the
+ * same holds for `write` itself.
+ */
 interface End {
   readonly write: Write
   readonly atMs: number
@@ -97,8 +100,8 @@ export const seenByMessages = (
 }
 
 /**
- * Makes a function that returns the puts of a key that a write names or can have seen. It returns those that it has
- * seen only once.
+ * Makes a function that returns the puts of a key that a write names or can have seen. A put that several writes can
+ * have seen is returned only for the first call.
  */
 const makeTaker = (
   { byVersion, updates }: KeyHistory,
@@ -126,8 +129,8 @@ const makeTaker = (
 }
 
 /**
- * For each put of a key, the first write that names it, or that can have been made at a node that had it. Nothing else
- * may destroy it.
+ * For each put of a key, the first write that names it, or that can have been made at a node that had it. Before that
+ * write, the put may disappear only by expiry.
  */
 export const firstReplacements = (history: KeyHistory, seenUntil: SeenUntil): ReadonlyMap<Put, Write> => {
   const take = makeTaker(history, seenUntil)
@@ -139,12 +142,13 @@ export const firstReplacements = (history: KeyHistory, seenUntil: SeenUntil): Re
 }
 
 /**
- * For each put of a key, the earliest time at which it can have ended without a successor, in ms since the start;
- * absent if it cannot.
+ * For each put of a key, the earliest time at which it can be gone with no value in its place, in ms since the start. A
+ * put that can never end in this way has no entry. The time is the earliest of these events:
  *
- * That is when it expires, or a removal is made that can have seen it, or a put that can have replaced it ends in this
- * way. It is also when such a put is lost with its node's state, at `lostAt`: the news that it has replaced something
- * may have survived it.
+ * - The put expires.
+ * - A removal is made that can have seen the put.
+ * - Another put, which can have replaced this put, ends with no value in its place.
+ * - Such a replacing put is lost with its node's state, at `lostAt`. Other nodes may still know of the replacement.
  */
 export const earliestEnds = (
   history: KeyHistory,

@@ -8,11 +8,11 @@ import { shortList } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { entriesOf, formatKey, formatValue, type KeyHistory, type Observation } from "./KeyHistory.ts"
 
-/** Equal for the entries of two nodes if they agree. */
+/** A text that is equal for two lists of entries if they have the same versions and values in the same order. */
 export const fingerprintOf = (entries: ReadonlyArray<Messages.Entry>): string =>
   textOf(entries.map(({ value, version }) => [version, value]))
 
-/** Whether a node holds a version that it does not show: it has expired, or it is masked. Both pass. */
+/** Whether a node holds a version that it does not show: it has expired, or it is masked. Both states are temporary. */
 export const hidesVersions = (reply: typeof Messages.GetOk.Type): boolean =>
   reply.versions.length > entriesOf(reply).filter(({ node }) => node === undefined).length
 
@@ -52,7 +52,7 @@ export const check = (history: KeyHistory): Anomaly | undefined => {
     const text = `in the end, ${hiding.read.node} holds a version of the key ${formatKey(key)} that it does not show, at #1`
     return { name: "hidden-version", text, requests: [hiding.read] }
   }
-  // Lists come later than gets, and a countdown may end between them.
+  // The final `map_list` comes after the final `map_get`, and a TTL may expire between the two.
   if (first.entries.some(({ ttl_ms }) => ttl_ms !== undefined)) return undefined
   const winner = fingerprintOf(first.entries.slice(0, 1))
   const list = lists.find(({ entries }) => fingerprintOf(entries) !== winner)

@@ -1,5 +1,5 @@
 /**
- * Checks the field `current` of replies: a node that is cut off does not claim it.
+ * Checks the field `current` of replies: a node that is cut off must not report that it is up to date.
  */
 import { number } from "../../../node/text/Words.ts"
 import type { History } from "../../history/History.ts"
@@ -9,10 +9,12 @@ import { Isolation } from "./Isolation.ts"
 import { isRead, type MapOperation, type Read, saysCurrent } from "./KeyHistory.ts"
 import { detectionMs } from "./Membership.ts"
 
-/** A client has given up on a broker that hangs by then. */
+/** A node's NATS client detects within this time that its broker hangs. */
 const giveUpMs = 5500
 
-/** The first false claim of each node in each time of isolation. */
+/**
+ * Finds the reads in which a node that is cut off reports `current`: the first for each node and period of isolation.
+ */
 export const findFalseClaims = (history: History<MapOperation>, disturbances: Disturbances): ReadonlyArray<Anomaly> => {
   if (!disturbances.hasBroker) return []
   const isolation = new Isolation(history, disturbances)

@@ -1,6 +1,6 @@
 /**
- * Follows watchers from cursor to cursor. A reply does not say when its changes happened, but the reply that gave its
- * cursor sets a bound.
+ * Tracks the cursors of `map_watch`. A reply does not say when its changes happened. But they happened after its
+ * request's cursor was issued, which gives a lower bound.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -20,7 +20,7 @@ export class Cursors<Shown> {
     this.#sinceMs.set(`${node} ${cursor}`, Math.max(sinceMs, this.sinceMs(node, cursor)))
   }
 
-  /** By key, what the changes up to a cursor have told a watcher of this prefix. */
+  /** What a watcher of this prefix knows about each key, after it has received all changes up to this cursor. */
   viewAt(node: NodeId, prefix: string, cursor: string): HashMap.HashMap<string, Shown> {
     return this.#views.get(`${node} ${cursor} ${prefix}`) ?? HashMap.empty()
   }

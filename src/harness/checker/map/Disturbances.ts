@@ -1,6 +1,6 @@
 /**
- * What the faults and the network of a run excuse: lost state, stopped countdowns and late news. All times are in ms
- * since the start.
+ * Tells the map's checks what the faults and the network of a run can explain: lost state, TTL timers that stood still,
+ * and late messages. All times are in ms since the start.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -9,7 +9,7 @@ import * as Faults from "./Faults.ts"
 import { defaultFailureTimeoutMs } from "./Membership.ts"
 import { firstIndexWhere, type Period, Periods } from "./Periods.ts"
 
-/** What a history does not show of its run. */
+/** The timing parameters of a run that its history does not record. */
 export interface Timing {
   /** How long a running node may wait for its disk or a timer. */
   readonly maxStallMs: number
@@ -19,27 +19,27 @@ export interface Timing {
   readonly failureTimeoutMs: number | undefined
 }
 
-/** A time in which a node's process was ended and another one started. */
+/** The period from the end of a node's process to the start of its next process. */
 interface Outage extends Period {
-  /** The next process has what the node had before this time. */
+  /** The next process keeps the state that the node had before this time, and loses the rest. */
   readonly keptUntilMs: number
-  /** If so, the old process is killed only if it still runs at the end. */
+  /** In a graceful shutdown, the old process is killed only if it still runs at the end of the period. */
   readonly isGraceful: boolean
 }
 
-/** A restart may renew a countdown by this much, because the uptime is journalled at this interval. */
+/** A restart may extend a TTL by this much, because the uptime is journalled at this interval. */
 const checkpointIntervalMs = 1000
 
-/** A new process waits for `init`, `topology` and its journal before it does anything. */
+/** How many message delays a new process needs to start: it waits for `init`, `topology` and its journal. */
 const delaysPerStart = 3
 
-/** On a broker, it also waits this long for a node that has its name. */
+/** On a broker, a new process also waits this long to check that no other node has its name. */
 const nameCheckMs = 100
 
 /** A node has reconnected this long after its link is back. */
 const reconnectMs = 500
 
-/** Makes a bound exclusive. */
+/** A tiny time that is added or subtracted to make the bound of an interval exclusive. */
 export const instantMs = 0.001
 
 type Tag = Fault["_tag"]
@@ -85,7 +85,7 @@ export class Disturbances {
   readonly hasBroker: boolean
   /** For how much longer than by default a silent node stays a member. */
   readonly extraTimeoutMs: number
-  /** The faults of the run, as simple ones. */
+  /** The faults of the run, with composite faults replaced by their parts: see `Faults.simplify`. */
   readonly faults: ReadonlyArray<FaultPeriod>
   /** The longest time from the start of a process until it takes part. */
   readonly #startMs: number
@@ -103,7 +103,8 @@ export class Disturbances {
     this.#holds = new Periods(withTag(history.faults, ...holdsMessages))
     this.hasBroker = brokerLatencyMs !== undefined
     this.extraTimeoutMs = failureTimeoutMs - defaultFailureTimeoutMs
-    // The transits leave out all messages during a hold, and so may lack the jitter of that time.
+    // `maxTransitMs` ignores the times at which the broker held messages back, so it may miss the jitter of a
+    // `Reorder`.
     const jitterMs = faults.reduce(
       (max, { fault }) => (fault._tag === "Reorder" ? Math.max(max, fault.jitter) : max),
       0
@@ -126,13 +127,13 @@ export class Disturbances {
   #index(faults: ReadonlyArray<FaultPeriod>): NodeFaults {
     const outages = faults.flatMap(outageOf)
     const holds = new Periods(withTag(faults, "Hang", "Slow"))
-    // A process opens its journal only when the broker has answered its name check. Until then, another one may be
-    // counting.
+    // A process opens its journal only when the broker has answered its name check. So a broker that hangs or is slow
+    // prolongs the time for which the node's TTL timers stand still.
     const answeredMs = (askedMs: number): number => {
       const untilMs = holds.overlapping(askedMs, askedMs + this.#startMs).at(-1)?.to ?? askedMs
       return untilMs > askedMs ? answeredMs(untilMs) : askedMs
     }
-    // A backup takes the countdowns back to its time. What was wiped has none.
+    // Restoring a backup resets the TTL timers to the time of the backup. A node that lost all its state has no timers.
     const stoppedMs = ({ from, keptUntilMs, to }: Outage) =>
       answeredMs(to) - (Number.isFinite(keptUntilMs) ? keptUntilMs : from) + checkpointIntervalMs + this.#startMs
     return {
@@ -150,7 +151,7 @@ export class Disturbances {
     return faults
   }
 
-  /** At `toMs`, a node still has what it had at `fromMs`, as far as it had it before the returned time. */
+  /** The time up to which a node's state survived the restarts in an interval; infinite if they lost no state. */
   keptUntil(node: NodeId, fromMs: number, toMs: number): number {
     const restarts = this.#of(node).outages.endingIn(fromMs, toMs)
     return restarts.reduce((min, { keptUntilMs }) => Math.min(min, keptUntilMs), Infinity)
@@ -165,17 +166,17 @@ export class Disturbances {
     )
   }
 
-  /** By how much a node's countdowns may have been put off in an interval. */
+  /** By how much restarts may have extended the TTLs at a node in an interval. */
   stoppedMs(node: NodeId, fromMs: number, toMs: number): number {
     const { outages, pauses } = this.#of(node)
     if (!outages.overlaps(fromMs, toMs)) return 0
-    // Countdowns run on in a pause, but the journal does not learn of it.
+    // TTL timers keep running during a pause, but the journal does not record that time, so a restart may lose it.
     return outages.weight(fromMs, toMs) + pauses.weight(fromMs - this.delayMs, toMs)
   }
 
   /**
-   * When the process that a node has at this time is told to end; infinite if it never is. At a restart, that is the
-   * old one.
+   * When the process that a node has at this time is told to end; infinite if it never is. During a restart, this
+   * refers to the old process.
    */
   processEnd(node: NodeId, atMs: number): number {
     return this.#of(node).outages.nextStart(atMs)
@@ -227,7 +228,7 @@ export class Disturbances {
     return !this.#of(node).links.overlaps(fromMs, toMs)
   }
 
-  /** Whether a node had a lower limit of its memory or of its messages in an interval. */
+  /** Whether a fault lowered a node's memory limit or its maximum message size in an interval. */
   wasLimited(node: NodeId, fromMs: number, toMs: number): boolean {
     return this.#of(node).limits.overlaps(fromMs, toMs)
   }
@@ -237,15 +238,18 @@ export class Disturbances {
     return this.#cuts.overlaps(fromMs, toMs)
   }
 
-  /** Whether every message between two nodes arrived in an interval, and found room. */
+  /**
+   * Whether every message between two nodes arrived in an interval, and no fault lowered any node's memory limit or
+   * maximum message size.
+   */
   wasReliable(one: NodeId, other: NodeId, fromMs: number, toMs: number): boolean {
     const isLinked = this.wasLinked(one, fromMs, toMs) && this.wasLinked(other, fromMs, toMs)
     return isLinked && !this.wasCut(fromMs, toMs) && !this.#limits.overlaps(fromMs, toMs)
   }
 
   /**
-   * Whether a node had peers besides a dead one in an interval, and nothing went wrong but that death and the node's
-   * own slowness or pauses.
+   * Whether the cluster has a third node, and the only faults in an interval ended the process of `dead`, or slowed or
+   * paused `node`.
    */
   wereOthersCalm(dead: NodeId, node: NodeId, fromMs: number, toMs: number): boolean {
     const isAllowed = ({ fault, from, to }: FaultPeriod): boolean => {
@@ -259,7 +263,7 @@ export class Disturbances {
 
   /**
    * Whether a live `peer` may have seemed dead to a node in an interval, because it was silent while the node's own
-   * link worked. A broker that fails for both at once is no such reason.
+   * link worked. A broker failure that hits both nodes at once does not count.
    */
   maySeemDead(peer: NodeId, node: NodeId, fromMs: number, toMs: number): boolean {
     const isShared = ({ fault }: FaultPeriod) =>
@@ -269,8 +273,8 @@ export class Disturbances {
   }
 
   /**
-   * A time from which a node has listened for at least `durationMs` until `atMs`: it was neither paused nor without its
-   * link.
+   * Goes back from `atMs` until the node has had `durationMs` in which it could receive messages, and returns that
+   * time. Pauses and faults of its link to the broker do not count towards the duration.
    */
   listeningSince(node: NodeId, atMs: number, durationMs: number): number {
     const { links, pauses } = this.#of(node)
@@ -282,8 +286,8 @@ export class Disturbances {
   }
 
   /**
-   * When a node that was restarted or disconnected could connect again, if its last such fault was the last thing to
-   * disturb it and `peer` until `toMs`; otherwise undefined.
+   * The end of a node's last restart or disconnection before `toMs`. Undefined if there was none, or if another fault
+   * has disturbed the node or `peer` between then and `toMs`.
    */
   calmSinceConnect(node: NodeId, peer: NodeId, toMs: number): number | undefined {
     const { links, outages } = this.#of(node)

@@ -22,7 +22,8 @@ const simplifyOne = (period: FaultPeriod): ReadonlyArray<FaultPeriod> => {
       return [{ fault: Fault.Amnesia({ nodes: fault.nodes }), from, to: neverMs }]
     case "ScaleDown":
       return [{ fault: Fault.Join({ nodes: fault.nodes }), from, to: neverMs }]
-    // The nodes are cut off only until they move. That old messages come later excuses nothing.
+    // The nodes are cut off only until they move to another NATS server. They must cope with old messages that arrive
+    // later.
     case "Failover":
       return [
         { fault: Fault.Flap({ nodes: fault.nodes, bytes: 0, down: 1 }), from, to: Math.min(to, from + fault.after) }

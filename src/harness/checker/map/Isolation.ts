@@ -1,6 +1,6 @@
 /**
- * Finds the times at which a node certainly had no connection, or heard none of its peers. All times are in ms since
- * the start.
+ * Finds the times at which a node certainly had no connection, or could receive messages from none of its peers. All
+ * times are in ms since the start.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { cutUnheard } from "../../faults/MajoritiesRing.ts"
@@ -58,8 +58,8 @@ export class Isolation {
   }
 
   /**
-   * Since when a node that had a peer has heard none; infinite if it may hear one at `atMs`, or one may have said
-   * goodbye.
+   * Since when a node that had a peer has been cut off from all peers. Infinite if some peer may reach it at `atMs`, or
+   * if a peer may have shut down gracefully.
    */
   aloneSince(node: NodeId, atMs: number): number {
     const { nodes } = this.#history

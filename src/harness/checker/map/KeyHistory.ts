@@ -53,9 +53,9 @@ export interface Observation {
 export interface Event {
   readonly watch: Watch
   readonly type: Messages.Change["type"]
-  /** What the key shows from then on; undefined if nothing. */
+  /** The update whose value the key has after the change; undefined if the key has no value. */
   readonly source: Source | undefined
-  /** What the same watcher was told that it showed before; undefined if nothing. */
+  /** The update whose value the same watcher last saw for this key; undefined if it saw no value. */
   readonly previous: Source | undefined
   /** The change has happened between this time and the reply, in ms since the start. */
   readonly sinceMs: number
@@ -82,7 +82,7 @@ interface Draft extends KeyHistory {
   readonly byValue: Map<string, Source>
 }
 
-/** A `map_get` lists at most this many versions, so one with as many may leave some out. */
+/** A `map_get` lists at most this many versions, so a reply with that many versions may be incomplete. */
 const maxVersions = 256
 
 /** Whether an operation is a put or a removal. */
@@ -97,12 +97,12 @@ export const isRead = (operation: MapOperation): operation is Read =>
   operation.isQuery && operation.f !== "gossip_status"
 
 /**
- * Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not say, and so claim
- * it.
+ * Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not send the field
+ * `current`, which counts as true.
  */
 export const saysCurrent = ({ reply }: Read | Status): boolean => reply !== undefined && reply.current !== false
 
-/** Nodes count whole ms, so each one that passes a countdown on may round it. */
+/** The tolerance for TTLs. Nodes count whole ms, so each node that forwards a remaining TTL may round it. */
 export const roundingMs = 10
 
 const maxValueChars = 40
@@ -113,7 +113,7 @@ export const formatValue = (value: Value): string => {
   return text.length > maxValueChars ? `${text.slice(0, maxValueChars)}…` : text
 }
 
-/** Begins a sentence about a put that is its operation #1. */
+/** The start of an anomaly's sentence, which refers to this put as #1. */
 export const formatPut = ({ request: { key, value } }: Put): string =>
   `#1 put ${formatValue(value)} for the key ${formatKey(key)}`
 
@@ -185,7 +185,8 @@ class Splitter {
     }
     if (reply.cursor === null) return
     this.#cursors.setView(node, prefix, reply.cursor, view)
-    // A reply with changes may have been full, and have left older ones for the next.
+    // A reply with changes may have hit its size limit, so the next reply may still have changes from before this
+    // request.
     this.#cursors.advance(node, reply.cursor, reply.changes.length === 0 ? invoked : sinceMs)
   }
 
@@ -218,7 +219,7 @@ class Splitter {
       this.anomalies.push({ name: "unexpected-value", text, requests: [read], value })
       return undefined
     }
-    // An update that timed out has no other way to tell its version.
+    // If an update timed out, its version is known only from reads.
     if (!draft.versions.has(source)) this.#noteVersion(draft, source, version)
     return source
   }
@@ -232,8 +233,8 @@ class Splitter {
       else if (source !== undefined) puts.push([source, entry.ttl_ms])
     }
     const versions = read.f === "map_get" ? read.reply?.versions : undefined
-    // A version that no earlier reply has explained belongs to a put that has never been seen, so no check asks about
-    // it.
+    // Skip the versions that no earlier reply has linked to a put. No reply has shown those puts, so no check needs
+    // them.
     const held =
       versions === undefined || versions.length >= maxVersions
         ? undefined

@@ -1,6 +1,7 @@
 /**
- * Checks that the cluster recovers once its faults have ended: in time, every node that is left knows exactly those
- * that are left, is ready and current, and idle traffic is back. All times are in ms since the start.
+ * Checks that the cluster recovers once its faults have ended. By a deadline, every surviving node must list exactly
+ * the survivors as members, and be ready and up to date (`current`). Traffic must also fall back to its idle level. All
+ * times are in ms since the start.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -12,10 +13,10 @@ import type { Disturbances } from "./Disturbances.ts"
 import { isWrite, type MapOperation, saysCurrent, type Status } from "./KeyHistory.ts"
 import { detectionMs } from "./Membership.ts"
 
-/** The time that a cluster has to recover, besides that of its messages. */
+/** The time that a cluster has to recover. Allowances for message delays and pulls are added to it. */
 const recoveryMs = 15_000
 
-/** What decides how long pulls take. */
+/** The parameters that determine how long a node takes to pull missing data from a peer. */
 export interface PullSpeed {
   /** The mean round trip between two nodes, with their disks and timers. */
   readonly roundTripMs: number
@@ -25,10 +26,7 @@ export interface PullSpeed {
 /** A pull of a few items descends this many levels of the hash trie. */
 const roundTripsPerPull = 3
 
-/**
- * The time that a node may need for pulls: one from each peer, as when none has caught up, in which each write comes
- * once.
- */
+/** The time that a node may need to catch up. At worst it pulls from every peer, and receives each write once. */
 export const pullMs = (speed: PullSpeed | undefined, nodeCount: number, writeCount: number): number =>
   speed === undefined ? 0 : speed.roundTripMs * (roundTripsPerPull * (nodeCount - 1) + writeCount / speed.valuesPerPage)
 
@@ -36,28 +34,30 @@ export const pullMs = (speed: PullSpeed | undefined, nodeCount: number, writeCou
 const membershipCounter = "gossip_membership_messages"
 
 /**
- * How many messages an idle node receives in a second at most, on average: heartbeats, and those by which replicas
- * compare.
+ * The limits on the mean number of messages per second that an idle node receives: for membership (heartbeats), and for
+ * anti-entropy between replicas.
  */
 const idleRates = { membership: 4, replicas: 3 }
 
 /**
- * With a longer round trip, a digest comes too late to keep the other nodes from sending theirs, so idle traffic grows
- * with the cluster.
+ * Idle traffic is checked only up to this round-trip time. Beyond it, one node's digest arrives too late to suppress
+ * the digests of the other nodes, so idle traffic grows with the cluster.
  */
 const maxIdleRoundTripMs = 500
 
 /** For how long the workload watches a cluster that should be idle. */
 export const idleMs = 5000
 
-/** Whether a node knows exactly these nodes. */
+/** Whether the membership list in a node's status has exactly these nodes. */
 export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): boolean =>
   reply?.nodes.length === nodes.length && nodes.every((node) => reply.nodes.includes(node))
 
 /**
- * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye
- * while all was calm. And where every node that is left has started without data or has never caught up, they may wait
- * for one that had the data.
+ * Finds out whether correct nodes may never become `current`, after other nodes have left permanently:
+ *
+ * - A sole survivor stays ready but not current, unless its last peers shut down gracefully with no recent fault.
+ * - If every survivor restarted without data or never caught up, the survivors may wait forever for a node that had the
+ *   data.
  */
 const excusesOf = (
   history: History<MapOperation>,
@@ -109,7 +109,7 @@ const findBusy = (
   const counted = ({ reply }: Status): number => reply?.counters[membershipCounter] ?? 0
   const sum = (of: (first: Status, last: Status) => number): number =>
     watched.reduce((total, [first, last]) => total + of(first, last), 0)
-  // A period more, because the window may begin and end with one.
+  // Add one second, because the window may both begin and end with a periodic message.
   const seconds = sum((first, last) => (last.completed - first.invoked) / 1000 + 1)
   const recent = transmissions.filter(
     ({ sent, src }) => live.includes(src) && watched.some(([first]) => sent >= first.invoked)
@@ -129,13 +129,13 @@ const findBusy = (
   })
 }
 
-/** After these faults, a node still has all that it had of a dead member. */
+/** Faults that interrupt a node, but do not make it lose the data that it has received from a dead member. */
 const outages: ReadonlySet<string> = new Set(["Disconnect", "Flap", "Hang", "Pause"])
 
 /**
- * Whether a node may lack announcements or a backlog that only a dead member has. It is then not current until it gives
- * that member up. That takes a second fault, which kept them from the node shortly before the death, or cost them
- * since.
+ * Whether a node may lack announcements or writes that only a dead member had. The node is then not current until it
+ * removes that member from its membership. This needs a second fault, which either kept the data from the node shortly
+ * before the member died, or made the node lose the data afterwards.
  */
 const mayLackDeadMember = ({ faults, operations }: History<MapOperation>, repairMs: number): boolean =>
   operations.some((operation) => !operation.final && (isWrite(operation) || operation.f === "map_announce")) &&
@@ -151,7 +151,8 @@ const mayLackDeadMember = ({ faults, operations }: History<MapOperation>, repair
   )
 
 /**
- * The nodes that rightly refuse the final reads, because their initial sync waits for a node that has gone for good.
+ * The nodes that are allowed to refuse the final reads, because their initial sync waits for a node that has left
+ * permanently.
  */
 export const findWaiting = (history: History<MapOperation>, disturbances: Disturbances): ReadonlyArray<NodeId> => {
   const live = survivors(history.nodes, history.faults)
@@ -172,7 +173,7 @@ export const check = (
   const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
   const writeCount = history.operations.filter(isWrite).length
   const dropMs = live.length < history.nodes.length ? extraTimeoutMs : 0
-  // Views get the time of pulls too: a node that leaves stays a member while a peer pulls from it.
+  // The deadline for membership lists also allows for pulls: a leaving node stays a member while a peer pulls from it.
   const deadlineMs = calmSinceMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")
@@ -187,13 +188,14 @@ export const check = (
     })
   const isExcused = (read: (typeof statuses | typeof lists)[number]): boolean => {
     if (read.f === "map_list") return mayMapWait || mayBeIsolated
-    // An isolated node is ready. One that waits for lost data is not.
+    // An isolated node is ready. A node that waits for lost data is not ready.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
   const lackMs = mayLackDeadMember(history, deadlineMs - calmSinceMs) ? dropMs : 0
   const notCurrent = [
     ...statuses.filter((status) => status.invoked > deadlineMs + (status.reply?.ready === true ? lackMs : 0)),
-    // The workload has given the nodes their time before it goes on from a list.
+    // Each node's last `map_list` needs no deadline here, because the workload has already waited for the node to
+    // recover.
     ...new Map(lists.map((list) => [list.node, list])).values()
   ]
     .filter((read) => !saysCurrent(read) && !isExcused(read))

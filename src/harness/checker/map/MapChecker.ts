@@ -30,7 +30,7 @@ export interface Options {
    * How long a running node may be held up by its disk and its timers, in ms. Time limits allow for it. Default: 100.
    */
   readonly maxStallMs?: number
-  /** For nodes on a broker: how long a message of their membership takes, in ms. Default: they have none. */
+  /** For nodes on a broker: how long a message of their membership takes, in ms. Default: there is no broker. */
   readonly brokerLatencyMs?: number | undefined
   /** For nodes on a broker: their failure timeout, in ms. Default: 4,500. */
   readonly failureTimeoutMs?: number | undefined
@@ -39,7 +39,7 @@ export interface Options {
    * Default: true.
    */
   readonly hasMessages?: boolean
-  /** The time to recover allows for pulls at this speed. Default: they take no time. */
+  /** The speed of pulls between nodes, which extends the deadline for recovery. Default: pulls take no time. */
   readonly pullSpeed?: Liveness.PullSpeed
 }
 
@@ -69,7 +69,7 @@ const checkWrites = (
 
 /**
  * Keeps one anomaly of each name for each put or announcement, and orders them by when they showed. Many reads may show
- * the same.
+ * the same anomaly.
  */
 const distinct = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<Anomaly.Anomaly> => {
   const shownMs = ({ requests }: Anomaly.Anomaly) => requests.at(-1)?.completed ?? 0
@@ -115,7 +115,7 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
       { disturbances, replacements: Causality.firstReplacements(key, seenUntil) },
       wasRepaired
     )
-    // A lost put often leaves its key absent too. That is one anomaly.
+    // A lost put often leaves its key absent too. Report such a read only once.
     const explained = new Set(ofWrites.map(({ requests }) => requests.at(-1)))
     const endOf = (put: Put): number => ends.get(put) ?? Infinity
     const absences = Absences.check(key, { disturbances, endOf })

@@ -1,8 +1,9 @@
 /**
  * Checks that a process does not go back to a replaced version of a key right after a removal.
  *
- * A node that has missed a write still holds what that replaced, and a later removal would uncover it. The map masks it
- * for a while. An expiry sets no mask, and neither does a removal that comes by repair.
+ * A node that has missed a write still holds the version that the write replaced. Removing a newer version would make
+ * that old version visible again. So after a removal, the map hides the old version for a while. This is called a mask.
+ * An expiry sets no mask, and neither does a removal that arrives by anti-entropy repair.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
@@ -12,13 +13,13 @@ import type { Disturbances } from "./Disturbances.ts"
 import { formatPut, type KeyHistory, type MapOperation, type Put, roundingMs } from "./KeyHistory.ts"
 import { type Period, Periods } from "./Periods.ts"
 
-/** A mask lasts at least 3 s. This leaves room for nodes that count whole ms. */
+/** A mask lasts at least 3 s. The 10 ms less allow for nodes that round times to whole ms. */
 const maskMs = 2990
 
 /** Whether a node may have been repaired in an interval, in ms since the start. */
 export type WasRepaired = (node: NodeId, fromMs: number, toMs: number) => boolean
 
-/** Finds the repairs of a history by their pages. */
+/** Finds the anti-entropy repairs of a history by their pull responses (`gossip_page`). */
 export const repairsOf = ({ transmissions }: History): WasRepaired => {
   const pages = new Map<NodeId, Array<Period>>()
   for (const { dest, fate, sent, text, type } of transmissions) {
@@ -37,13 +38,13 @@ interface Shown {
   readonly by: MapOperation
 }
 
-/** Collects the evidence for one key. Each node's must come in the order of completion. */
+/** Collects the evidence for one key. Each node's operations must be given in the order of completion. */
 export class Masks {
   readonly #disturbances: Disturbances
   /** For each put, those that it certainly replaces and outranks. */
   readonly #replaced = new Map<Put, Array<Put>>()
   readonly #lastShown = new Map<NodeId, Shown>()
-  /** The quick changes of a winner to one that was put earlier. Most are between concurrent puts. */
+  /** The cases in which a node's winning value soon changed to an earlier put. Most are harmless concurrent puts. */
   readonly #suspects: Array<readonly [before: Shown, after: Shown]> = []
 
   constructor(disturbances: Disturbances) {
@@ -56,8 +57,8 @@ export class Masks {
   }
 
   /**
-   * A node held `put` at `evidence`, and has then acknowledged `replacement`. If that was soon enough, it still knew
-   * the stamp to exceed.
+   * Records that a node held `put` at `evidence`, and then acknowledged `replacement`. If little time passed, the node
+   * still knew the timestamp of `put`, and so gave `replacement` a higher timestamp.
    */
   onReplaced(put: Put, evidence: MapOperation, replacement: Put): void {
     if (!this.#isSoonAfter(evidence, replacement)) return
@@ -87,7 +88,10 @@ export class Masks {
 
   /** The anomalies, once all evidence is in. */
   anomalies({ updates }: KeyHistory, wasRepaired: WasRepaired): ReadonlyArray<Anomaly> {
-    /** Whether nothing but a removal that came directly can have ended the put that was shown first. */
+    /**
+     * Whether the node must have set a mask when the newer put disappeared. That holds if no expiry, other put or
+     * repair can explain the disappearance, which leaves only a removal.
+     */
     const wasRemoved = ({ by: first, put }: Shown, { by: { completed, node }, put: old }: Shown): boolean => {
       const rivals = updates.filter((one) => one.f === "map_put" && one !== put && one.invoked <= completed)
       return (

@@ -3,9 +3,7 @@
  */
 import * as Arr from "effect/Array"
 
-/**
- * The index of the first element that satisfies a condition, which all later ones satisfy too; the length if none does.
- */
+/** Binary search for the first element that satisfies a monotonic condition. Returns its index, or else the length. */
 export const firstIndexWhere = <A>(sorted: ReadonlyArray<A>, holds: (element: A) => boolean): number => {
   let [low, high] = [0, sorted.length]
   while (low < high) {
@@ -33,7 +31,7 @@ export class Periods<P extends Period = Period> {
   /** For each period in the order of ends, the earliest start of it and all later ones. */
   readonly #earliestStarts: ReadonlyArray<number>
 
-  /** Default weight: the length. */
+  /** `weightOf` gives the numbers that {@link weight} sums. Default: the length of each period. */
   constructor(periods: ReadonlyArray<P>, weightOf = ({ from, to }: P) => to - from) {
     this.#byStart = periods.toSorted((a, b) => a.from - b.from)
     this.#byEnd = periods.toSorted((a, b) => a.to - b.to)
@@ -69,8 +67,7 @@ export class Periods<P extends Period = Period> {
 
   /** Since when periods have covered all time up to `atMs` without a gap; infinite if none lasts beyond `atMs`. */
   coveredSince(atMs: number): number {
-    // Where one period ends as the next begins, a message may slip through. So only those count that last beyond a
-    // time.
+    // If one period ends just as the next begins, a message may slip through. So a period does not cover its own end.
     const startOfCover = (ms: number) =>
       this.#earliestStarts[firstIndexWhere(this.#byEnd, ({ to }) => to > ms)] ?? Infinity
     let sinceMs = startOfCover(atMs)

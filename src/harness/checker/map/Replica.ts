@@ -2,11 +2,11 @@
  * Follows the versions of one key at one node through its replies, and checks what must hold as long as the node keeps
  * its state:
  *
- * - A version goes only if it has expired, or if a write can have replaced it.
+ * - A version disappears only if it has expired, or if a write can have replaced it.
  * - A version that has gone never returns.
- * - A countdown does not end early, and is put off only by the time for which the node is down.
+ * - A TTL does not expire early, and is extended only by the time for which the node is down.
  *
- * All nodes must agree in the end. So whatever one of them has to keep or to drop, all of them have to.
+ * All nodes must agree in the end. So if one node must keep or drop a version, all nodes must.
  */
 import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
@@ -27,7 +27,7 @@ import type { Masks } from "./Masks.ts"
 interface Held {
   readonly first: MapOperation
   readonly last: MapOperation
-  /** When it expires here at the latest if the node keeps running, in ms since the start. */
+  /** The latest time at which the put expires at this node if the node keeps running, in ms since the start. */
   readonly expiresMs: number
 }
 
@@ -46,13 +46,12 @@ const precedes = (earlier: MapOperation, later: MapOperation): boolean => earlie
 const ms = (duration: number): string => `${number(duration)} ms`
 
 /**
- * What one node certainly knows of one key. It takes that node's successful operations in the order of their
- * completion.
+ * What one node certainly knows of one key. Give it that node's successful operations in the order of their completion.
  */
 export class Replica {
   readonly #context: Context
   readonly #held = new Map<Put, Held>()
-  /** The puts that have gone here, each with the operation that shows it. */
+  /** The puts that have disappeared from this node, each with the operation that proves that. */
   readonly #removed = new Map<Put, MapOperation>()
   #previous: MapOperation | undefined
 
@@ -60,7 +59,7 @@ export class Replica {
     this.#context = context
   }
 
-  /** An acknowledged write replaces all that the node holds, and all that it names. */
+  /** An acknowledged write replaces every version that the node holds, and every version in its `replaces`. */
   onWrite(write: Write): void {
     const { history, masks } = this.#context
     this.#forgetLost(write)

@@ -1,6 +1,7 @@
 /**
- * Checks the bound of `current`: a node that claims it has every write that a peer had {@link boundMs} ago, if it has
- * heard that peer since. Its own faults are no excuse. All times are in ms since the start.
+ * Checks the staleness bound. A node that reports `current` must have every write that a peer had {@link boundMs} ago,
+ * provided that it could receive that peer's messages since. This holds even if the node itself had a fault, such as a
+ * pause. All times are in ms since the start.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
@@ -24,7 +25,7 @@ const excuses = (fault: Fault, peer: NodeId, node: NodeId): boolean => {
     case "Split":
     case "Stall":
       return silences(fault, peer, node) || silences(fault, node, peer)
-    // A node that agrees with some peers cannot tell whether another, which never answers, has more or only less.
+    // If a peer never answers a node's requests, the node cannot tell whether that peer is ahead of it or only behind.
     case "OneWay":
       return fault.deaf.includes(node) || fault.others.some((other) => other !== node)
     default:
@@ -32,7 +33,7 @@ const excuses = (fault: Fault, peer: NodeId, node: NodeId): boolean => {
   }
 }
 
-/** Makes the check of one key. `endOf` is that of `Causality.earliestEnds`. */
+/** Makes the check of one key. `endOf` gives a put's time from `Causality.earliestEnds`. */
 export const make = (disturbances: Disturbances) => {
   const allowedMs = boundMs + 4 * disturbances.delayMs
   const excusesByLink = new Map<string, Periods>()
@@ -43,7 +44,7 @@ export const make = (disturbances: Disturbances) => {
     excusesByLink.set(`${peer} ${node}`, periods)
     return !periods.overlaps(invoked - allowedMs, completed)
   }
-  /** Whether a read shows nothing, or a put that the same node has replaced by this one. */
+  /** Whether a read lacks `put`: it shows no value, or an earlier put that `put` replaced at the same node. */
   const lacks = ({ entries, puts }: Observation, put: Put): boolean => {
     const shown = puts[0]?.[0]
     if (shown === undefined) return entries.length === 0

@@ -11,7 +11,7 @@ const idOf = (version: string, key: string): string => {
   return dot === undefined ? version : `${dot.writer}-${dot.seq}`
 }
 
-/** An anomaly for each update whose id another one has. */
+/** Reports each update that has the same version id as another update. */
 export const check = (keys: ReadonlyArray<KeyHistory>): ReadonlyArray<Anomaly> => {
   const owners = new Map<string, Source>()
   return keys.flatMap(({ key, versions }) =>

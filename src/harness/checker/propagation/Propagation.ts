@@ -88,7 +88,7 @@ export interface Carriage {
 export const valuesOf = (transmission: Transmission): ReadonlyArray<Value> => {
   const { message, messages } = bodyOf(transmission)
   const list: ReadonlyArray<unknown> = Array.isArray(messages) ? messages : []
-  // A struct with a field for each type of message has null in those that this type does not use.
+  // A node that uses one struct for all message types sends null in unused fields. Such a null is not a value.
   const isUnset = message === undefined || (message === null && transmission.type !== "broadcast")
   const all = isUnset ? list : [...list, message]
   return areValues(all) ? all : []
@@ -124,7 +124,7 @@ export const carriages = (history: History): ReadonlyArray<Carriage> => {
   })
 }
 
-/** A carrying message, as the tracer sees it. */
+/** Converts a message that carries values to the input of `trace`. */
 const arrivalOf = ({ arrived, fromClient, transmission: { dest, src, type } }: Carriage) => ({
   from: src,
   to: dest,
@@ -133,7 +133,7 @@ const arrivalOf = ({ arrived, fromClient, transmission: { dest, src, type } }: C
   type
 })
 
-/** The course of a value, from all messages that carry it. */
+/** The propagation of a value, derived from all messages that carry it. */
 const courseOf = (value: Value, carriers: ReadonlyArray<ReturnType<typeof arrivalOf>>): Course => {
   const deliveries = trace(carriers, { carries: ({ at }) => at < Infinity })
   return {

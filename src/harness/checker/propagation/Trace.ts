@@ -23,11 +23,11 @@ export interface Delivery<A> {
 
 interface Options<A extends Arrival> {
   /**
-   * Whether a message has the value, given since when its sender has. It is asked only if the receiver lacks it.
-   * Default: all do.
+   * Whether a message carries the value. `senderLearnedAt` is infinite if the sender lacks the value. It is called only
+   * if the receiver lacks the value. Default: every message carries it.
    */
   readonly carries?: (arrival: A, senderLearnedAt: number) => boolean
-  /** Whether the receiver has lost by now what it learned at that time. Default: nodes never forget. */
+  /** Whether, by this arrival, the receiver has lost the value that it learned at `learnedAt`. Default: never. */
   readonly hasForgotten?: (arrival: A, learnedAt: number) => boolean
 }
 

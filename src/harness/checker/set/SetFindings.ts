@@ -31,15 +31,16 @@ interface Accessors<Op> {
   readonly shown: (operation: Op) => ReadonlyArray<Value> | ListView<Value> | undefined
 }
 
-/** The values that Maelstrom's rules count against a set. */
+/** The values that count as lost or incomplete, whether or not a successful read proves that. */
 interface Counted<Lost> {
   readonly lost: ReadonlyArray<Lost>
   readonly incomplete: Violations["missing"]
 }
 
 /**
- * Keeps what answered reads prove. A final read that did not succeed says nothing about the values of its node. If none
- * succeeded, a value counts as lost only because some read during the workload came too early for it.
+ * Keeps only the lost and incomplete values that successful reads prove. A failed final read says nothing about the
+ * values of its node. If all final reads failed, no value is proven lost: the reads during the workload may just have
+ * come before the value arrived.
  */
 export const proven = <Lost>(
   history: Pick<History, "nodes" | "operations">,

@@ -91,8 +91,8 @@ class GraphBuilder {
       for (const overwriter of overwriters) if (overwriter !== writer) this.addEdge(writer, overwriter, "ww", version)
     }
     if (readers.length === 0 || overwriters.length === 0) return
-    // Each reader precedes every overwriter but itself. An edge per pair could mean a million squared edges, so chains
-    // of auxiliary vertices stand for the prefixes and suffixes of the overwriters.
+    // Each reader precedes every overwriter but itself. An edge per pair would take quadratic space, so chains of
+    // auxiliary vertices stand for the prefixes and suffixes of the overwriters.
     const indices = new Map(overwriters.map((overwriter, index) => [overwriter, index]))
     const chain = (all: ReadonlyArray<number>) => {
       const targets: Array<number> = []
