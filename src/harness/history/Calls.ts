@@ -1,8 +1,8 @@
 /**
  * Pairs replies with their requests. Checkers, evidence and the page all ask here, so they agree on what is a reply.
  *
- * That a message has `in_reply_to` says nothing: serde, Jackson, .NET and Python print an unset one as null, and Go,
- * Java and C# print an unset integer as 0. A message is a reply only if its sender has read a request with that id.
+ * A message with `in_reply_to` need not be a reply: serde, Jackson, .NET and Python print an unset field as null, and
+ * Go, Java and C# print an unset integer as 0. A message is a reply only if its sender has read a request with that id.
  */
 import { sealNumbers, unseal } from "../../node/protocol/Literals.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -61,7 +61,7 @@ export const find = ({
   const requests = new Map<Transmission, Transmission>()
   /** A node reuses ids after a restart, so a reply answers the latest request with its id. */
   const latest = new Map<string, Transmission>()
-  /** A service answers in order, also requests that have no id, or all the same. */
+  /** A service answers in order. So a queue can match its replies even if the requests have no ids, or equal ids. */
   const queues = new Map<string, { readonly all: Array<Transmission>; answered: number }>()
 
   const findRequest = ({ dest, src, type }: Transmission, id: string | undefined): Transmission | undefined => {
@@ -71,13 +71,13 @@ export const find = ({
       return queue?.all[Math.min(queue.answered++, queue.all.length - 1)]
     }
     const request = id === undefined ? undefined : latest.get(keyOf(dest, src, id))
-    // Ids may count from 0. But then a message of the same type is still another request.
+    // An `in_reply_to` of 0 may be a real id or an unset field. If the type equals the request's type, it is no reply.
     return id === "0" && request?.type === type ? undefined : request
   }
   replay(
     transmissions,
     (message) => {
-      // What a node tells a client may be long, and matters here only if it is an error.
+      // Do not parse a node's replies to clients, which may be long. Only errors among them are needed here.
       if (
         isNode.has(message.src) &&
         !isNode.has(message.dest) &&

@@ -19,7 +19,7 @@ const colourCodes = /\x1b\[[\d;]*m/g
 /** Removes the codes by which a program colours its output. */
 export const withoutColours = (text: string): string => text.replaceAll(colourCodes, "")
 
-/** The lines up to the first, other than the very first, that `isEnd` accepts. */
+/** The lines before the first line that `isEnd` accepts. The very first line is always included. */
 const takeUntil = (lines: Lines, isEnd: (line: string) => boolean): Lines => {
   const end = lines.findIndex((line, index) => index > 0 && isEnd(line))
   return end === -1 ? lines : lines.slice(0, end)
@@ -29,8 +29,8 @@ const format = (error: string, root: string | undefined, place: string | undefin
   `${error}${root === undefined || root === error ? "" : `, caused by ${root}`}${place === undefined ? "" : ` (${place})`}`
 
 /**
- * Joins the lines of a Rust error. Those of anyhow and eyre are an indented chain that ends with the root cause. Other
- * threads may log right behind it.
+ * Joins the lines of a Rust error. The crates anyhow and eyre print an indented chain that ends with the root cause. It
+ * stops where the chain ends, because the next line may come from another thread.
  */
 const joinRust = (lines: Lines): string =>
   takeUntil(lines, (line) => !/^(?: |Caused by:$)/.test(line))
@@ -55,7 +55,7 @@ const describeLabelledPanic = ([header = "", ...rest]: Lines): string => {
   return format(find("Message:") ?? header, undefined, find("Location:"))
 }
 
-/** eyre gives a location, and anyhow may give a backtrace. */
+/** Describes a Rust error with its source location, if the crate eyre printed that or anyhow printed a backtrace. */
 const describeRustError = (lines: Lines): string =>
   format(
     joinRust(lines),
@@ -72,7 +72,7 @@ const describeGo = ([header = "", ...rest]: Lines): string => {
 const isTraceback = (line: string): boolean => line.endsWith("Traceback (most recent call last):")
 const isChained = (line = ""): boolean => /^(?:During handling of the above|The above exception was)/.test(line)
 
-/** The line above each exception in a group of Python's. */
+/** The separator line above each member of a Python `ExceptionGroup`. */
 const groupMember = /^ +(?:\+-)?\+-+ \d+ -+$/
 
 /** Python prints an exception below its frames, a cause above its effect, and the members of a group last. */
@@ -106,7 +106,7 @@ const causePrefix = /^(?:Caused by: | *---> | +\[cause\]: | {4}(?=\w*Error\b))/
 
 const isFrame = (line = ""): boolean => /^\s+at /.test(line)
 
-/** These languages print an error above its frames, and its causes below it. */
+/** Describes an error of Node.js, Java or .NET. They print an error above its frames, and its causes below them. */
 const describeStack = (all: Lines): string => {
   const lines = takeUntil(all, (line) => !/^\s|^Caused by: /.test(line))
   const root = lines.findLastIndex((line) => causePrefix.test(line))
@@ -123,7 +123,7 @@ const describe = (lines: Lines): string => {
   if (header.startsWith("The application panicked")) return describeLabelledPanic(lines)
   if (/^(?:panic|fatal error): /.test(header)) return describeGo(lines)
   if (header.startsWith("#<Thread:")) return second ?? header
-  // A thread's name, or a task's, comes first.
+  // Python may print the name of a thread or task before the traceback.
   const traceback = lines.slice(0, 3).findIndex(isTraceback)
   if (traceback !== -1) return describePython(lines.slice(traceback))
   return header.startsWith("Error:") && !lines.slice(0, 2).some(isFrame)
@@ -158,7 +158,8 @@ export const describeLast = (log: string): string | undefined => {
   const error = lines.findLastIndex(
     (line, index) => errorLine.test(line) || (/^[\w.]+: /.test(line) && isFrame(lines[index + 1]))
   )
-  // An error right below the frames belongs to a traceback. Any other shows that the program outlived the traceback.
+  // An error line right below the frames of a Python traceback is part of that traceback. A later error line shows that
+  // the program survived the traceback, so that later error is reported.
   const above = lines.slice(0, error).findLast((line) => !line.startsWith(" ")) ?? ""
   const start =
     traceback > error || (traceback !== -1 && /^(?:Traceback|Exception ignored) /.test(above)) ? traceback : error

@@ -1,6 +1,6 @@
 /**
- * Why an operation did not succeed. Code that depends on that asks here, and never looks at the operation's `reason`,
- * which may be any text that a node has put into an error.
+ * Why an operation did not succeed. Other modules must use `causeOf`, and never inspect the operation's `reason`, which
+ * may be any text that a node has put into an error.
  */
 import { left, type Operation, type OperationCause } from "./History.ts"
 
@@ -18,7 +18,9 @@ export const timedOut = "no answer in time"
 /** The reasons that clients give for a reply of the wrong type, or with the wrong fields. */
 const malformedReply = /^(answered with |\w+_ok: )/
 
-/** Histories of Jepsen, of earlier versions and of users' own calls may have a reason alone. */
+/**
+ * Infers the cause from the `reason`. Operations from Jepsen, older versions or users' workloads may lack a `cause`.
+ */
 const inferCause = (reason: string): OperationCause => {
   if (reason === timedOut) return "timeout"
   if (reason === left) return "client-crash"

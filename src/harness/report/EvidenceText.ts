@@ -7,7 +7,7 @@ import type { Evidence } from "./evidence/Evidence.ts"
 import type { EvidenceStep } from "./evidence/Steps.ts"
 import * as Terminal from "./Terminal.ts"
 
-/** The widest column of senders and receivers. Longer names push their own line only. */
+/** The maximum width of the column `sender → receiver`. Longer names shift only the text of their own line. */
 const maxRouteChars = 16
 
 const routeOf = (step: EvidenceStep): string => (step._tag === "Message" ? `${step.src} → ${step.dest}` : "")

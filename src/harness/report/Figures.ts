@@ -20,7 +20,10 @@ export interface RequestCounts {
   readonly successRate: number
 }
 
-/** Unlike the verdict's `ops` and `availability`, which are Maelstrom's, this leaves out the clients that left. */
+/**
+ * Counts the requests of a run. The verdict's `ops` and `availability` follow Maelstrom, which counts a client that
+ * crashes on purpose as a failed request. This function does not count such crashes.
+ */
 export const countRequests = ({ operations }: History): RequestCounts => {
   const count = operations.filter(isRequest).length
   return { count, successRate: count === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / count }

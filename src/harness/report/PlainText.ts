@@ -7,7 +7,10 @@ import { withoutColours } from "../history/Crashes.ts"
 // oxlint-disable-next-line no-control-regex -- these are what it has to find
 const invisible = /[\0-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g
 
-/** Replaces control characters with their JSON escapes, so that a terminal or browser shows them instead of obeying. */
+/**
+ * Replaces control characters with their JSON escapes, so that a terminal or browser shows them instead of interpreting
+ * them.
+ */
 export const printable = (text: string): string =>
   text.replaceAll(invisible, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
 
@@ -35,8 +38,8 @@ const isPlace = (line = ""): boolean => /^\s+at /.test(line)
 const isStackFrame = (line = "", next?: string): boolean => isPlace(line) || (/^ +\d+: /.test(line) && isPlace(next))
 
 /**
- * The end of a node's log, without colours. Of a long line it keeps mostly the end. Of a stack trace it keeps the top
- * frames, because the rest would push out the error above them.
+ * The end of a node's log, without colours. A long line is cut, keeping mostly its end. A stack trace is cut to its top
+ * frames, so that the error message above it still fits.
  */
 export const logTail = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
   const plain = lines.map(withoutColours)

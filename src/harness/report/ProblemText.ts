@@ -30,7 +30,7 @@ export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => 
   ...(history.overload === undefined ? [] : [history.overload])
 ]
 
-/** The problems that are not anomalies. Those are shown with their evidence instead. */
+/** The problems that are not anomalies. Anomalies are shown with their evidence instead. */
 export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): ReadonlyArray<string> => {
   const prefixes = [...new Set(anomalies.map(({ name }) => `${name}: `))]
   return problems.filter((problem) => !prefixes.some((prefix) => problem.startsWith(prefix)))
@@ -40,7 +40,7 @@ export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): Reado
 export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boolean =>
   anomalies.some(({ name }) => name === kind)
 
-/** Whether evidence has more than the sentence of its finding, which is among the problems already. */
+/** Whether evidence adds anything to the sentence of its finding, which the list of problems already shows. */
 export const isWorthShowing = (judgement: Judgement, { finding, notes, requests, steps }: Evidence.Evidence): boolean =>
   isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
 

@@ -23,10 +23,7 @@ export interface Attribution {
 /** Events of one node this close together count as one burst: a real process takes a moment to respond. */
 const burstMs = 5
 
-/**
- * How many tasks of a node are told apart. In a storm, every message is one, and each would be compared with all
- * others.
- */
+/** The limit on a node's pending tasks. In a message storm every message is a task, and matching would be quadratic. */
 const maxPending = 100
 
 /** The handling of one incoming message. */
@@ -35,8 +32,8 @@ interface Task {
   /** When it last received or sent a message. */
   activeAt: number
   /**
-   * The calls that it made since it last received a message: the first of each kind, and the latest. It is ready if
-   * there are none.
+   * The calls that the task made since it last received a message: the first for each destination and type, and the
+   * latest call. The task is ready if this list is empty.
    */
   calls: Array<Transmission>
   /** The `key` of its latest call, or else of its request. */

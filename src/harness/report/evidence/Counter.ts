@@ -62,7 +62,7 @@ const updatesOfSum = (found: Case, additions: ReadonlyArray<Addition>): Readonly
     .flat()
 }
 
-/** Whether the keys that hold the sum add up to a possible one in the end. */
+/** Whether the final values of the keys that hold the sum add up to a sum that the additions allow. */
 const isStoredRight = (found: Case, additions: ReadonlyArray<Addition>, updates: ReadonlyArray<Update>): boolean => {
   const locations = new Set(updates.map(({ location }) => location))
   const last = new Map<string, Access>()

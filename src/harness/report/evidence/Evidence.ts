@@ -99,7 +99,10 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence 
 /** How many kinds of finding get evidence. */
 const maxKinds = 8
 
-/** Drops the findings that repeat an earlier one: a lost value is also missing, and a wrong sum often differs too. */
+/**
+ * Drops the findings that repeat an earlier one: a lost value is also missing, and reads with a wrong sum often also
+ * differ from each other.
+ */
 const withoutRepeats = (findings: ReadonlyArray<Finding.Finding>): ReadonlyArray<Finding.Finding> => {
   const lost = new Set(findings.flatMap(({ kind, value }) => (kind === "lost" ? [JSON.stringify(value)] : [])))
   const hasWrongSum = findings.some(({ kind }) => kind === "wrong-sum")

@@ -1,5 +1,5 @@
 /**
- * What the nodes themselves say about a failed run.
+ * Evidence from the nodes' logs.
  */
 import * as Arr from "effect/Array"
 import { abbreviate } from "../../../node/text/Words.ts"
@@ -9,8 +9,8 @@ import type { Case } from "./Case.ts"
 const maxNotes = 3
 
 /**
- * Notes the crashes in the logs, that of the finding's node first. A node whose thread has died seldom fails in any
- * other way.
+ * Notes the crashes in the nodes' logs, starting with the node of the finding. A crashed thread is usually the cause of
+ * the failure, even if its process kept running.
  */
 export const noteCrashes = ({ finding: { event }, notes, run }: Case): void => {
   const crashes = Object.entries(run.history.crashes ?? {}).toSorted(

@@ -1,5 +1,5 @@
 /**
- * Small questions about one message of a history.
+ * Helpers that compare and describe single messages of a history.
  */
 import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"

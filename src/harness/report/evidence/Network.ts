@@ -45,7 +45,7 @@ export const describeRepeat = (found: Case, { again, first }: Repeat, label: str
   return `${nameOf(first)} for ${label} arrived twice, at ${ms(endedAt(first))} and at ${ms(endedAt(again))}: ${cause}`
 }
 
-/** The messages of an operation that were dropped, and of whose type none got through on that link. */
+/** The first dropped message of an operation for each link and type, if no retry of that type got through. */
 export const dropsOf = (found: Case, operation: Operation): ReadonlyArray<Transmission> =>
   Object.values(Arr.groupBy(found.messagesOf(operation), ({ dest, src, type }) => `${src} ${dest} ${type}`)).flatMap(
     (same) => (same.every(({ fate }) => fate._tag === "Dropped") ? [same[0]] : [])
@@ -80,11 +80,11 @@ export const noteDrops = (found: Case): void => {
     found.notes.push(describeDrop(found, drop, found.cite(operation)))
 }
 
-/** Whether the network had ceased to read a node by then. Its messages do not show what it wrote since. */
+/** Whether the network was ignoring a node's output at this time. The history lacks what the node wrote since. */
 const wasIgnored = ({ run }: Case, node: NodeId, at: number): boolean =>
   (run.history.silences ?? []).some((silence) => silence.node === node && silence.at <= at)
 
-/** Notes the first node that was no longer read. Whatever fails after that most likely follows from it. */
+/** Notes the first node whose output was ignored because it used an unknown name. That likely caused later failures. */
 export const noteIgnoredNode = ({ notes, run: { history } }: Case): void => {
   const [first] = history.silences ?? []
   if (first !== undefined) notes.push(formatSilence(history.operations, first))
@@ -133,8 +133,8 @@ const writesValue = ({ request }: Operation, read: Operation, value: string): bo
 }
 
 /**
- * Looks for a replayed write behind a value that a register should not have had: an update, within the proof or not,
- * whose message arrived a second time during the proof. Returns whether it found one.
+ * Checks whether a write that was applied twice explains a register's wrong value. It looks for any update with that
+ * value whose message arrived a second time during the finding's operations. Returns whether it found such an update.
  */
 export const noteReplayedWrite = (found: Case): boolean => {
   const { finding, operations, run } = found

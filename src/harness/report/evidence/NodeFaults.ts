@@ -33,7 +33,7 @@ export const firstCrash = (
     .filter(({ from }) => since <= from && from <= until)
     .toSorted((a, b) => a.from - b.from)[0]
 
-/** Notes the first crash of a node between its part in one operation of the finding and the end of the last. */
+/** Notes the first node that took part in an operation of the finding, and crashed before the last operation ended. */
 export const noteCrash = (found: Case): void => {
   const until = Math.max(...found.operations.map(({ completed }) => completed))
   for (const operation of found.operations.toSorted((a, b) => a.invoked - b.invoked)) {

@@ -15,7 +15,7 @@ const formatValue = (found: Case, { value }: Access): string =>
 export const noteStaleReads = (found: Case): void => {
   const stale = found.operations.flatMap((operation) => {
     const accesses = found.accessesOf(operation)
-    // A compare-and-set that succeeds later has checked what was read.
+    // A stale read is harmless if a later compare-and-set of the same key succeeded, because that checked the value.
     const lastCas = new Map(
       accesses.flatMap(({ location, request }, index) => (request.type === "cas" ? [[location, index]] : []))
     )

@@ -21,8 +21,8 @@ const maxDepth = 8
 const headerFields = new Set(["type", "msg_id", "in_reply_to"])
 
 /**
- * Calls `visit` with every part of a message's body and its field path. Integer keys count as parts: Go's sets have
- * them.
+ * Calls `visit` with every part of a message's body and its field path. An integer key of an object is visited too,
+ * because Go programs often encode a set as the keys of a map.
  */
 const walk = (message: Transmission, visit: (part: unknown, path: string) => void): void => {
   const descend = (part: unknown, path: string, depth: number): void => {
@@ -81,8 +81,8 @@ interface Flow {
   /** The first message that brought it to each server. */
   readonly deliveries: ReadonlyMap<NodeId, Transmission>
   /**
-   * The messages with it that were dropped on the way to a server that lacked it, or had not reached it by its last
-   * read.
+   * The messages with the value that were sent to a server that lacked it, but were dropped, or had not arrived by that
+   * server's last read.
    */
   readonly drops: ReadonlyArray<Transmission>
 }
@@ -162,7 +162,7 @@ const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { 
     )
   }
   if (attempts.length > maxNodes) found.notes.push(`likewise ${number(attempts.length - maxNodes)} more nodes`)
-  // The messages do not show what a node wrote after it was silenced.
+  // The messages do not show what a node wrote after the network began to ignore its output.
   if ((found.run.history.silences ?? []).length > 0) return
   const ignored = nodes.filter((node) => !byNode.has(node))
   if (deliveries.size + drops.length === 0 && nodes.length > 0)

@@ -59,7 +59,7 @@ const faultSteps = (period: FaultPeriod): ReadonlyArray<FaultStep> => {
   ]
 }
 
-/** A message that took this long gets a remark, because it is listed at its arrival. */
+/** Messages are listed by time of arrival. If a message took at least this long, a remark says when it was sent. */
 const slowMs = 250
 
 const messageStep = (found: Case, message: Transmission, focus: Excerpt.Focus): MessageStep => {
@@ -67,7 +67,7 @@ const messageStep = (found: Case, message: Transmission, focus: Excerpt.Focus): 
   const at = endedAt(message)
   const operation = found.run.attribution().operationOf(message)
   const index = operation === undefined ? -1 : found.operations.indexOf(operation)
-  // Ids are noise, unless a client has rejected or missed a reply, or the node has failed.
+  // Show `msg_id` and `in_reply_to` only where they may matter: a client rejected or missed a reply, or a node failed.
   const isRejected = operation !== undefined && operation.ending !== "ok" && causeOf(operation) !== "error"
   const showsIds = found.finding.event !== undefined || (isRejected && [src, dest].includes(operation.client))
   const omitted = [...(type === "" ? [] : ["type"]), ...(showsIds ? [] : ["msg_id", "in_reply_to"])]

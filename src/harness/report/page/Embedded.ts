@@ -1,5 +1,5 @@
 /**
- * Embeds data in a page as gzipped JSON in base64, which cannot close the element that holds it.
+ * Embeds data in a page as gzipped JSON in base64, which cannot contain a `</script>` that would end its element.
  */
 import * as Zlib from "node:zlib"
 

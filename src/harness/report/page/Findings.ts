@@ -19,7 +19,7 @@ const list = (className: string, items: ReadonlyArray<string>): string =>
 const quote = (title: string, lines: ReadonlyArray<string>): string =>
   lines.length === 0 ? "" : `<p>${escape(title)}</p><pre>${escape(lines.join("\n"))}</pre>`
 
-/** What the node itself says about a finding: the stack of a defect, or the end of its log. */
+/** Quotes the node's own output for a finding: the stack of a defect, or the end of its log. */
 const testimony = ({ verdict: { defects, logs = {} } }: PageData, { finding, operations }: Evidence): string => {
   const { event } = finding
   const defect = defects.find(({ at, node }) => nameOf(finding) === "defect" && node === event?.node && at === event.at)

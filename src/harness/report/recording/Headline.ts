@@ -128,7 +128,7 @@ const describeAvailability = ({ history }: Report.Report): string => {
   return `${number(operations.length - failed.length)} of ${requests} succeeded; ${list(causes)}.`
 }
 
-/** Says at its first reference that `#1` is a request. */
+/** Inserts the word "request" before the first reference such as `#1`, so that a headline can be read alone. */
 export const introduce = (text: string): string =>
   shortenSentence(text).replace(
     /(?<!\S)#\d+( and #)?/,

@@ -87,18 +87,18 @@ const suspectsOf = (
   }))
 }
 
-/** The index of the operation to open on. An update is more telling than the read that exposes it. */
+/** The index of the operation that the viewer selects at first. It prefers an update to the read that exposes it. */
 const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cited }: Evidence): number => {
   const operation = cited.findLast(({ isQuery }) => !isQuery) ?? cited[0]
   return operation === undefined ? -1 : operations.indexOf(operation)
 }
 
-/** Builds the recording of a run, which opens on the first failure in the evidence. */
+/** Builds the recording of a run. The viewer will at first select the first failure in the evidence. */
 export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> = []): Recording => {
   const { history, verdict } = report
   const { lastRequestsAt, nodes, transmissions } = history
   const cited = new Set(evidence.flatMap((one) => one.operations))
-  // A client that leaves would be drawn like a request that failed.
+  // Omit the operations in which a client crashes on purpose. They would be drawn like requests that failed.
   const operations = history.operations.filter((one) => isRequest(one) || cited.has(one))
   const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
   const isBroadcast = Report.isBroadcast(report)
@@ -165,7 +165,7 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
     end: faults.reduce((latest, { to }) => Math.max(latest, to), 0)
   })
   const isReadable = isBroadcast && explainsReads(recording, reads)
-  // The quiet time before the final reads would only squeeze the values of a run that passed.
+  // If the run passed, end the timeline before the quiet period, which would only take up space.
   const shown =
     isReadable && verdict.valid === true && verdict.complete ? operations.filter(({ final }) => !final) : operations
   const ends = [

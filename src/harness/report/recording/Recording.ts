@@ -86,7 +86,7 @@ interface Common {
   /** The names of the nodes, and then those of services and clients. */
   readonly names: ReadonlyArray<string>
   readonly nodeCount: number
-  /** How many services were sent a message. The others have no name here. */
+  /** How many services were sent a message. Only those services are in `names`. */
   readonly serviceCount: number
   /** The types of messages and requests. */
   readonly types: ReadonlyArray<string>

@@ -67,7 +67,7 @@ export const layout = (tools?: HTMLElement) => {
   )
   const details = [html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram), traceSection]
   const title = html("h2", {}, "The cluster at one moment")
-  // Above the diagram, the buttons are in view however large it is.
+  // With tools, the buttons go above the diagram, so that they stay in view however large the diagram is.
   const clusterSection =
     tools === undefined
       ? html("section", {}, title, cluster.caption, now, cluster.diagram, controls, keys)

@@ -99,7 +99,7 @@ export const ofValue = (recording: Recording, value: number): Scene => {
   }
 }
 
-/** More arrows than this at full strength would hide each other. */
+/** If a range has more messages than this, their arrows are drawn faint, so that they do not hide each other. */
 const maxArrows = 400
 
 /** The scene of all messages in a time range. */

@@ -54,7 +54,7 @@ const laggingNodes = (recording: Recording) =>
 /** The timeline, with its update function and hit tests. */
 export interface TimelineDiagram {
   readonly diagram: SVGSVGElement
-  /** How many nodes have a lag bar, and how many lagged. The bars are limited by the room. */
+  /** How many nodes have a lag bar, and how many lagged. At most `maxRows` nodes get a bar. */
   readonly bars: number
   readonly lacking: number
   /** Whether some value never reached every node, or some operation timed out. */

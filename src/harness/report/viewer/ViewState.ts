@@ -120,10 +120,10 @@ export const carryOver = (recording: Recording, { dot, range, speed }: ViewState
   return range === undefined ? carried : selectRange(recording, carried, ...range)
 }
 
-/** How long a fold takes to play, as a multiple of a message's latency. */
+/** How long a fold (a collapsed idle interval) takes to play, as a multiple of a message's latency. */
 const foldUnits = 0.5
 
-/** The playback axis, on which 1 is the latency of a message. */
+/** The time axis for playback. Its unit is the median latency of a message. */
 export const playbackAxis = ({ segments, unit }: Scene.Scene) => axis(segments, 1 / unit, foldUnits)
 
 /** Pauses at a time. */

@@ -1,7 +1,8 @@
 /**
  * The viewer of a run: three diagrams (timeline, space-time diagram, cluster) and their mouse and keyboard handlers.
  *
- * It redraws whenever it is given new columns, and does not know where they come from.
+ * It redraws whenever it is given a new recording in columnar form, which may come from an HTML report or from the
+ * playground.
  */
 import { type Columns, type Recording, unpack } from "../recording/Recording.ts"
 import { formatTrace } from "../recording/ValueTrace.ts"
@@ -239,7 +240,7 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     const isIn = (selector: string): boolean => target instanceof Element && target.closest(selector) !== null
     const isHere = target === document.body || (target instanceof Node && container.contains(target))
     if (!isHere || altKey || ctrlKey || metaKey) return
-    // The scrubber has no use for the space key.
+    // The time slider does not use the space key, so space still toggles playback while the slider has the focus.
     if (isIn("input, select") && !(key === " " && isIn("[type=range]"))) return
     const act = {
       ArrowLeft: () =>
