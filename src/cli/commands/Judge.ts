@@ -88,7 +88,10 @@ const chooseModels = Effect.fnUntraced(function* (
   })
 })
 
-/** Where a history does not record nodes, clients stand in for them. Only those that make final requests count. */
+/**
+ * Builds a history from saved operations. If they do not name their nodes, each client that makes a final request is
+ * treated as a node.
+ */
 const toHistory = ({ operations, run }: Operations.Loaded): History => ({
   nodes: [...new Set(operations.flatMap(({ client, final, node }) => (final || node !== client ? [node] : [])))],
   operations,
@@ -100,7 +103,10 @@ const toHistory = ({ operations, run }: Operations.Loaded): History => ({
   lastRequestsAt: 0
 })
 
-/** Runs the workload's checker. Without any node, it would find the final reads complete. */
+/**
+ * Runs the workload's checker. A history with no nodes and no final reads would pass as complete, so this marks it as
+ * incomplete.
+ */
 const check = (loaded: Operations.Loaded, history: History, consistencyModels: ReadonlyArray<Models.Name>) => {
   const judgement = loaded.check({ consistencyModels }, history)
   if (!loaded.hasFinalRead || history.nodes.length > 0) return judgement
@@ -115,7 +121,10 @@ const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<str
   return [...Verdict.troubles(history, availability), ...(defectCount === 0 ? [] : [defects])]
 }
 
-/** The kinds of the findings that fail the history. A folder gets those that its run had, as far as it records them. */
+/**
+ * The kinds of the findings that fail the history. For a run folder, they include the run's recorded defects, node
+ * failures and availability.
+ */
 const signatureOf = (history: History, judgement: Verdict.Judgement, run: Run | undefined): ReadonlyArray<string> => {
   if (run === undefined) return Diagnosis.signatureOf(Diagnosis.ofChecker(history, judgement))
   const withDefects = { ...history, defects: run.defects }
@@ -156,7 +165,8 @@ export const judge = Command.make(
     const models = yield* chooseModels(consistencyModels, loaded)
     const history = toHistory(loaded)
     const judgement = check(loaded, history, models)
-    // These problems fail only a run. A history by itself may be an excerpt, or written by hand.
+    // These problems make only a run folder invalid. For a bare history they are warnings, because it may be an
+    // excerpt, or written by hand.
     const found = findTroubles(history, run)
     const troubles = run === undefined ? [] : found
     const notes = run === undefined ? found.map((trouble) => `this would fail a run: ${trouble}`) : []

@@ -60,7 +60,10 @@ const checkFaults = (nemesis: ReadonlyArray<Faults.Kind>, hasBin: boolean) => {
     : refuse(`--nemesis: ${other} is not a fault ${hasBin ? "with" : "without"} --bin; those are ${kinds.join(", ")}`)
 }
 
-/** Fails if a flag of the simulated nodes was given. Their variables are allowed, because a program inherits them. */
+/**
+ * Fails if a flag of the simulated nodes was given. The corresponding environment variables are allowed, because a
+ * program inherits them.
+ */
 const refuseNodeFlags = Effect.fnUntraced(function* ({ peers, profile, settings }: Node.Options) {
   const withoutFlags: Readonly<Record<string, unknown>> = {
     ...(yield* SimulatedSubject.nodeDefaults),
@@ -70,7 +73,7 @@ const refuseNodeFlags = Effect.fnUntraced(function* ({ peers, profile, settings 
   if (given !== undefined) return yield* refuse(`--${flagOf(given[0])}: works only without --bin`)
 })
 
-/** The flags that only a program has. */
+/** The flags that work only with `--bin`. */
 const programFlags = [
   "real_time",
   "lockstep",
@@ -104,7 +107,7 @@ const checkFlags = Effect.fnUntraced(function* (given: ParsedFlags) {
   yield* refuseNodeFlags(given.node)
 })
 
-/** The flags that fix a number, which runs would otherwise draw. */
+/** The numeric flags that fix a setting for all runs. */
 const numberFlags = [
   "node_count",
   "rate",
@@ -116,7 +119,7 @@ const numberFlags = [
   "availability"
 ] as const
 
-/** The scenarios that the flags leave to draw from. */
+/** The space of scenarios that the search chooses from, given the settings that the flags fix. */
 const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
   const { latency_dist, nemesis, publish, seed, service_faults, topology } = given
   const clients = given.concurrency === undefined ? undefined : TestFlags.parseConcurrency(given.concurrency)
@@ -135,13 +138,14 @@ const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
 const drawScript = ({ bin, workload }: ParsedFlags, space: Swarm.Space<Faults.Kind>, index: number) => {
   const scenario = Swarm.draw(space, index)
   if (bin === undefined || !Swarm.usesTestDefaults(index)) return Script.fromScenario(workload, scenario)
-  // Like `test`, its run demands that each type of request succeeds, unless it is cut short or chance would decide.
+  // As in `test`, each type of request must succeed at least once. That is waived if the run was shortened, or has so
+  // few requests that correct nodes could fail by chance.
   const isCut = scenario.time_limit < (space.fixed.time_limit ?? TestFlags.defaultTimeLimitMs)
   const allow_inconclusive = isCut || Swarm.hasFewRequests(scenario)
   return Script.fromScenario(workload, { ...scenario, allow_inconclusive })
 }
 
-/** What one search of a subject needs beside the flags. */
+/** The options of one stage of a search. A search has a second stage if it falls back from virtual to real time. */
 interface Stage extends Pick<Searches.Options, "from" | "onProgress"> {
   readonly space: Swarm.Space<Faults.Kind>
   readonly defaultJobs: number
@@ -178,7 +182,8 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
     nemesis,
     printTally
   })
-  // What made a search switch to real time has not been judged until a run ends there.
+  // At least one run must end in this stage. After a fallback to real time, the earlier runs are not enough: they did
+  // not test the behaviour that virtual time could not run.
   if (tally.runs === (stage.from?.tally.runs ?? 0)) {
     const time = stage.from === undefined ? "" : " in real time"
     return yield* new Process.NoResult({ message: `the budget was spent before the first run${time} ended` })
@@ -195,7 +200,7 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
   }
 })
 
-/** The line that says why a search is in real time, and what would get it virtual time. */
+/** The line that says why a search is in real time, and what to change to use virtual time. */
 const explainRealTime = ({ advice, reason, subject }: Unsupported, { lockstep, nemesis }: ParsedFlags): string =>
   [
     `${subject} ${reason}, so the search is in real time${nemesis.includes("clock") ? ", without the fault clock" : ""}.`,

@@ -41,7 +41,7 @@ const flags = {
 
 type ParsedFlags = Command.Command.Config.Infer<typeof flags>
 
-/** The flags that are settings of a scenario as they are. */
+/** The flags whose values are copied unchanged into the scenario. */
 const scenarioFlags = [
   "time_limit",
   "rate",
@@ -155,8 +155,8 @@ const perform = Effect.fnUntraced(function* (
   const tap = NetLog.make({ showsSends: given.log_net_send, showsDeliveries: given.log_net_recv })
   const { assess, history } = yield* Program.runUnchecked(program, job, { log: logs.log, progress, tap })
   const divergence = job.isRepeated ? yield* Program.findDivergence(program, job, history) : undefined
-  // No listener runs while a history is judged. The nodes have ended, so all that a signal's default action can cost is
-  // the summary of earlier runs, and the removal of unfinished files.
+  // Judging blocks the event loop, so a signal handler could not run. Let a signal kill the process instead. The nodes
+  // have already ended, so at worst the summary of earlier runs is missing, and unfinished files stay behind.
   const isLong = history.transmissions.length > maxQuicklyJudged
   const report = yield* killableIf(isLong || given.runs === 1, Effect.sync(assess))
   const done = yield* killableIf(isLong, Job.finish(report, { ...job, hasScript: true }, { evidence: true }))

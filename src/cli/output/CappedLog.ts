@@ -1,9 +1,11 @@
 /**
- * A log of limited size. Of a longer one it keeps the beginning and the end, with a line between them that says so.
+ * A log of limited size. If the log is too long, its middle is replaced by a line that says how much was cut.
  */
 import * as Words from "../../node/text/Words.ts"
 
-/** The share of the limit that is left for the end. That is held in memory until the log is closed. */
+/**
+ * The share of the size limit that is reserved for the log's tail. The tail stays in memory until the log is closed.
+ */
 const tailShare = 0.1
 
 const lineFeed = 0x0a
@@ -33,7 +35,7 @@ export class CappedLog {
     if (this.#heldBytes > 2 * this.#tailBytes) this.#trim()
   }
 
-  /** Writes the end. */
+  /** Writes the buffered tail of the log. */
   close(): void {
     const tail = this.#trim()
     if (this.#size <= this.#headBytes + tail.length) return this.#write(tail)

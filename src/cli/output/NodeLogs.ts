@@ -62,7 +62,7 @@ const makePrinter = () => {
       rests.set(node, rest)
       print(node, lines)
     }),
-    // A node's last words may lack their line feed.
+    // Flush each node's last line, which may lack its line feed.
     () => Effect.sync(() => rests.forEach((rest, node) => print(node, Lines.end(rest))))
   )
 }

@@ -18,8 +18,8 @@ const bytesPer = { node: 60_000, request: 1000, message: 350, valueAtNode: 15 }
 type Forwarding = Pick<Settings.SettingsShape, "fanout" | "meeting_ms">
 
 /**
- * The number of messages that forward one value: half the node count, or fewer if the next meeting comes first.
- * Meetings are not counted, because they batch many values.
+ * The number of messages that forward one value: half the node count, or fewer if the next meeting (gossip round) comes
+ * first. Meetings are not counted, because they batch many values.
  */
 const forwardsPerValue = ({ fanout, meeting_ms }: Forwarding, nodes: number, latency: number): number => {
   if (fanout === 0) return 0

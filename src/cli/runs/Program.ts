@@ -25,7 +25,7 @@ import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as Bin from "../input/Bin.ts"
 import * as Process from "../Process.ts"
 
-/** A program, and the time in which it runs. */
+/** A program, and whether it runs in real or in virtual time. */
 export interface Program {
   /** Its path, as the user gave it. */
   readonly bin: string
@@ -37,7 +37,7 @@ export interface Program {
   readonly speaksLockstep: boolean
 }
 
-/** The program in real time. Fails if `bin` is meant as a shell command, or is source code. */
+/** Resolves `bin` to a program that runs in real time. Fails if `bin` looks like a shell command or source code. */
 export const locate = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
   const advice = (yield* Bin.adviseOnCommand(bin, args)) ?? (yield* Bin.adviseOnSource(bin))
   if (advice !== undefined) return yield* new Process.NoResult({ message: advice })
@@ -57,7 +57,7 @@ export const checkForRealTime = Effect.fnUntraced(function* ({ bin }: Program) {
   if (advice !== undefined) return yield* new Process.NoResult({ message: advice })
 })
 
-/** The same program in virtual time, until the scope closes. Fails if virtual time cannot run it. */
+/** Prepares a program to run in virtual time until the scope closes. Fails if virtual time does not support it. */
 export const inVirtualTime = (program: Program, speaksLockstep: boolean) =>
   Effect.map(Launcher.make({ ...program, speaksLockstep }), (launch): Program => ({
     ...program,
@@ -76,7 +76,7 @@ export const formatCommand = (
   return args.length === 0 ? line : `${line} -- ${args.map(quote).join(" ")}`
 }
 
-/** Maelstrom has a quiet period only before final requests. */
+/** The quiet period of a workload. As in Maelstrom, it is 0 if the workload has no final requests. */
 export const quietMs = (workload: Workloads.Name): number =>
   Workloads.workloads[workload]((make) => make().asksLast === true) ? Scenario.defaults.quiet : 0
 
@@ -93,7 +93,7 @@ export const runOf = (script: Script, workload: Workloads.Name, options: Workloa
   return { workload, options, scenario, nodes: script.nodes, clients: clientCount(scenario) }
 }
 
-/** Who watches a run. Default: nobody. */
+/** Optional callbacks for the logs, progress and messages of a run. */
 export interface Observers extends Partial<Pick<ProcessRun.Options<never>, "log" | "progress" | "tap">> {
   /** For real time: tells how busy the machine is. Default: it is watched for this run alone. */
   readonly machine?: Machine.Machine
@@ -144,7 +144,7 @@ export const runUnchecked = (program: Program, spec: Run, observers: Observers) 
         history,
         assess: () => {
           const report = Report.assessBroadcast(spec.scenario, broadcast, history)
-          // Nodes may gossip values in message formats of their own.
+          // Values cannot be traced if the nodes gossip in a format of their own. The report then omits propagation.
           return spec.nodes.length === 1 || record(report).isReadable
             ? report
             : Report.assess(spec.scenario, broadcast, history)

@@ -1,5 +1,5 @@
 /**
- * A program as the subject of a search. Its processes do the work, so this thread drives all runs.
+ * An executable as the subject of a search. The nodes run in their own processes, so no worker threads are needed.
  */
 import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
@@ -32,9 +32,9 @@ interface Logged {
 /** How much of the logs of a run is kept in memory. */
 const maxLogBytes = 5_000_000
 
-/** How many tries see a failure with a probability of 99 %, given how often it has repeated. */
+/** How many tries it takes to see a failure with a probability of 99 %, if it occurred in `failed` out of `of` runs. */
 const triesFor = ({ failed, of }: Shrunk["repeats"] = { failed: 2, of: 10 }): number =>
-  // One more run than was made counts as a pass, because ten failures in a row are no proof.
+  // Assume one extra run that passed, because even ten failures in ten runs do not prove that every run fails.
   Math.ceil(Math.log(0.01) / Math.log(1 - failed / (of + 1)))
 
 /** Makes the subject. */
@@ -43,7 +43,7 @@ export const make = (
   { options, workload }: Pick<Program.Run, "options" | "workload">
 ): Subject<Folder.NotWritten, FileSystem.FileSystem | Path.Path> => {
   const runOf = (script: Script) => Program.runOf(script, workload, options)
-  /** The failing runs in real time, by their scripts. Another run for the files might pass. */
+  /** The failed runs in real time, by script. They are kept for the output files, because a replay might pass. */
   const failed = new WeakMap<Script, Logged>()
 
   /** Runs a script, and lets `monitor` judge it while it is in progress. */
@@ -113,7 +113,7 @@ export const make = (
     runChallenge: Effect.fnUntraced(function* (challenge) {
       const { consistencyModels } = challenge
       const script = Challenges.toScript(challenge, Program.quietMs(workload))
-      // No option of the search applies: those of the workload are the challenge's too.
+      // The challenge's run uses none of the user's flags, not even the options of the workload.
       const report = yield* Program.run(
         program,
         Program.runOf(script, workload, consistencyModels ? { consistencyModels } : {})

@@ -70,7 +70,10 @@ export const formatLine = (
   ].join("")
 }
 
-/** Keeps a line up to date on standard error until the scope closes, if that is a terminal. Returns what erases it. */
+/**
+ * Keeps a line up to date on standard error until the scope closes, if that is a terminal. The returned effect `clear`
+ * erases the line.
+ */
 const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
   const { stderr, stderrIsTerminal } = yield* Stdio.Stdio
   const isShown = yield* stderrIsTerminal
@@ -84,7 +87,7 @@ const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
   return { clear }
 })
 
-/** A log file gets a line this often. */
+/** The interval between progress lines if standard error is not a terminal. */
 const logIntervalMs = 15_000
 
 /** Like {@link showLine}, but if standard error is not a terminal, prints the line now and then, as a sign of life. */

@@ -22,7 +22,7 @@ import type { Options, Subject, Workers } from "./search/Subject.ts"
 
 export type { Options, Subject, Workers } from "./search/Subject.ts"
 
-/** The default limit on the time of a search, and on that of a shrink. */
+/** The default time limit for searching. Shrinking has a separate limit of the same length. */
 export const defaultBudgetMs = 120_000
 
 const formatProgress = (phase: Phase, { found, state }: Result, elapsedMs: number): string => {
@@ -36,7 +36,7 @@ const formatProgress = (phase: Phase, { found, state }: Result, elapsedMs: numbe
   )
 }
 
-/** Makes the runs that follow the search. One that virtual time cannot make shows nothing. */
+/** Makes the runs for explaining and shrinking. A run that virtual time does not support counts as inconclusive. */
 const runnerOf = <E, R>({ guard, trial }: Workers<E, R>): Conditions.Runner<E | Unsupported, R> => ({
   isRealTime: guard !== undefined,
   trial: (script) =>
@@ -65,7 +65,7 @@ const investigate = Effect.fnUntraced(function* <E, R>(
   observer.update("explaining", result)
   if (found === undefined) return yield* Explaining.explainUnconfirmed(context, result)
   const timeMs = shrinkMs + Math.max(0, Math.min(shrinkMs / 2, yield* remainingMs))
-  // This comes first, so that it is known even if shrinking is interrupted.
+  // Find the cause before shrinking, so that it can be reported even if shrinking is interrupted.
   const cause = yield* Explaining.findCause(context, found)
   if (hasDiverged || !found.failure.hasRun) {
     const ending = hasDiverged ? "not-deterministic" : "cannot-run"
@@ -88,7 +88,7 @@ const investigate = Effect.fnUntraced(function* <E, R>(
   return yield* Explaining.explainShrunk(context, shrunk, cause)
 })
 
-/** Searches. Fails after printing the run that went wrong if there is one, and otherwise returns what was tried. */
+/** Runs a search. If a run has a failure, prints that run and fails. Otherwise returns the tally of the runs. */
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
   const { budget, from = Exploration.initial, jobs, searchJobs = jobs } = options
   const startedAt = yield* Clock.currentTimeMillis
@@ -134,7 +134,7 @@ export const shrinkFirstFailure = <E, R>(
     budget: { runs, timeMs: Infinity },
     shrinkMs: defaultBudgetMs
   }).pipe(
-    // The caller makes the runs again, and reports this.
+    // Ignore this error here. The caller then makes the same runs without shrinking, and reports the error.
     Effect.catchIf(
       (error) => error instanceof Unsupported,
       () => Effect.void

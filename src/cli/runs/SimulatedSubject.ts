@@ -18,7 +18,7 @@ import type { Subject } from "./Searches.ts"
 /** The node options without any flag or environment variable. */
 export const builtInNodeDefaults: Readonly<Record<string, unknown>> = { profile: "default", peers: "all" }
 
-/** The node options without flags in this environment, whose variables may override the defaults. */
+/** The node options that apply if no flag is given: the defaults, unless environment variables override them. */
 export const nodeDefaults = Config.all({ profile: Node.config.profile, peers: Node.config.peers }).pipe(
   Effect.orElseSucceed((): typeof builtInNodeDefaults => ({}))
 )

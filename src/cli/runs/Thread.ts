@@ -28,7 +28,7 @@ export interface Tried {
   readonly outcome: Outcome
 }
 
-/** A job for a worker: a run to report on, or one of a search. */
+/** A job for a worker. With `isTrial`, the run belongs to a search, and returns an outcome instead of a report. */
 export interface Request {
   readonly job: Job.Job
   readonly isTrial: boolean

@@ -19,13 +19,14 @@ export interface Context<E, R> extends Pick<Options, "conditions" | "shrinkMs"> 
 
 const noTimeForConditions = "Time ran out while trying the run under other conditions. Raise --budget for that."
 
-/** Finds the condition that a failure needs. With `shrunk`, it must be one that this script still has. */
+/** Finds the condition that a failure needs. If `shrunk` is given, that script must still have the condition. */
 export const findCause = <E, R>(
   { conditions, observer, runner, shrinkMs }: Context<E, R>,
   { failure, index }: FailedRun,
   shrunk?: Script
 ): Effect.Effect<Conditions.Cause | undefined, E, R> =>
-  // Of the nodes that do not start, only one that exits may have been told something that it did not expect.
+  // If a node does not start, a setting can be the reason only if the node exited, for example because `init` listed an
+  // unexpected number of nodes.
   conditions === undefined || (!failure.hasRun && failure.cause !== "exit")
     ? Effect.undefined
     : Effect.timeoutOrElse(Conditions.findCause({ ...runner, ...conditions(index), failure }, shrunk), {
@@ -35,14 +36,14 @@ export const findCause = <E, R>(
 
 /** Explains the first unconfirmed failure, if there is one. */
 export const explainUnconfirmed = Effect.fnUntraced(function* <E, R>(context: Context<E, R>, result: Result) {
-  // A run that is slow under some condition takes long to confirm, so it is often still in doubt by now.
+  // If a setting makes the nodes slow, confirming the failure takes long. So such a failure is often still unconfirmed.
   const [doubted] = result.state.failures
   if (doubted === undefined) return result
   const cause = yield* findCause(context, doubted)
   return { ...result, explanation: cause && CauseText.explainCause(cause, doubted.failure) }
 })
 
-/** Names the cause, unless shrinking has removed its condition. It makes no run. */
+/** Explains a failure by its cause, unless shrinking has removed that condition from the script. Makes no run. */
 export const explainIfKept = (
   cause: Conditions.Cause | undefined,
   { failure, shrunk }: Found

@@ -106,7 +106,8 @@ const printConfirmed = Effect.fnUntraced(function* (
 ) {
   const { found, isRealTime, state } = confirmed
   yield* Console.log(formatFound(confirmed, command, isJson, challengeSentence))
-  // In virtual time the next search finds the other failures again. In real time a race may not come back.
+  // Print the other failures only in real time, where a race may not happen again. In virtual time, the next search
+  // will find them.
   const others = isRealTime ? state.failures : []
   for (const other of Arr.dedupeWith([found, ...others], (a, b) => isSame(a.failure, b.failure)).slice(1))
     yield* Console.error(formatOther(other))
@@ -170,7 +171,10 @@ const runChallenge = Effect.fnUntraced(function* <E, R, E2, R2>(
 const printParagraph = (log: typeof Console.log) => (text?: string) =>
   text === undefined ? Effect.void : log(["", ...Terminal.wrap(text, Terminal.terminalWidth)].join("\n"))
 
-/** An error is printed only when the command ends. So if a challenge is still to run, the details go ahead of it. */
+/**
+ * Ends an inconclusive search with an error. The error is printed only when the command exits. So if a challenge's
+ * command is still to run, `details` is printed before that run, and the error has only `summary`.
+ */
 const endWithoutResult = Effect.fnUntraced(function* <E, R>(
   context: Context<E, R>,
   result: Result,
@@ -191,7 +195,8 @@ const writeFiles = Effect.fnUntraced(function* <E, R>(
 ) {
   if (folder === undefined) return
   const { script } = found.shrunk.smallest
-  // The run writes its own recording over the script, and that may spell out defaults.
+  // `writeRun` overwrites script.json with its own recording, which may list default settings. Restore the shrunk
+  // script.
   const restoreScript = writeScript(script, folder)
   yield* Effect.onInterrupt(Effect.interruptible(subject.writeRun(script, folder, command)), () =>
     Effect.ignore(restoreScript)
@@ -201,8 +206,9 @@ const writeFiles = Effect.fnUntraced(function* <E, R>(
 })
 
 /**
- * Reports a confirmed failure exactly once: only the runs in between can be interrupted. The challenge may take
- * minutes, so it comes last. JSON is one object that includes the challenge's sentence, so it has to wait for that.
+ * Reports a confirmed failure exactly once, even if the user interrupts. Only two steps can be interrupted: the run
+ * that writes the files, and the challenge's run. The challenge may take minutes, so it comes last. The JSON object
+ * includes the result of the challenge, so it is printed after that run.
  */
 const reportConfirmed = Effect.fnUntraced(
   function* <E, R>(context: Context<E, R>, confirmed: Confirmed) {
@@ -220,7 +226,10 @@ const reportConfirmed = Effect.fnUntraced(
   Effect.onInterrupt(() => Process.markFailed)
 )
 
-/** Reports a search that has ended. Fails if a run went wrong, and otherwise returns what was tried. */
+/**
+ * Reports a search that has ended. Fails if a run has a failure, even an unconfirmed one, and otherwise returns what
+ * was tried.
+ */
 export const report = Effect.fnUntraced(function* <E, R>(context: Context<E, R>, result: Result) {
   const { explanation, found, state } = result
   if (found === undefined) {

@@ -32,7 +32,7 @@ export interface Confirmed extends Result {
 /** The phases that make runs. The report follows them. */
 export type Phase = "searching" | "explaining" | "shrinking"
 
-/** How a phase reaches the user before it has ended. */
+/** Lets a phase show progress and messages to the user while it runs. */
 export interface Observer {
   /** Sets what the progress line shows, and what an interruption would report. */
   readonly update: (phase: Phase, result: Result) => void

@@ -14,7 +14,7 @@ import { dependsOnSize, isConfirmed, type Monitor } from "../../../harness/searc
 import type { Observer, Result } from "./Result.ts"
 import type { Options, Workers } from "./Subject.ts"
 
-/** In virtual time, no single run may take more of the budget. In real time it takes as long as its script says. */
+/** The share of the budget that one run in virtual time may take. A run in real time takes as long as its script. */
 const maxBudgetShare = 1 / 8
 
 const resultOf = (state: Exploration.State, isRealTime: boolean): Result => {
@@ -23,11 +23,11 @@ const resultOf = (state: Exploration.State, isRealTime: boolean): Result => {
   return { state, isRealTime, found }
 }
 
-/** It names no run, because the report may prefer a run that is still in progress. */
+/** Announces a confirmed failure. It gives no run number, because the report may choose a run that is still going. */
 const formatConfirmed = ({ failure }: Preference.FailedRun): string =>
   `confirmed a failure: ${nameOf(failure)}. Details follow; Ctrl-C shows them now.`
 
-/** Searches. `hasDiverged` says that the first run did not repeat, so that the nodes are not deterministic. */
+/** Runs this phase. In the result, `hasDiverged` is true if two runs of the first script differed. */
 export const search = Effect.fnUntraced(function* <E, R>(
   { guard, runTwice, trial }: Workers<E, R>,
   options: Pick<Options, "budget" | "from" | "onProgress" | "scriptOf"> & { readonly concurrency: number },
@@ -44,7 +44,7 @@ export const search = Effect.fnUntraced(function* <E, R>(
     hasDiverged ||= warning.length > 0
     return outcome
   })
-  // Other runs may be awaited for a minute after this, and explaining and shrinking take longer still.
+  // Announce the failure at once. Waiting for other runs may take a minute, and explaining and shrinking take longer.
   const firstConfirmed = yield* Deferred.make<Preference.FailedRun>()
   const announcing = yield* Effect.forkChild(
     Effect.flatMap(Deferred.await(firstConfirmed), (run) => observer.print(formatConfirmed(run)))
@@ -56,9 +56,9 @@ export const search = Effect.fnUntraced(function* <E, R>(
       ? { preference: Preference.earliest, maxBudgetShare }
       : {
           preference: Preference.mostFrequent,
-          // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept
-          // the clients from making enough, and a replay would fail for the same reason. Such a run is drawn from its
-          // seed again.
+          // A recheck normally replays the recorded requests. But suppose that the run failed because too few requests
+          // succeeded. On a busy machine the clients may have sent too few, and a replay of those requests would fail
+          // again. So such a run is generated from its seed instead.
           recheck: ({ failure, index }) =>
             guard.recheck(dependsOnSize(failure) ? scriptOf(index) : failure.script, failure)
         }),
@@ -73,7 +73,7 @@ export const search = Effect.fnUntraced(function* <E, R>(
       if (result.found?.failure.hasRun === true) Deferred.doneUnsafe(firstConfirmed, Effect.succeed(result.found))
     }
   }).pipe(
-    // A failure that was found stands, even if virtual time cannot make another run.
+    // Keep a failure that was already found, even if another run does something that virtual time does not support.
     Effect.catchIf(
       (error) => error instanceof Unsupported && result.found !== undefined,
       () => Effect.void

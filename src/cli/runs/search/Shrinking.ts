@@ -14,7 +14,7 @@ export interface Context<E, R> extends Pick<Options, "fixedOf" | "jobs"> {
   readonly timeMs: number
 }
 
-/** Shrinks a failing run. `onProgress` gets the smallest run so far, as an interruption would leave it. */
+/** Shrinks a failing run. `onProgress` gets the smallest run so far, which is reported if the user interrupts. */
 export const shrink = Effect.fnUntraced(function* <E, R>(
   { fixedOf, jobs, runner, simplify, timeMs }: Context<E, R>,
   found: Found,

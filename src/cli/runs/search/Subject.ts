@@ -33,14 +33,14 @@ export interface Workers<E, R> {
 export interface Subject<E, R> {
   /** Prepares `count` parallel workers for the search. Shrinking in real time makes up to `jobs` runs at once. */
   readonly start: (count: number, jobs: number) => Effect.Effect<Workers<E, R>, never, R | Scope.Scope>
-  /** Runs the command of a challenge as `test` does; undefined if it cannot. Default: no challenge is cited. */
+  /** Runs the command of a challenge as `test` does; undefined if it cannot. Default: no challenge is run. */
   readonly runChallenge?: (challenge: Challenge) => Effect.Effect<Outcome | undefined, never, R>
   readonly simplify: Shrinker.Simplify
   /** A hint for nodes that do not start, if there is one. */
   readonly adviseOnStart?: Effect.Effect<string | undefined, never, R>
   /** Writes the files of a script's run into a folder. */
   readonly writeRun: (script: Script.Script, folder: string, command: string) => Effect.Effect<unknown, E, R>
-  /** The command that replays the script in this file, often enough for a failure that repeats so often. */
+  /** The command that replays the script in this file. In real time, `repeats` determines its `--tries`. */
   readonly replayCommand: (file: string, repeats?: Shrinker.Shrunk["repeats"]) => string
 }
 
@@ -49,12 +49,12 @@ export interface Options {
   readonly scriptOf: (index: number) => Script.Script
   /** The settings that the shrinking of a script must keep. */
   readonly fixedOf: (script: Script.Script) => Settings
-  /** How the run with this index is drawn under other conditions. Default: the user has chosen them all. */
+  /** Lets experiments generate the run with this index again, with other settings. Default: no experiments are made. */
   readonly conditions?: (index: number) => Pick<Conditions.Options<never, never>, "draw" | "fixed">
   /** The kinds of fault that the search is to test. Default: none. */
   readonly nemesis?: ReadonlyArray<string>
   readonly budget: Exploration.Budget
-  /** The limit on the time of shrinking. What the search has left of its budget is added: up to half as much. */
+  /** The time limit for shrinking. The unused time of the search is added to it, up to half of this limit. */
   readonly shrinkMs: number
   /** The most runs at a time. */
   readonly jobs: number
