@@ -28,12 +28,14 @@ export const acceptPrinted = (sendPrinted: Send): Send => {
 const printedDepth = 2
 
 /** Parses the `Printed` fields in the first `depth` levels. Returns the same object if it has none. */
-const parseFields = <Fields extends RawBody>(fields: Fields, depth: number): Fields =>
-  Object.entries(fields).reduce((parsed, [name, field]) => {
-    if (field instanceof Printed) return { ...parsed, [name]: parsePrinted(field) }
+const parseFields = <Fields extends RawBody>(fields: Fields, depth: number): Fields => {
+  const changed = Object.entries(fields).flatMap(([name, field]) => {
+    if (field instanceof Printed) return [[name, parsePrinted(field)] as const]
     const plain = depth > 1 && Predicate.isObject(field) ? parseFields(field, depth - 1) : field
-    return plain === field ? parsed : { ...parsed, [name]: plain }
-  }, fields)
+    return plain === field ? [] : [[name, plain] as const]
+  })
+  return changed.length === 0 ? fields : { ...fields, ...Object.fromEntries(changed) }
+}
 
 const toPlain = (message: Outgoing): Outgoing => ({ ...message, body: parseFields(message.body, printedDepth) })
 
