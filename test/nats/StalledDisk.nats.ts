@@ -1,6 +1,6 @@
 /** A real node whose disk hangs, beside a healthy one. */
 import { rmSync, writeFileSync } from "node:fs"
-import { assert, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Queue from "effect/Queue"
@@ -9,50 +9,52 @@ import { emptyFolder, live } from "../process/Executable.ts"
 import { eventually, mapClient } from "./Keys.ts"
 import { freePort, node, server } from "./Servers.ts"
 
-/** A module to preload. It makes each fsync hang for as long as the file `hang` exists beside it. */
-const mockDisk = `
-const fs = require("node:fs"), { fdatasync } = fs
-fs.fdatasync = (...args) => fs.existsSync(__dirname + "/hang") ? setTimeout(fs.fdatasync, 50, ...args) : fdatasync(...args)
+/** A module to preload. It makes a function of `node:fs` hang for as long as the file `hang` exists beside it. */
+const mockDisk = (call: string) => `
+const fs = require("node:fs"), real = fs.${call}
+fs.${call} = (...args) => fs.existsSync(__dirname + "/hang") ? setTimeout(fs.${call}, 50, ...args) : real(...args)
 `
 
-it.live("a node whose fsync hangs fails its probes and loses its announcements, and both return with the disk", () =>
-  live(
-    Effect.gen(function* () {
-      const [{ url }, folder, port, metricsPort] = yield* Effect.all([server(), emptyFolder, freePort, freePort])
-      const send = (path: string, at = port, init?: RequestInit) =>
-        Effect.promise(async () => {
-          const response = await fetch(`http://127.0.0.1:${at}${path}`, init)
-          return `${response.status} ${await response.text()}`
-        })
-      writeFileSync(`${folder}/disk.cjs`, mockDisk)
-      const flags = ["--data", `${folder}/data`, "--http-port", `${port}`, "--metrics-port", `${metricsPort}`]
-      const stalling = yield* node(url, "a", ...flags, { NODE_OPTIONS: `--require ${folder}/disk.cjs` })
-      yield* node(url, "b")
-      const requests = yield* mapClient(url)
-      yield* requests.ready("a", "b")
-      yield* requests.announce("a", "web", 1)
-      yield* requests.shows("b", { web: 1 })
+describe.concurrent.each(["fdatasync", "write"])("if %s hangs", (call) => {
+  it.live("a node fails its probes and loses its announcements, and both return with the disk", () =>
+    live(
+      Effect.gen(function* () {
+        const [{ url }, folder, port, metricsPort] = yield* Effect.all([server(), emptyFolder, freePort, freePort])
+        const send = (path: string, at = port, init?: RequestInit) =>
+          Effect.promise(async () => {
+            const response = await fetch(`http://127.0.0.1:${at}${path}`, init)
+            return `${response.status} ${await response.text()}`
+          })
+        writeFileSync(`${folder}/disk.cjs`, mockDisk(call))
+        const flags = ["--data", `${folder}/data`, "--http-port", `${port}`, "--metrics-port", `${metricsPort}`]
+        const stalling = yield* node(url, "a", ...flags, { NODE_OPTIONS: `--require ${folder}/disk.cjs` })
+        yield* node(url, "b")
+        const requests = yield* mapClient(url)
+        yield* requests.ready("a", "b")
+        yield* requests.announce("a", "web", 1)
+        yield* requests.shows("b", { web: 1 })
 
-      writeFileSync(`${folder}/hang`, "")
-      const write = yield* Effect.forkScoped(send("/v1/keys/k", port, { method: "PUT", body: "2" }))
-      yield* requests.shows("b", {})
-      for (const at of [port, metricsPort]) {
-        assertMentions(yield* send("/readyz", at), "503", "disk")
-        assertMentions(yield* send("/readablez", at), "503", "disk")
-        assertMentions(yield* send("/healthz", at), "200")
-      }
-      for (const path of ["/v1/health", "/v1/status"]) assertMentions(yield* send(path), '"current":false', "disk")
-      assert.match(yield* send("/metrics", metricsPort), /^gossip_current\S* 0$/m)
-      assert.isUndefined(write.pollUnsafe())
+        writeFileSync(`${folder}/hang`, "")
+        const write = yield* Effect.forkScoped(send("/v1/keys/k", port, { method: "PUT", body: "2" }))
+        yield* requests.shows("b", {})
+        for (const at of [port, metricsPort]) {
+          assertMentions(yield* send("/readyz", at), "503", "disk")
+          assertMentions(yield* send("/readablez", at), "503", "disk")
+          assertMentions(yield* send("/healthz", at), "200")
+        }
+        for (const path of ["/v1/health", "/v1/status"]) assertMentions(yield* send(path), '"current":false', "disk")
+        assert.match(yield* send("/metrics", metricsPort), /^gossip_current\S* 0$/m)
+        assert.isUndefined(write.pollUnsafe())
 
-      rmSync(`${folder}/hang`)
-      assertMentions(yield* Fiber.join(write), "200")
-      yield* requests.shows("b", { k: 2, web: 1 })
-      yield* eventually(send("/v1/health"), (text) => assertMentions(text, "200", '"current":true'))
-      assert.lengthOf(
-        (yield* Queue.clear(stalling.log)).filter((line) => /\bdisk\b/.test(line)),
-        2
-      )
-    })
+        rmSync(`${folder}/hang`)
+        assertMentions(yield* Fiber.join(write), "200")
+        yield* requests.shows("b", { k: 2, web: 1 })
+        yield* eventually(send("/v1/health"), (text) => assertMentions(text, "200", '"current":true'))
+        assert.lengthOf(
+          (yield* Queue.clear(stalling.log)).filter((line) => /\bdisk\b/.test(line)),
+          2
+        )
+      })
+    )
   )
-)
+})

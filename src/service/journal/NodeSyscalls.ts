@@ -1,21 +1,25 @@
 /**
  * The system calls of a group commit, straight from `node:fs`.
  *
- * `FileSystem` has no fdatasync or statfs, and hands every call to the thread pool, which costs more processor time
- * than the call. Appending and `stat` only touch the kernel's caches, so here they are synchronous; only the fdatasync
- * waits in the pool.
+ * A call on a stalled disk must wait in the thread pool, so that the node can report the stall. But a commit has four
+ * calls, and a trip through the pool costs more than a write or a `stat`. So these two run synchronously if the disk
+ * has just answered another call. If the disk stalls at that very point, the whole process blocks, which its peers
+ * handle as a pause.
  */
-import { fdatasync, statfsSync, statSync, writeSync } from "node:fs"
+import { fdatasync, stat, statfsSync, type Stats, statSync, write, writeSync } from "node:fs"
 import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as PlatformError from "effect/PlatformError"
 import * as Predicate from "effect/Predicate"
-import type { FastPath } from "./AppendFile.ts"
+import type { FastPath, Syscalls } from "./AppendFile.ts"
 import { errnoOf } from "./JournalError.ts"
 
 /** The descriptor of a file that Node's `FileSystem` has opened; undefined for other implementations. */
 export const descriptorOf = (file: FileSystem.File): number | undefined =>
   "fd" in file && Predicate.isNumber(file.fd) ? file.fd : undefined
+
+/** The callback of a function of `node:fs`. */
+type Done<A> = (error: Error | null, result: A) => void
 
 const failure = (method: string, cause: unknown) =>
   PlatformError.systemError({
@@ -29,26 +33,48 @@ const failure = (method: string, cause: unknown) =>
 export const fastPath: FastPath = (file) => {
   const fd = descriptorOf(file)
   if (fd === undefined) return undefined
-  return {
-    append: (bytes) =>
-      Effect.try({
-        try: () => {
-          for (let written = 0; written < bytes.length;) written += writeSync(fd, bytes, written)
-        },
-        catch: (cause) => failure("write", cause)
-      }),
-    // fdatasync also syncs the size of the file, which is all the metadata that replay needs.
-    sync: Effect.callback((resume) => {
-      fdatasync(fd, (error) => resume(error === null ? Effect.void : Effect.fail(failure("fdatasync", error))))
-    }),
-    stat: (path) =>
-      Effect.try({
-        try: () => {
-          const { dev, ino, size } = statSync(path)
-          return { id: `${dev}:${ino}`, size }
-        },
-        catch: (cause) => failure("stat", cause)
+  /** True while the fiber that a call in the pool has resumed runs, until that fiber waits again. */
+  let hasJustAnswered = false
+
+  const runInPool = <A>(method: string, call: (done: Done<A>) => void): Effect.Effect<A, PlatformError.PlatformError> =>
+    Effect.callback((resume) => {
+      call((error, result) => {
+        hasJustAnswered = true
+        resume(error === null ? Effect.succeed(result) : Effect.fail(failure(method, error)))
+        hasJustAnswered = false
       })
+    })
+
+  const run = <A>(method: string, callSync: () => A, call: (done: Done<A>) => void) =>
+    Effect.suspend(() =>
+      hasJustAnswered
+        ? Effect.try({ try: callSync, catch: (cause) => failure(method, cause) })
+        : runInPool(method, call)
+    )
+
+  const append: Syscalls["append"] = (bytes) =>
+    Effect.flatMap(
+      run<number>(
+        "write",
+        () => writeSync(fd, bytes),
+        (done) => write(fd, bytes, done)
+      ),
+      (written) => (written < bytes.length ? append(bytes.subarray(written)) : Effect.void)
+    )
+
+  return {
+    append,
+    // fdatasync also syncs the size of the file, which is all the metadata that replay needs.
+    sync: runInPool<void>("fdatasync", (done) => fdatasync(fd, done)),
+    stat: (path) =>
+      Effect.map(
+        run<Stats>(
+          "stat",
+          () => statSync(path),
+          (done) => stat(path, done)
+        ),
+        ({ dev, ino, size }) => ({ id: `${dev}:${ino}`, size })
+      )
   }
 }
 
