@@ -68,7 +68,7 @@ describe("a stalled disk", () => {
 
   it("in each stall, a mirror learns that its node is not current, and sees a write only after its fsync", () => {
     const { disk, fork, machine, map } = withHungDisk("sync")
-    const events: Array<string | boolean> = []
+    const events: Array<unknown> = []
     fork(
       Stream.runForEach(map.mirror(), (event) =>
         Effect.sync(() => events.push("key" in event ? event.key : event.current))
