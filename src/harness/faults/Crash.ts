@@ -26,7 +26,10 @@ export const descriptor = ({ nodes, slow_replay = false }: Crash): Descriptor =>
   inflict: ({ crash, replay }) => undoAll(nodes.map((node) => (slow_replay ? replay(node) : crash(node, true))))
 })
 
-/** Only on a broker can peers tell a node that replays from one that is down. */
+/**
+ * Chooses a slow replay only with a broker. Without one, a node that replays its journal looks to its peers like a node
+ * that is down.
+ */
 export const draw: Draw<Crash> = (random, nodes, { publish }) =>
   Crash.make({
     nodes: sampleTargets(random, nodes),

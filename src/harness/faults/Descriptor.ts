@@ -20,8 +20,8 @@ export interface Descriptor {
   /** Why its parameters are invalid in any cluster; undefined if they are valid. */
   readonly invalidReason?: string | undefined
   /**
-   * Present if it ends the processes of its nodes: how many ms of their latest state it destroys. That is 0 for a
-   * crash, and infinite for amnesia.
+   * Set only if the fault stops processes: the nodes lose the state of their last `lostMs` ms. It is 0 for a crash, and
+   * infinite for amnesia.
    */
   readonly lostMs?: number
   /** Whether its nodes never return. Default: false. */

@@ -1,6 +1,6 @@
 /**
- * Die: nodes are killed, and their names never return, as with pods whose names are generated. The end of the fault
- * changes nothing.
+ * Die: nodes are killed, and never restart under the same name, like Kubernetes pods with generated names. The end of
+ * the fault changes nothing.
  */
 import { constVoid } from "effect/Function"
 import * as Schema from "effect/Schema"
@@ -24,5 +24,5 @@ export const descriptor = ({ nodes }: Die): Descriptor => ({
   }
 })
 
-/** The first node is spared, so that a cluster remains. */
+/** Never picks the first node, so that at least one node survives. */
 export const draw: Draw<Die> = (random, nodes) => Die.make({ nodes: sampleTargets(random, nodes.slice(1)) })

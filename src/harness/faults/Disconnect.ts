@@ -1,6 +1,6 @@
 /**
- * Disconnect: the links of some nodes to their broker break, and they know it at once. If it hits all nodes, the broker
- * has died.
+ * Disconnect: some nodes lose their connection to the broker, and notice it at once. On all nodes together, this
+ * simulates a crash of the broker.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"

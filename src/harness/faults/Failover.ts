@@ -1,7 +1,7 @@
 /**
- * Failover: the server of some nodes stalls, and they move to another one. When the fault ends, the old server delivers
- * what they had sent to it. So these messages arrive after later ones, and perhaps after their sender's process has
- * been replaced.
+ * Failover: the NATS server of some nodes stalls, and these nodes reconnect to another server. When the fault ends, the
+ * old server delivers what they had sent to it. So these messages arrive after later ones, and perhaps after their
+ * sender's process has been replaced.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"
@@ -12,7 +12,7 @@ import { type Draw, logUniformInt, sampleTargets } from "./Sampling.ts"
 
 export const Failover = Schema.TaggedStruct("Failover", {
   nodes: Schema.Array(Schema.String),
-  /** After how many ms the nodes move. */
+  /** How many ms after the start of the stall the nodes reconnect to another server. */
   after: Schema.Finite
 })
 export type Failover = TypeOf<typeof Failover>
@@ -35,6 +35,6 @@ export const descriptor = ({ after, nodes }: Failover): Descriptor => ({
   }
 })
 
-/** A real node leaves a silent server after about 2 s. */
+/** The range of `after` covers the roughly 2 s after which a real node leaves an unresponsive NATS server. */
 export const draw: Draw<Failover> = (random, nodes) =>
   Failover.make({ nodes: sampleTargets(random, nodes), after: logUniformInt(random, 500, 2500) })

@@ -94,7 +94,7 @@ export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   ScaleDown: ScaleDown.descriptor
 })
 
-/** The nodes that none of these faults has taken away for good. */
+/** The nodes that none of these faults has stopped permanently. */
 export const survivors = (
   nodes: ReadonlyArray<NodeId>,
   faults: ReadonlyArray<{ readonly fault: Fault }>
@@ -104,7 +104,7 @@ export const survivors = (
   return nodes.filter((node) => !gone.has(node))
 }
 
-/** The kinds of fault that need neither backups nor a membership that can change. */
+/** The kinds of fault that work in any simulated cluster: they need neither disk backups nor a broker. */
 export const basicKinds = [
   "partition",
   "one-way",

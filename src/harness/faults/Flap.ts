@@ -12,7 +12,10 @@ import { type Draw, logUniformInt, randomInt, sampleTargets } from "./Sampling.t
 
 export const Flap = Schema.TaggedStruct("Flap", {
   nodes: Schema.Array(Schema.String),
-  /** How many bytes from other nodes a connection carries. The message that would exceed them is lost with it. */
+  /**
+   * How many bytes the node can receive from its peers before the connection breaks. The message that exceeds the limit
+   * is lost.
+   */
   bytes: Schema.Finite,
   /** For how many ms the link stays down each time. */
   down: Schema.Finite
@@ -31,7 +34,7 @@ export const descriptor = (flap: Flap): Descriptor => ({
   inflict: ({ broker }) => undoAll(flap.nodes.map((node) => broker.flap(node, flap.bytes, flap.down)))
 })
 
-/** The bytes range from one short message to a transfer of some pages. */
+/** `bytes` ranges from the size of one short message to the size of several pull responses. */
 export const draw: Draw<Flap> = (random, nodes, { nemesis_interval }) =>
   Flap.make({
     nodes: sampleTargets(random, nodes),

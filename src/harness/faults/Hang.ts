@@ -1,8 +1,8 @@
 /**
  * Hang: the broker of some nodes is frozen. Their connections look alive, but nothing flows and no ping is answered.
  *
- * If the broker resumes in time, all that was held up arrives. Otherwise the clients give up, and reconnect when it is
- * back.
+ * If the broker resumes before the nodes' connections time out, all delayed messages arrive. Otherwise the nodes
+ * disconnect, and reconnect when the broker is back.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"

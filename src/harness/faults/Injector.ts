@@ -2,10 +2,10 @@
  * The fault injector: the primitives that faults are built from. Each can be undone, and they may overlap:
  *
  * - Partitions, including one-way ones, combine: a message is dropped if any of them cuts its link.
- * - Of two overlapping losses, duplications, reorderings or limits, or errors of one clock, the later one applies. When
- *   it ends, the earlier one starts again.
+ * - If two faults set the same value (a loss rate, a duplication rate, a jitter, a limit, or the error of a clock), the
+ *   later fault applies. When it ends, the earlier fault applies again.
  * - A node that is paused or crashed twice continues when both faults have ended. It loses its state if either was
- *   amnesia or a join. Otherwise, of two backups it gets the older.
+ *   amnesia or a join. If both restore a backup, it gets the older backup.
  */
 import type { NodeId } from "../../node/protocol/Message.ts"
 
@@ -42,7 +42,7 @@ export interface NodeControl {
   readonly crash: (node: NodeId) => void
   /** Has a node shut down gracefully. It is restarted like one that has crashed. */
   readonly leave: (node: NodeId) => void
-  /** Makes a crashed node restart from its disk as that was `ageMs` ago. */
+  /** Makes a crashed node restart from a backup of its disk that was taken `ageMs` ago. */
   readonly rollBack: (node: NodeId, ageMs: number) => void
   /** Restarts a crashed node, with its state or without. */
   readonly restart: (node: NodeId, remembers: boolean) => void
@@ -60,17 +60,17 @@ export interface BrokerControl {
   readonly flap: (node: NodeId, bytes: number, downMs: number) => Undo
   readonly limitPayload: (node: NodeId, bytes: number) => Undo
   readonly split: (isCut: Cut) => Undo
-  /** Holds back the messages on these links, and delivers them when it is undone. */
+  /** Holds back the messages on these links, and delivers them when the fault is healed. */
   readonly hold: (isHeld: Cut) => Undo
-  /** Lets a node have one message every `eachMs`, and queues the others. */
+  /** Delivers at most one message to the node every `eachMs`, and queues the rest. */
   readonly throttle: (node: NodeId, eachMs: number) => Undo
-  /** Keeps a process that starts from joining, as the replay of a long journal does. */
+  /** Keeps a starting process from joining the cluster, as if it were still replaying a long journal. */
   readonly delayJoin: (node: NodeId) => Undo
 }
 
 /** The fault primitives. Each returns a function that undoes it. */
 export interface Injector {
-  /** For faults that change while they last. */
+  /** A timer, for faults that act again while they are active, such as `stutter`. */
   readonly time: { readonly after: (delayMs: number, run: () => void) => void }
   readonly cut: (isCut: Cut) => Undo
   readonly lose: (share: number) => Undo
@@ -84,7 +84,9 @@ export interface Injector {
   readonly leave: (node: NodeId, remembers: boolean) => Undo
   readonly setClock: (node: NodeId, error: ClockOffset) => Undo
   readonly limitMemory: (node: NodeId, bytes: number) => Undo
-  /** Throws in a cluster without a broker. Its faults are refused there before they are injected. */
+  /**
+   * Reading this throws if the cluster has no broker. Validation rejects broker faults for such a cluster beforehand.
+   */
   readonly broker: BrokerControl
 }
 

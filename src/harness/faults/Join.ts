@@ -1,8 +1,8 @@
 /**
  * Join: new nodes with empty disks become members when the fault ends.
  *
- * A run has a fixed pool of names. So the nodes that have these names leave when the fault begins, gracefully and for
- * good.
+ * The node names of a run are fixed, so a new node must reuse a name. The node that has the name shuts down gracefully
+ * when the fault begins, and its state is discarded.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"

@@ -1,6 +1,6 @@
 /**
- * Low memory: the maps of some or all nodes have a smaller limit, as `--max-memory-mb` sets it. They keep what they
- * hold, but have no room for more.
+ * Low memory: lowers the map's memory limit (`--max-memory-mb`) on some or all nodes. A map that is over the new limit
+ * keeps its data, but refuses writes that need more memory.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"
@@ -25,6 +25,6 @@ export const descriptor = ({ bytes, nodes }: LowMemory): Descriptor => ({
   inflict: ({ limitMemory }) => undoAll(nodes.map((node) => limitMemory(node, bytes)))
 })
 
-/** The limit ranges from a few keys to what a busy run holds. */
+/** The limit ranges from the size of a few keys to the size of the whole map in a busy run. */
 export const draw: Draw<LowMemory> = (random, nodes) =>
   LowMemory.make({ nodes: sampleAllOrTargets(random, nodes), bytes: logUniformInt(random, 1000, 32_000) })

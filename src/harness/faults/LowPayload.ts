@@ -1,6 +1,6 @@
 /**
- * Low payload: the broker of some nodes has a smaller `max_payload`. They are told so. Larger messages from or to them
- * are dropped.
+ * Low payload: the broker of some nodes has a smaller `max_payload`. These nodes are notified of the new limit. Larger
+ * messages from or to them are dropped.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"
@@ -16,7 +16,9 @@ export const LowPayload = Schema.TaggedStruct("LowPayload", {
 })
 export type LowPayload = TypeOf<typeof LowPayload>
 
-/** The protocol's own messages need this much, whatever the values. */
+/**
+ * The lowest limit allowed. The protocol's own messages need this many bytes, however small the clients' values are.
+ */
 const minBytes = 1024
 
 export const descriptor = ({ bytes, nodes }: LowPayload): Descriptor => ({
@@ -28,6 +30,6 @@ export const descriptor = ({ bytes, nodes }: LowPayload): Descriptor => ({
   inflict: ({ broker }) => undoAll(nodes.map((node) => broker.limitPayload(node, bytes)))
 })
 
-/** The limit is so low that a pull of a few dozen keys takes many pages. */
+/** The limit is so low that a pull of a few dozen keys takes many responses. */
 export const draw: Draw<LowPayload> = (random, nodes) =>
   LowPayload.make({ nodes: sampleAllOrTargets(random, nodes), bytes: logUniformInt(random, minBytes, 4 * minBytes) })

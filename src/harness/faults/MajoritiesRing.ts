@@ -1,6 +1,6 @@
 /**
- * Jepsen's `majorities-ring` partition: every node can hear a majority of the cluster, counting itself, but different
- * nodes hear different majorities.
+ * Jepsen's `majorities-ring` partition: every node receives messages from ("hears") a majority of the cluster, counting
+ * itself, but different nodes hear different majorities.
  */
 import { constTrue } from "effect/Function"
 import type * as Random from "effect/Random"

@@ -46,8 +46,8 @@ export const descriptor = ({ groups }: Partition): Descriptor => ({
 })
 
 /**
- * Picks one of the four kinds uniformly. Two of Jepsen's cut no link in a small cluster: the minority third of three
- * nodes or fewer, and the ring of two. Here they isolate one node instead.
+ * Picks one of the four kinds of partition uniformly. In Jepsen, two kinds cut no link in a small cluster: the minority
+ * third with up to three nodes, and the majorities ring with two nodes. Here these cases isolate one node instead.
  */
 export const draw: Draw<Partition | MajoritiesRing.MajoritiesRing> = (random, allNodes) => {
   const nodes = shuffle(random, allNodes)

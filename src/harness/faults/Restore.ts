@@ -11,7 +11,7 @@ import { undoAll } from "./Injector.ts"
 
 export const Restore = Schema.TaggedStruct("Restore", {
   nodes: Schema.Array(Schema.String),
-  /** How many ms before the fault the backup was taken. One from before the run is empty. */
+  /** How many ms before the fault the backup was taken. A backup from before the start of the run is empty. */
   age: Schema.Finite
 })
 export type Restore = TypeOf<typeof Restore>
@@ -26,6 +26,6 @@ export const descriptor = ({ age, nodes }: Restore): Descriptor => ({
   inflict: ({ restore }) => undoAll(nodes.map((node) => restore(node, age)))
 })
 
-/** The backup is of any moment of the run so far. */
+/** Picks a backup from a random time between the start of the run and now. */
 export const draw: Draw<Restore> = (random, nodes, _severity, nowMs) =>
   Restore.make({ nodes: sampleTargets(random, nodes), age: 1 + randomInt(random, nowMs) })

@@ -47,8 +47,8 @@ export const sampleTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId
   sampleNodes(random, nodes, 1 / 3)[0]
 
 /**
- * Picks the nodes that a fault of the broker hits: all of them, as with a single server, or else the targets of a
- * process fault.
+ * Picks the targets of a broker fault. Half of the time these are all nodes, as if they shared one NATS server.
+ * Otherwise {@link sampleTargets} picks them.
  */
 export const sampleAllOrTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
   randomInt(random, 2) === 0 ? nodes : sampleTargets(random, nodes)

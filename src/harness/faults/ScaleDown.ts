@@ -23,6 +23,6 @@ export const descriptor = ({ nodes }: ScaleDown): Descriptor => ({
   }
 })
 
-/** The first node is spared. Half of the time it is the only one that remains. */
+/** Never picks the first node. Half of the time it picks all other nodes, and otherwise a random subset of them. */
 export const draw: Draw<ScaleDown> = (random, [, ...others]) =>
   ScaleDown.make({ nodes: randomInt(random, 2) === 0 ? others : sampleNodes(random, others, 1)[0] })

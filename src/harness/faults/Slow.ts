@@ -11,7 +11,7 @@ import { type Draw, logUniformInt, sampleTargets } from "./Sampling.ts"
 
 export const Slow = Schema.TaggedStruct("Slow", {
   nodes: Schema.Array(Schema.String),
-  /** How many ms a message takes. */
+  /** How many ms a node needs to process one message. */
   each: Schema.Finite
 })
 export type Slow = TypeOf<typeof Slow>

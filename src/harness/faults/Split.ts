@@ -2,8 +2,8 @@
  * Split: the servers of the broker lose their routes to each other. Each still answers pings, and serves its own group
  * of nodes.
  *
- * Unlike in a partition, a server knows whom it reaches. It tells a node that is alone with it that a request has no
- * responders.
+ * Unlike in a partition, a server knows which subscribers it can reach. So a node that is alone on its server gets a
+ * "no responders" notice for its requests.
  */
 import * as Schema from "effect/Schema"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"

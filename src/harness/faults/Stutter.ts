@@ -1,5 +1,5 @@
 /**
- * Stutter: nodes pause again and again, as an application does that blocks its event loop.
+ * Stutter: nodes pause again and again, like an application that blocks its event loop.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"

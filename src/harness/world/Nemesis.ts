@@ -4,7 +4,8 @@
  * Each kind of fault is scheduled independently. As in Jepsen, it toggles at intervals uniform in 0 … 2 · mean, and is
  * healed when the workload ends.
  *
- * A short run may have room for one occurrence only, and Jepsen's may be too brief or too early to test anything. So:
+ * In a short run a fault may occur only once, and with Jepsen's schedule that occurrence may be too brief or too early
+ * to test anything. So there are two more rules:
  *
  * - At least one occurrence lasts half a mean interval, or as long as the workload allows.
  * - The first outage starts late, so that the nodes have state to lose. It ends by the middle of the workload, so that
@@ -18,13 +19,16 @@ import type { Undo } from "../faults/Injector.ts"
 import type { TimedFault } from "../history/Inputs.ts"
 import type { Time } from "./time/Time.ts"
 
-/** The faults that take nodes out of service. A join is not among them: its first nodes are absent from the start. */
+/**
+ * The faults that take nodes out of service. `join` is left out, so that its first occurrence is not delayed: the nodes
+ * that will join must be absent from the start.
+ */
 const outages: ReadonlySet<Fault.Kind> = new Set(["pause", "crash", "amnesia", "kill", "restore", "leave"])
 
 /** The faults whose nodes never return. Each occurs once, at any time, and lasts to the end. */
 const permanent: ReadonlySet<Fault.Kind> = new Set(["die", "scale-down"])
 
-/** Draws the faults of one kind for a workload of this length. They are drawn lazily, because a run may have no end. */
+/** Generates random faults of one kind for a workload of `workloadMs`. It is lazy, because a run may have no end. */
 export const plan = function* (options: {
   readonly kind: Fault.Kind
   readonly random: Random.Random

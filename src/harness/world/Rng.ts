@@ -5,7 +5,8 @@ import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 
 /**
- * Derives an independent RNG for one part of a run, so that a change in one part does not affect what the others draw.
+ * Derives an independent RNG for one part of a run, so that a change in one part does not affect the random numbers of
+ * the other parts.
  */
 export const deriveRng = (seed: string | number, part: string): Effect.Effect<Random.Random> =>
   Effect.service(Random.Random).pipe(Random.withSeed(`${seed}/${part}`))
@@ -28,8 +29,8 @@ const absorb = (hash: number, text: string): number => {
 const gamma = 0x9e3779b9
 
 /**
- * An RNG with one stream per key. What it draws after `seek` depends on the seed and that key alone, so removing an
- * event from a run does not change what other events draw.
+ * An RNG with one stream per key. The numbers that follow a `seek` depend only on the seed and the key. So removing an
+ * event from a run does not change the random numbers of other events.
  */
 export class KeyedRng implements Random.Random {
   readonly #base: number

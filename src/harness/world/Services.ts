@@ -1,7 +1,8 @@
 /**
  * Maelstrom's services within a run. They are up from the start, never fail, and reply at once.
  *
- * What a service draws for a request, such as how stale a read is, depends on the name of that message alone.
+ * A service's random choices for a request, such as how stale a read is, are seeded by the request's `MessageName`. So
+ * removing other requests from the run does not change these random numbers.
  */
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
@@ -53,13 +54,14 @@ export const make = Effect.fnUntraced(function* (options: {
     receive: (transmission) => {
       const { dest: src, src: dest, text } = transmission
       const service = byName.get(src)
-      // Nodes may store nanosecond timestamps, which are too large for a JavaScript number, and 1.0, which is not 1.
+      // Keep numbers exactly as written. JavaScript would round a nanosecond timestamp, and would turn 1.0 into 1.
       const request = Wire.envelope(sealNumbers(text))
       if (service === undefined || Result.isFailure(request)) return
       current = rngOf(transmission)
       const body = service.answer(dest, request.success.body)
       if (body === undefined) return
-      // As in Maelstrom, ids are never checked. Many libraries print `in_reply_to` in a request too, as null or 0.
+      // As in Maelstrom, a request's `msg_id` and `in_reply_to` are not validated. Many libraries put `in_reply_to`
+      // into requests too, as null or 0.
       const id = request.success.body["msg_id"] ?? null
       send({ src, dest, type: body.type, text: unseal(print({ src, dest, body: { ...body, in_reply_to: id } })) })
     }

@@ -46,7 +46,10 @@ export interface Options<Op extends Operation> extends Pick<SetupOptions, "topol
   readonly settings: Settings
   readonly time: Time
   readonly session: Session<Op>
-  /** Whether a node may reply to clients that have timed out without being silenced. */
+  /**
+   * Whether a node may reply to a client that has timed out. If not, such a reply silences the node: the network
+   * ignores all its further output, as Maelstrom does.
+   */
   readonly takesLateAnswers: boolean
   /** Default: the services as Maelstrom documents them. */
   readonly services?: ReadonlyArray<Startable> | undefined
@@ -72,7 +75,10 @@ export interface World<Op extends Operation> {
   readonly work: (until: number, pickSlot?: SlotPicker) => void
   /** Issues scripted requests, and calls `onIssue` as each is sent. */
   readonly replay: (requests: ReadonlyArray<SlotRequest<Op>>, onIssue: () => void) => void
-  /** Gives these fates to the messages that they name, from now until the next call. */
+  /**
+   * Sets the scripted per-message faults, each of which loses, delays or duplicates one message. They apply until the
+   * next call.
+   */
   readonly scriptFates: (fates: ReadonlyArray<MessageFate>) => void
   /** Issues the final requests, and calls `done` when all have completed. */
   readonly finish: (done: () => void) => void
@@ -82,9 +88,9 @@ export interface World<Op extends Operation> {
   readonly inflict: (fault: Fault) => Undo
   /** The number of messages delivered so far. */
   readonly delivered: () => number
-  /** The requests that the clients of the slots have sent so far, without the final ones. */
+  /** The requests that the workload's clients have sent so far. Final requests and those of `ask` are left out. */
   readonly issued: ReadonlyArray<Issued>
-  /** The fates that faults or a script have given to messages so far. */
+  /** The per-message faults (loss, delay, duplication) that have been applied so far, both random and scripted. */
   readonly fates: ReadonlyArray<MessageFate>
   /** The history so far. An active fault is recorded as ending now. */
   readonly history: () => History<Op>
@@ -177,7 +183,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     conditions,
     {
       pause: (node) => {
-        // A paused node cannot know that its clients have timed out, so its late replies must not silence it.
+        // A paused node cannot know that its clients have timed out, so the network must not ignore its output after a
+        // late reply.
         clients.acceptLateReplies()
         nodes.pause(node)
       },

@@ -1,18 +1,18 @@
 /**
- * Where messages wait inside the broker: in a route that has stalled, and in the queue for a node that is slow. Each
- * keeps their order.
+ * The two places where messages wait inside the broker: a stalled route between its servers, and the queue of a slow
+ * node. Both are FIFO.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { type Cut, overlapping, type Undo } from "../../faults/Injector.ts"
 import type { Time } from "../time/Time.ts"
 
-/** A stalled route, with what it holds. */
+/** A stalled route: the links that it blocks, and the deliveries that wait for the stall to end. */
 interface Hold {
   readonly isHeld: Cut
   readonly held: Array<() => void>
 }
 
-/** The queue of one node. */
+/** The queue of messages to a slow node. It delivers one message every `eachMs`. */
 class Throttle {
   readonly #time: Time
   readonly #queue: Array<() => void> = []
@@ -70,8 +70,8 @@ export class Backlogs {
   }
 
   /**
-   * Calls `deliver` once nothing holds the message up. The answer to a ping, whose ends are the same node, takes no
-   * route.
+   * Calls `deliver` once the message has passed all stalled routes and its receiver's queue. A pong (`src` equals
+   * `dest`) comes from the node's own server, so stalled routes do not delay it.
    */
   pass(src: NodeId, dest: NodeId, deliver: () => void): void {
     for (const { held, isHeld } of this.#holds) {

@@ -2,9 +2,9 @@
  * A simulated NATS broker. It routes by subject, keeps the messages between two nodes in order, and has faults of its
  * own.
  *
- * The messages of a node's parts travel over the world's network, one copy for each subscriber, so every network fault
- * applies to each copy. Membership messages and pings bypass it, and the history does not list them. They take the mean
- * latency, and partitions and loss apply to them.
+ * The messages of a node's components and handlers travel over the world's network, one copy for each subscriber, so
+ * every network fault applies to each copy. Membership messages and pings bypass that network, and the history does not
+ * list them. They always take the mean latency. Partitions and loss still apply to membership messages.
  */
 import { constVoid } from "effect/Function"
 import { byteLength } from "../../../node/protocol/JsonText.ts"
@@ -36,7 +36,7 @@ export interface Options {
   readonly conditions: Conditions
 }
 
-/** The sessions of both ends at the time at which a message was sent. */
+/** The broker connections that the sender and the receiver had when a message was sent. */
 type Sessions = readonly [sender: Session | undefined, receiver: Session | undefined]
 
 const encoder = new TextEncoder()
@@ -95,7 +95,10 @@ export class Broker implements BrokerControl {
     return this.#match(subject).filter(({ node }) => node !== src)
   }
 
-  /** Publishes a message that bypasses the network. If nobody can get a request, its sender is told so at `reply`. */
+  /**
+   * Publishes a message without using the world's network. If it is a request and no subscriber is reachable, the
+   * sender gets NATS's "no responders" notice on the subject `reply`.
+   */
   publish(src: NodeId, subject: string, text: string, reply: string | undefined): void {
     const message: Message = { subject, payload: encoder.encode(text), reply, isNoResponders: false }
     const responders = this.route(src, subject).filter(

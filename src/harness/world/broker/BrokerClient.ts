@@ -1,6 +1,6 @@
 /**
- * A process's connection to the simulated broker. It behaves as the real `Connection` does: it gives up on a broker
- * that is silent, dials again after a backoff, and keeps its subscriptions.
+ * A process's connection to the simulated broker. It behaves as the real `Connection` does: it disconnects from an
+ * unresponsive broker, reconnects after a backoff, and keeps its subscriptions.
  */
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
@@ -14,8 +14,8 @@ import type { BrokerLink } from "./BrokerLink.ts"
 import type { Gate } from "../time/Time.ts"
 
 /**
- * The real client gives up after 4 to 4.25 s of silence. Up to a second of that may have passed before the broker
- * froze.
+ * How long after the broker freezes the client disconnects: 3 to 4.25 s. The real client disconnects 4 to 4.25 s after
+ * it last received anything, which may have been up to a second before the freeze.
  */
 const giveUp = { seconds: 3, maxJitterMs: 1250 }
 
@@ -33,16 +33,21 @@ export class BrokerClient {
   readonly #changes = Effect.runSync(PubSub.sliding<void>({ capacity: 1, replay: 1 }))
   readonly #replayed = Latch.makeUnsafe()
   readonly #unsubscribes = new Set<() => void>()
-  /** For each ping without an answer, what waits for it. */
+  /** The callbacks of the pings that have not been answered yet. */
   readonly #pings = new Set<() => void>()
-  /** What the timer that runs is for. One that is no longer wanted finds another object here. */
+  /**
+   * The pending timer. Replacing this object cancels the timer, which compares it with its own object when it fires.
+   */
   #timer: { readonly purpose: "dial" | "give up" } | undefined
   #wasConnected = false
   #connects = 0
   #maxBytes: number
   #isClosed = false
 
-  /** Connects at once if the link is up. All that the process learns later passes through the gate. */
+  /**
+   * Connects at once if the link is up. All later callbacks pass through `gate`, which defers them while the process is
+   * paused.
+   */
   constructor(broker: Broker, node: NodeId, gate: Gate) {
     this.#broker = broker
     this.#node = node
@@ -53,7 +58,7 @@ export class BrokerClient {
     if (this.#link.isUp) this.#connect()
   }
 
-  /** Waits for as long as a fault lets the replay of the journal last. */
+  /** Simulates a slow journal replay: waits until the fault that delays this node's join has ended, if there is one. */
   readonly awaitReplay = Effect.suspend(() => (this.#link.isReplaying ? this.#replayed.await : Effect.void))
 
   readonly connection: Connection = {
@@ -76,7 +81,7 @@ export class BrokerClient {
     request: () => noRequests,
     requestAll: () => noRequests,
     flush: Effect.callback<void>((resume) => this.#ping(() => resume(Effect.void))),
-    // Uploads take no time here.
+    // The real client needs this only to detect a dead link during a long upload. Simulated uploads take no time.
     expectHeartbeats: () => undefined,
     refused: Effect.never
   }
@@ -135,8 +140,8 @@ export class BrokerClient {
   }
 
   /**
-   * Runs `action` after a random time up to `maxJitterMs` and some seconds more. The seconds are counted, so a pause is
-   * only one.
+   * Runs `action` after a random delay of up to `maxJitterMs`, plus `seconds`. Each second is a separate timer, so a
+   * pause of the process counts as at most one second, however long it lasts.
    */
   #startTimer(purpose: "dial" | "give up", maxJitterMs: number, seconds: number, action: () => void): void {
     if (this.#timer?.purpose === purpose) return

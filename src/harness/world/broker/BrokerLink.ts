@@ -1,5 +1,5 @@
 /**
- * The link between one node's machine and the broker: what faults do to it, and the session that it carries.
+ * The link between one node's machine and the broker: its active faults, and its current connection (session).
  */
 import { overlapping, type Undo } from "../../faults/Injector.ts"
 import type { Time } from "../time/Time.ts"
@@ -7,11 +7,14 @@ import type { Time } from "../time/Time.ts"
 /** The default `max_payload` of NATS. */
 const defaultMaxBytes = 1024 * 1024
 
-/** One TCP connection to the broker. A message reaches only the session that its receiver had when it was sent. */
+/** One TCP connection to the broker. A message is lost if its receiver has reconnected since the message was sent. */
 export interface Session {
   /** How many bytes from other nodes it has carried. */
   receivedBytes: number
-  /** Whether it has ended while the broker hung. What it had sent by then is lost. */
+  /**
+   * Whether the connection was closed while the broker was frozen. If so, the undelivered messages that were sent on it
+   * are lost.
+   */
   isAbandoned: boolean
 }
 
@@ -56,7 +59,10 @@ export class BrokerLink {
     this.session = undefined
   }
 
-  /** Counts a message from another node. Returns false if the link breaks in the middle of it. */
+  /**
+   * Adds a message from another node to the session's byte count. Returns false if that makes a flapping link break,
+   * which loses the message.
+   */
   carry(session: Session, bytes: number): boolean {
     session.receivedBytes += bytes
     if (this.#flap === undefined || session.receivedBytes <= this.#flap.bytes) return true

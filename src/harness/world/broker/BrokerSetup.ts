@@ -1,9 +1,9 @@
 /**
- * The world starts a workload when every node has answered `init`. A node on a broker takes no `init`, because the
- * membership gives it its identity. So this answers in its place.
+ * Answers `init` on behalf of a node on a broker. The world starts the workload when every node has answered `init`,
+ * but such a node does not handle `init`: it gets its identity from the membership protocol.
  *
- * For the first processes it answers when they have discovered their peers and ended their initial sync, so that the
- * workload meets a cluster that has formed. For a process that restarts, it answers as soon as that has joined.
+ * On a node's first start, the answer is sent once the node has discovered its peers and finished its initial sync, so
+ * that the workload begins on a fully formed cluster. After a restart, it is sent as soon as the node has joined.
  */
 import * as Result from "effect/Result"
 import { print } from "../../../node/protocol/JsonText.ts"
@@ -23,7 +23,7 @@ export class BrokerSetup {
     this.#pending = new Set(awaitsPeers ? ["discovered", "synced"] : ["joined"])
   }
 
-  /** Takes a message if it is `init`, and returns whether it did. */
+  /** Intercepts a message if it is `init`. Returns whether it was. */
   take(message: Frame): boolean {
     if (message.type !== "init") return false
     this.#init = message

@@ -32,11 +32,11 @@ export interface Options {
   /** Fails when the process is killed. */
   readonly killed: Deferred.Deferred<never, OutputClosed>
   readonly setup: BrokerSetup
-  /** Default: that of `serve`. */
+  /** How long peers wait for a heartbeat before they declare this node dead. The default is the same as in `serve`. */
   readonly failureTimeoutMs: number | undefined
 }
 
-/** Makes the transport. The node says goodbye when the scope closes. */
+/** Makes the transport. The node sends its leave message when the scope closes. */
 export const make = Effect.fnUntraced(function* (options: Options) {
   const { client, direct, failureTimeoutMs = FailureTimeout.defaultMs, isNode, killed, self, setup } = options
   const { connection } = client
@@ -45,7 +45,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     Effect.tap(Effect.orDie(Presence.make(connection, cluster, self, failureTimeoutMs)), client.awaitReplay),
     Deferred.await(killed)
   )
-  // The messages of the node's parts come over the network. So only those of the membership reach these subscriptions.
+  // These subscriptions receive only membership messages. All other messages arrive through `direct`.
   const intercept = (message: Message): void => void presence.intercept(message)
   const join = Effect.gen(function* () {
     connection.subscribe(Subjects.wildcard(cluster, self), intercept)

@@ -1,15 +1,15 @@
 /**
- * Keeps the messages from one node to another in order, as a TCP connection does. One that is due waits for those
- * before it.
+ * Keeps the messages from one node to another in order, as a TCP connection does. Each pair of sender and receiver has
+ * a FIFO queue, called a lane. A message whose latency has elapsed still waits for the earlier messages in its lane.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 
 interface Parcel {
-  /** What happens when it leaves its lane; undefined until it is due. */
+  /** Delivers the message; undefined until its latency has elapsed. */
   arrive: (() => void) | undefined
 }
 
-/** Says that a message is due. `arrive` is called once all earlier ones have left the lane. */
+/** Marks a message's latency as elapsed. `arrive` is called once all earlier messages have left the lane. */
 export type Release = (arrive: () => void) => void
 
 /** The lanes between all nodes. */
@@ -18,12 +18,12 @@ export class Lanes {
   /** By receiver, and then by sender. */
   readonly #lanes = new Map<NodeId, Map<NodeId, Array<Parcel>>>()
 
-  /** Nothing leaves a lane while `isBlocked` holds for one of its ends. */
+  /** A lane delivers nothing while `isBlocked` is true for its sender or its receiver. */
   constructor(isBlocked: (node: NodeId) => boolean) {
     this.#isBlocked = isBlocked
   }
 
-  /** Takes the next place in a lane. */
+  /** Appends a message to the lane from `src` to `dest`. Call the result when the message's latency has elapsed. */
   enter(src: NodeId, dest: NodeId): Release {
     const bySender = this.#lanes.get(dest) ?? new Map<NodeId, Array<Parcel>>()
     const lane = bySender.get(src) ?? []
@@ -36,7 +36,7 @@ export class Lanes {
     }
   }
 
-  /** Lets the messages go on that have waited for a node that is no longer blocked. */
+  /** Delivers the waiting messages of every lane that is no longer blocked. */
   unblock(): void {
     for (const [dest, bySender] of this.#lanes) for (const [src, lane] of bySender) this.#drain(src, dest, lane)
   }

@@ -23,11 +23,11 @@ interface Client {
   readonly node: Message.NodeId
   pending: { readonly id: Message.MessageId; readonly settle: (reply: Wire.RawBody | undefined) => void } | undefined
   isRetired: boolean
-  /** Whether it stays addressable when it is retired, even if other clients do not. */
+  /** Whether a node may still reply to this client after its timeout, even if the workload forbids late replies. */
   acceptsLateReply: boolean
   /** The last `msg_id` used. As in Maelstrom, each client counts from 1, so a node sees the same id many times. */
   lastId: number
-  /** The cause of the messages that follow from its latest request. */
+  /** The id of its latest request. The messages that this request triggers record the id as their `cause`. */
   cause: Cause
 }
 
@@ -56,20 +56,23 @@ const expire = (client: Client, id: Message.MessageId) => (): void => {
   if (client.pending?.id === id) client.pending.settle(undefined)
 }
 
-// Final requests are staggered slightly, because the verdict may depend on which of two began later.
+// Final requests are staggered slightly, because the verdict may depend on which of two final reads began later.
 const finalStaggerMs = 0.001
 
 /** The minimum interval between the starts of two final requests in one slot. */
 const finalIntervalMs = 200
 
-/** A real timer may be this late without delaying the next request. Otherwise a high rate would never be reached. */
+/**
+ * If a real timer fires at most this late, the next request is still scheduled from the planned time. Otherwise the
+ * delays would add up, and a high request rate would never be reached.
+ */
 const timerSlackMs = 2
 
 /** All clients of a run. */
 export class Clients<Op extends Operation> {
   /** The completed operations, in order of completion. */
   readonly operations: Array<Op> = []
-  /** The requests of the slots in send order, without the final ones. */
+  /** The requests that the workload's clients have sent, in order. Final requests are left out. */
   readonly issued: Array<Issued> = []
   readonly #nodes: ReadonlyArray<Message.NodeId>
   readonly #timeoutMs: number
@@ -94,7 +97,7 @@ export class Clients<Op extends Operation> {
     readonly count: number
     /** The request timeout, in ms. */
     readonly timeoutMs: number
-    /** Whether retired clients stay addressable. Default: false. */
+    /** Whether nodes may still reply to clients that have timed out. Default: false. */
     readonly acceptsLateReplies?: boolean
     readonly time: Time
     readonly send: (frame: Frame) => void
@@ -113,7 +116,7 @@ export class Clients<Op extends Operation> {
   /** Whether a client of this name is currently addressable. */
   readonly has = (name: Message.NodeId): boolean => this.#clients.has(name)
 
-  /** The cause of the messages that follow from the latest request of this client. */
+  /** The id of this client's latest request. The messages that the request triggers record it as their `cause`. */
   causeOf(name: Message.NodeId): Cause {
     return this.#clients.get(name)?.cause ?? "timer"
   }
@@ -142,12 +145,12 @@ export class Clients<Op extends Operation> {
     }
   }
 
-  /** Keeps retired clients addressable from now on. */
+  /** From now on, lets nodes reply to clients that time out. */
   acceptLateReplies(): void {
     this.#acceptsLateReplies = true
   }
 
-  /** Keeps the client of this name, if there is one, addressable when it is retired. */
+  /** Lets a node reply to this client even after the client has timed out. Does nothing if there is no such client. */
   acceptLateReply(name: Message.NodeId): void {
     const client = this.#clients.get(name)
     if (client !== undefined) client.acceptsLateReply = true
@@ -208,7 +211,10 @@ export class Clients<Op extends Operation> {
     scheduleNext(this.#time.now)
   }
 
-  /** Issues requests, which are in time order. Each waits while its client is busy. Calls `onIssue` as each is sent. */
+  /**
+   * Sends scripted requests, which must be sorted by time. A request waits while its client is busy. Calls `onIssue` as
+   * each request is sent.
+   */
   replay(requests: ReadonlyArray<SlotRequest<Op>>, onIssue: () => void): void {
     const scheduleFrom = (index: number): void => {
       const request = requests[index]
@@ -228,8 +234,8 @@ export class Clients<Op extends Operation> {
   }
 
   /**
-   * Issues the session's final requests in every slot of these nodes, as soon as its client is idle. Calls `done` when
-   * all have completed.
+   * Has every client of these nodes send its final requests, as soon as that client is idle. Calls `done` when all
+   * requests have completed.
    */
   finish({ last }: Pick<Session<Op>, "last">, done: () => void, nodes = this.#nodes): void {
     const isAsked = new Set(nodes)
@@ -308,7 +314,9 @@ export class Clients<Op extends Operation> {
     this.#performAt(slot, id, asked)
   }
 
-  /** Performs an operation in a slot. It is a final one if there is an `onFinalEnd`. */
+  /**
+   * Performs an operation with the client in `slot`. Passing `onFinalEnd` marks it as one of the run's final requests.
+   */
   #performAt(slot: number, cause: Cause, asked: Asked<Op>, onFinalEnd?: () => void): void {
     const client = this.#clientAt(slot)
     client.cause = cause

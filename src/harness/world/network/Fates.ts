@@ -1,6 +1,6 @@
 /**
- * Decides when each message between servers arrives, and whether it is lost, late or duplicated: at random under a
- * fault, or because a script names it.
+ * Decides when each message between servers arrives, and whether it is lost, late or duplicated. Such a per-message
+ * fault is called a fate. Fates are chosen at random while a network fault is active, or are listed in a script.
  */
 import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
@@ -10,7 +10,8 @@ import * as Latency from "./Latency.ts"
 import type { Frame, Transit } from "./Network.ts"
 
 /**
- * The fates that faults give to a message. It always draws the same numbers, so that one fault does not affect another.
+ * Decides at random whether the active faults lose, delay or duplicate a message. It always consumes five random
+ * numbers, so that turning one fault on or off does not change the decisions of the others.
  */
 const drawFates = (
   name: MessageName,
@@ -28,7 +29,7 @@ const drawFates = (
   return fates
 }
 
-/** The transit of each copy of a message with these fates. */
+/** Computes the latency and the extra delay of a message and of its duplicates. An infinite delay means a loss. */
 const applyFates = (fates: ReadonlyArray<MessageFate>, originalMs: number, copyMs: number): ReadonlyArray<Transit> => {
   let delayMs = 0
   const copies: Array<Transit> = []
@@ -39,9 +40,9 @@ const applyFates = (fates: ReadonlyArray<MessageFate>, originalMs: number, copyM
   return [{ latencyMs: originalMs, delayMs }, ...copies]
 }
 
-/** The fates of the messages of one run. */
+/** Chooses and records the per-message faults of one run. */
 export class Fates {
-  /** The fates that messages have had, in send order. A copy that was lost is not among them: it changes nothing. */
+  /** The per-message faults applied so far, in send order. A lost duplicate has no effect, so it is left out. */
   readonly applied: Array<MessageFate> = []
   readonly #latency: Latency.Latency
   readonly #rngOf: (message: Frame) => Random.Random
@@ -52,12 +53,15 @@ export class Fates {
     this.#rngOf = rngOf
   }
 
-  /** Gives these fates to the messages that they name, from now until the next call. */
+  /** Sets the scripted per-message faults. They apply until the next call. */
   script(fates: ReadonlyArray<MessageFate>): void {
     this.#scripted = new Map(Object.entries(Arr.groupBy(fates, keyOf)))
   }
 
-  /** The transit of each copy of a message. Faults apply only if `isExposed`. */
+  /**
+   * The travel times of a message and of its duplicates. Random faults apply only if `isExposed`, which is false for a
+   * message from or to a service that is exempt from faults.
+   */
   readonly transits = (message: Frame, conditions: Conditions, isExposed: boolean): ReadonlyArray<Transit> => {
     const random = this.#rngOf(message)
     const originalMs = Latency.draw(this.#latency, random)

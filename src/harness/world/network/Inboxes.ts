@@ -12,8 +12,8 @@ import * as Scatter from "./Scatter.ts"
 import type { Event } from "../time/Time.ts"
 
 /**
- * A message with its deadline in ms since the start. One object serves as both of its events, enqueueing and delivery,
- * which saves allocations: thousands of messages are in flight at once.
+ * A message with its deadline in ms since the start. The same object is scheduled twice, first to enter the inbox and
+ * then to be delivered. That saves allocations: thousands of messages are in flight at once.
  */
 class QueuedMessage implements Event {
   readonly transmission: Transmission

@@ -1,5 +1,7 @@
 /**
- * Names the messages between servers, and derives their randomness from their names.
+ * Gives each message between servers a stable id, its name: the request that caused it, its sender, receiver and type,
+ * and a counter. Random choices about a message are seeded by its name, so they stay the same when unrelated requests
+ * are removed from the run.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -23,7 +25,9 @@ export const nodeSeed = ({ node_seeds }: Pick<Seeds, "node_seeds">, index: numbe
 export class MessageNames {
   readonly #time: Time
   readonly #seed: number
-  /** A node's name plays no part in its randomness, so that renaming nodes does not change a run. */
+  /**
+   * The seed of each node. RNGs are keyed by it instead of the node's name, so renaming nodes does not change a run.
+   */
   readonly #nodeSeeds: ReadonlyMap<NodeId, number>
   readonly #lastReceived = new Map<NodeId, { readonly at: number; readonly cause: Cause }>()
   /** How many messages were sent, by cause, and then by link and type. */
@@ -35,12 +39,12 @@ export class MessageNames {
     this.#nodeSeeds = new Map(nodes.map((node, index) => [node, nodeSeed(seeds, index)]))
   }
 
-  /** Notes that a server receives a message with this cause now. */
+  /** Records that a server receives a message now. The messages that it sends in reaction inherit this `cause`. */
   onReceive(server: NodeId, cause: Cause): void {
     this.#lastReceived.set(server, { at: this.#time.now, cause })
   }
 
-  /** Names a message that `sender` sends now. */
+  /** Adds `cause` and the counter `nth` to a message that `sender` sends now. */
   readonly name = (frame: Frame, sender: NodeId): Frame => {
     const received = this.#lastReceived.get(sender)
     const { now, reactionMs } = this.#time
@@ -53,7 +57,10 @@ export class MessageNames {
     return Object.assign({}, frame, { cause, nth })
   }
 
-  /** Makes a function that gives the RNG of a message for one purpose. That is valid until the next call. */
+  /**
+   * Makes a function that returns an RNG seeded by `purpose` and a message's name. Each call reseeds the same RNG
+   * object, so use the result before the next call.
+   */
   rng(purpose: string): (message: Frame) => Random.Random {
     const rng = new KeyedRng(this.#seed, purpose)
     const seedOf = (server: NodeId) => this.#nodeSeeds.get(server) ?? server

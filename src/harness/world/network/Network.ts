@@ -1,5 +1,6 @@
 /**
- * The network between nodes, services and clients. It applies partitions and records the fate of every message.
+ * The network between nodes, services and clients. It applies partitions and records whether each message was delivered
+ * or dropped.
  *
  * Nodes and services are servers. Messages between servers have latency; messages from and to clients have none. Faults
  * affect messages between nodes. Services are exempt, unless the scenario colocates each with a node, whose faults it
@@ -25,17 +26,20 @@ export interface Frame {
   readonly text: string
   /** Its line number in the sender's stdout, from 1, if the sender is an executable. */
   readonly line?: number
-  /** With link and type, these are the name of a message between servers. The network adds them. */
+  /**
+   * With `src`, `dest` and `type`, `cause` and `nth` identify a message between servers. The network adds these two
+   * fields: see `MessageNames`.
+   */
   readonly cause?: Cause
   readonly nth?: number
 }
 
-/** How long one copy of a message travels. It is lost if that is infinite. */
+/** How long one copy of a message travels. An infinite time means that the copy is lost. */
 export interface Transit {
   readonly latencyMs: number
   /**
-   * For how long a fault holds it back before that. It is not in its receiver's queue meanwhile,
-   * where it would block the messages that are to overtake it. Default: 0.
+   * An extra delay from a fault. The message enters its receiver's queue only after this delay, so that later messages
+   * can overtake it. Default: 0.
    */
   readonly delayMs?: number
 }
@@ -68,9 +72,9 @@ export interface Options<P extends DeliveryQueue> {
   /** Maps each server to the node whose faults it shares: a node to itself, a service to its colocated node, if any. */
   readonly servers: ReadonlyMap<NodeId, NodeId | undefined>
   readonly queue: (router: Router, servers: Iterable<NodeId>) => P
-  /** Adds its name to a message between servers. Default: messages have none. */
+  /** Adds the identifying fields `cause` and `nth` to a message between servers. Default: they are not added. */
   readonly name?: (frame: Frame, by: NodeId) => Frame
-  /** The transit of each copy of a message between servers. */
+  /** The travel times of a message between servers: one entry for the message, and one for each duplicate. */
   readonly transits: (frame: Frame, conditions: Conditions, isExposed: boolean) => ReadonlyArray<Transit>
   /** Hands a message to its receiver. Returns false if the receiver is down. */
   readonly receive: (transmission: Transmission) => boolean
@@ -87,7 +91,7 @@ export interface Options<P extends DeliveryQueue> {
 const inFlight: Fate = { _tag: "InFlight" }
 const instant: Transit = { latencyMs: 0 }
 
-/** Transports messages and records their fates. */
+/** Transports messages, and records whether each was delivered or dropped. */
 export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router {
   readonly time: Time
   readonly queue: P
@@ -101,7 +105,7 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
   readonly #options: Options<P>
   readonly #silent = new Set<NodeId>()
   readonly #texts = new TextPool()
-  /** The fate of the most recently delivered message. */
+  /** The delivery record of the latest message. It is reused for messages that are delivered at the same time. */
   #latest: Extract<Fate, { _tag: "Delivered" }> = { _tag: "Delivered", at: 0 }
 
   constructor(options: Options<P>) {
@@ -174,8 +178,8 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
     const { now } = this.time
     const isLost = delayMs + latencyMs === Infinity
     const transmission = this.#record(frame, by, isLost ? { _tag: "Dropped", at: now, why: "loss" } : inFlight)
-    // Pool a message to a client only after delivery: the client parses it at once, and an unpooled text is faster to
-    // read.
+    // The text of a message to a client is interned only after delivery. The client parses it at once, and an interned
+    // text is slower to read.
     if (this.#options.servers.has(transmission.dest)) this.#intern(transmission)
     if (isLost) return
     if (delayMs === 0) this.queue.put(transmission, now + latencyMs)

@@ -1,9 +1,9 @@
 /**
  * Scatter: the send delay that nodes suffer because they compete for the CPUs of one machine.
  *
- * Under Maelstrom, all nodes share one machine. When a meeting (a gossip round) begins, 17 of them write to its host at
- * the same moment, but they are scheduled one after another. The first message arrives on time, and the last 15 ms
- * late. What a node writes in one time slice stays together: a host's 24 lists leave within 2 ms.
+ * Under Maelstrom, all nodes share one machine. Suppose that 17 nodes send to the coordinator of a gossip round at the
+ * same moment. The OS runs them one after another, so the first message arrives on time, and the last 15 ms late.
+ * Messages that one node sends in one time slice stay together: the coordinator's 24 messages leave within 2 ms.
  *
  * Exponentially distributed time slices with a mean of 0.9 ms reproduce the delays measured with 25 nodes on two cores.
  */
@@ -28,7 +28,10 @@ export const none: Scatter = (_message, now) => now
  */
 export const maxSlices = 45
 
-/** Makes the scatter model of one machine. A time slice is drawn from the RNG of its first message. */
+/**
+ * Makes the scatter model of one machine. The length of a time slice is random, and is seeded by the first message sent
+ * in it.
+ */
 export const make = ({ scatter = 0 }: Machine, rngOf: (message: Frame) => Random.Random): Scatter => {
   if (scatter === 0) return none
   let slice = { src: "", at: 0, end: 0 }

@@ -5,7 +5,7 @@
  * of the unsynced data: a file may end anywhere within it, and its sectors may read as zeros. A directory keeps either
  * its synced entries or its latest ones.
  *
- * A disk remembers what was durable when, so it can make the backup of any earlier moment.
+ * A disk records every fsync, so it can produce a backup as of any earlier time.
  */
 import * as ByteSize from "effect/ByteSize"
 import * as Effect from "effect/Effect"
@@ -21,11 +21,11 @@ interface Inode {
   readonly number: number
   readonly size: number
   /**
-   * Begins an fsync, and returns the function that completes it at a time. It covers only what was written before it
-   * began.
+   * Begins an fsync, and returns a function to call with the time at which it completes. The fsync covers only what was
+   * written before it began.
    */
   readonly beginSync: () => (nowMs: number) => void
-  /** A copy of what was durable at a time. */
+  /** A copy of the content that was durable at `atMs`. */
   readonly backup: (atMs: number) => Inode
   /** Discards a random part of the unsynced data. */
   readonly tear: (random: Random.Random) => void
@@ -41,7 +41,10 @@ class File implements Inode {
   #size = 0
   /** The durable size. It exceeds the size after a truncation that is not synced. */
   #syncedSize = 0
-  /** Oldest first. They share the buffer, so bytes that were synced are never overwritten in place. */
+  /**
+   * The completed fsyncs, oldest first. They refer to the file's buffer instead of copying it, so synced bytes must
+   * never be overwritten in place.
+   */
   readonly #syncs: Array<Synced<{ readonly bytes: Uint8Array; readonly size: number }>> = []
 
   constructor(number: number) {
@@ -106,7 +109,7 @@ class Folder implements Inode {
   readonly size = 0
   entries = new Map<string, Inode>()
   #syncedEntries: ReadonlyMap<string, Inode> = new Map()
-  /** Oldest first. */
+  /** The completed fsyncs, oldest first. */
   readonly #syncs: Array<Synced<{ readonly entries: ReadonlyMap<string, Inode> }>> = []
 
   constructor(number: number) {
@@ -139,7 +142,7 @@ class Folder implements Inode {
 /** A machine with a disk, from boot until power loss. */
 export interface Machine {
   readonly files: FileSystem.FileSystem
-  /** Interrupts every pending and later use of `files`, and tears what was not synced. */
+  /** Interrupts every pending and later use of `files`, and discards a random part of the unsynced data. */
   readonly cutPower: () => void
 }
 
@@ -182,7 +185,7 @@ export class Disk {
     this.#maxSyncMs = maxSyncMs
   }
 
-  /** Another disk, with what was durable on this one at a time in ms since the start. */
+  /** A new disk with the data that was durable on this disk at `atMs`, in ms since the start. */
   backup(atMs: number): Disk {
     const copy = new Disk(this.#time, this.#random, this.#maxSyncMs)
     copy.#root = this.#root.backup(atMs)

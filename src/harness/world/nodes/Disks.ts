@@ -41,7 +41,9 @@ export interface AttachedDisk {
   readonly cutPower: () => void
 }
 
-/** Attaches a node's disk to a new process. One that must not keep its state gets a backup or an empty disk. */
+/**
+ * Attaches a node's disk to a new process. If `remembers` is false, the process gets a backup or an empty disk instead.
+ */
 export type Disks = (node: NodeId, life: Omit<Parameters<Start>[1], "send" | "broker">) => AttachedDisk
 
 /** No other process uses a simulated disk, so it needs no lock and no boot id. */
@@ -67,8 +69,8 @@ class TracedDisk {
   }
 
   /**
-   * The backup of a time, as the node's disk from `sinceMs` on. Its records keep their numbers, and none counts as lost
-   * in a crash.
+   * A copy of the disk as it was at `atMs`, which the node uses from `sinceMs` on. The copy keeps the numbering of
+   * records but not their causes, so a restore marks no message as dropped.
    */
   backup(atMs: number, sinceMs: number): TracedDisk {
     const copy = new TracedDisk(this.disk.backup(atMs), sinceMs)
@@ -85,7 +87,10 @@ class TracedDisk {
     this.#lastRead = []
   }
 
-  /** Wraps a journal: numbers its records, and after a replay marks the causes of the lost ones as dropped. */
+  /**
+   * Wraps a journal to number its records. After a replay, the numbers show which records the crash has lost, and the
+   * messages that caused those records are marked as dropped.
+   */
   trace(journal: Journal.Keeper): Journal.Keeper {
     const markDurable = (count: number) => void (this.#durableCount = Math.max(this.#durableCount, count))
     const number = (entry: Journal.Entry): Journal.Entry => {

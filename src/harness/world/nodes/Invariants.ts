@@ -12,7 +12,7 @@ import { names } from "../../../node/kv/Services.ts"
 
 /**
  * The invariants that a step violated, one sentence each. A node may send unsolicited messages only to cluster members,
- * to services, and to names that have written to it before.
+ * to services, and to senders from which it has received a message before.
  */
 export const violations = (
   before: State,

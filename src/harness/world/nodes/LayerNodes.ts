@@ -1,6 +1,6 @@
 /**
- * Nodes made of layers, running in this process. Each runs the same program as the executable, but its transport is the
- * world's network, and its RNG is seeded by its index in the cluster.
+ * Nodes made of Effect layers, running in this process. Each runs the same program as the executable, but its transport
+ * is the world's network, and its RNG is seeded by its index in the cluster.
  */
 import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
@@ -80,7 +80,9 @@ class Input {
   }
 }
 
-/** Makes the observer of a node's steps. `hasHeardFrom` says whether a name has ever written to the node. */
+/**
+ * Makes the observer of a node's steps. `hasHeardFrom` says whether the node has ever received a message from `name`.
+ */
 export type Observe = (node: NodeId, hasHeardFrom: (name: NodeId) => boolean) => Observer
 
 /** Options for nodes made of layers. */
@@ -94,7 +96,7 @@ export interface Options<A, E, R> {
   readonly observe: Observe
   /** How many bytes the map of a node may take at present. Default: no limit. */
   readonly memoryLimitBytes?: (node: NodeId) => number
-  /** The failure timeout of nodes on a broker. Default: that of `serve`. */
+  /** The failure timeout of nodes on a broker. The default is the same as in `serve`. */
   readonly failureTimeoutMs?: number | undefined
   /** The clock of a node. Default: the clock of the calling fiber. */
   readonly clock?: (node: NodeId, gate: Gate) => Clock.Clock | undefined
@@ -116,7 +118,7 @@ interface NodeRecord {
   /** The state of the latest process; undefined before the first start. */
   state: Ref.Ref<State.State> | undefined
   metrics: typeof Metric.MetricRegistry.Service
-  /** Every name that has ever written to the node. */
+  /** The senders of all messages that the node has ever received. */
   readonly writers: Set<NodeId>
   /** How many times it was started. */
   starts: number
@@ -225,7 +227,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
           if (connection !== undefined) Deferred.doneUnsafe(connection.killed, Effect.fail(killed))
           disk?.cutPower()
           input.end()
-          // A node with a connection would take this for a request to shut down gracefully.
+          // A node on a broker would treat an interrupt as a graceful shutdown, so `killed` stops it instead.
           if (connection === undefined) fiber.interruptUnsafe()
         },
         ...(connection === undefined ? {} : { stop })

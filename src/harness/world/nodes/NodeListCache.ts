@@ -15,7 +15,9 @@ const suffix = /^, "msg_id": \d+\}\}$/
 /** A `Wire.reader` for the nodes of this cluster. It returns the same results as the plain reader. */
 export const reader = (nodes: ReadonlyArray<NodeId>): typeof Wire.reader => {
   const list = print(nodes)
-  /** The line with an empty list, if it is an `init` with the cluster's list. */
+  /**
+   * If the line is an `init` that lists this cluster's nodes, returns it with `node_ids` emptied; otherwise undefined.
+   */
   const stripList = (line: string): string | undefined => {
     if (line.length < list.length) return undefined
     const start = line.indexOf("[")

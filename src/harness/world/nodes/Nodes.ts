@@ -19,7 +19,7 @@ interface Lifecycle {
   pendingStarts: number
   /** Whether any of the active crashes wipes its state. */
   isWiped: boolean
-  /** The time of the oldest backup that an active crash restores. */
+  /** If active `restore` faults roll the node back: the time of the oldest of their backups. */
   backupMs: number | undefined
   /** Whether its process was told to shut down. */
   isLeaving: boolean

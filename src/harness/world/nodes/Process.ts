@@ -13,7 +13,10 @@ export interface Process {
   readonly write: (message: Transmission) => void
   /** Kills it at once, without any cleanup. */
   readonly kill: () => void
-  /** Has it shut down gracefully and leave the membership, and calls `onExit` then. Default: it is killed instead. */
+  /**
+   * Shuts the process down gracefully, so that it leaves the cluster, and then calls `onExit`. Default: the process is
+   * killed instead.
+   */
   readonly stop?: (onExit: () => void) => void
   /** Freezes it until `resume`. Not needed if all of its activity passes through the gate. */
   readonly pause?: () => void
@@ -27,8 +30,8 @@ export type Start = (
     /** Whether it keeps the durable state of the node's previous process. */
     readonly remembers: boolean
     /**
-     * If it keeps none: the time of the backup that its disk is restored from, in ms since the start. Default: an empty
-     * disk.
+     * Only if `remembers` is false: the time of the backup that its disk is restored from, in ms since the start.
+     * Default: an empty disk.
      */
     readonly backupMs?: number | undefined
     /** Called with each message that the process sends. */

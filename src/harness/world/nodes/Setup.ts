@@ -1,9 +1,10 @@
 /**
  * The setup of nodes: `init`, and then `topology` if the workload has one.
  *
- * At the start of a run, nobody has a reason to write to a node before its setup is complete. After a restart, peers
- * and clients do, so their messages are held back until then. The exception is a peer or service that the new process
- * has written to: it may need the reply to recover its state, before it answers `init`.
+ * At the start of a run, no other messages are expected before the setup is complete. But when a node restarts, its
+ * peers and clients are already sending, so their messages are held back until its setup is complete. The exception is
+ * a peer or service that the new process has contacted: the process may need that reply to recover its state before it
+ * answers `init`.
  */
 import { print, Printed } from "../../../node/protocol/JsonText.ts"
 import type { NodeId, WireBody } from "../../../node/protocol/Message.ts"
@@ -40,7 +41,7 @@ export interface Options {
   readonly topologyScope: "nothing" | "whole" | "own"
   /** When the last fault ended, in ms since the start; now, if one is active. */
   readonly lastFaultAt: () => number
-  /** Called when a restarted node fails its setup. Default: a wrong reply is ignored, and a missing one awaited. */
+  /** Called when a restarted node fails its setup. Default: a wrong reply is ignored, and there is no timeout. */
   readonly onUnready?: ((unready: Unready) => void) | undefined
 }
 
@@ -53,7 +54,10 @@ interface SetupStep {
 /** The timeout of `init`, as in Maelstrom. A longer request timeout takes precedence. */
 const initTimeoutMs = 10_000
 
-/** On a broker, `init` includes the initial sync, in which each node pulls from all others in turn, at any latency. */
+/**
+ * The timeout of `init` on a broker. It is long because `init_ok` waits for the initial sync, in which each node pulls
+ * from all others in turn, and the scenario's latency may be high.
+ */
 const brokerInitTimeoutMs = 3_600_000
 
 const stepsOf = ({
@@ -93,7 +97,7 @@ const isAccepted = (request: string, reply: RawBody | undefined): boolean => {
 interface Restart {
   /** The client that makes the requests. */
   readonly client: NodeId
-  /** The names that the new process has written to. */
+  /** The destinations to which the new process has sent a message. */
   readonly contacted: Set<NodeId>
   held: Array<Transmission>
 }
@@ -103,7 +107,7 @@ export class Setup {
   readonly #options: Options
   readonly #steps: ReadonlyArray<SetupStep>
   readonly #restarts = new Map<NodeId, Restart>()
-  /** The clients of setups that a crash cut short. Their requests must not reach the next process. */
+  /** The clients whose setup of a node was interrupted by a crash. Their requests must not reach its next process. */
   readonly #abandoned = new Set<NodeId>()
 
   constructor(options: Options) {
@@ -111,7 +115,10 @@ export class Setup {
     this.#steps = stepsOf(options)
   }
 
-  /** Sets up all nodes in lockstep. Then calls `done` with those that failed the first step that any failed. */
+  /**
+   * Sends each setup request to all nodes, and waits for all replies before the next request. Stops at the first
+   * request that a node fails. Calls `done` with the nodes that failed, if any.
+   */
   all(done: (unready: ReadonlyArray<Unready>) => void, [step, ...rest] = this.#steps): void {
     if (step === undefined) return done([])
     const unready: Array<Unready> = []
@@ -160,7 +167,7 @@ export class Setup {
     for (const message of restart.held) message.fate = { _tag: "Dropped", at: this.#options.time.now, why: "crash" }
   }
 
-  /** Notes that a node has written to `dest`, whose messages are then no longer held back. */
+  /** Records that a restarting node has sent a message to `dest`. Messages from `dest` are then no longer held back. */
   onSend(node: NodeId, dest: NodeId): void {
     const restart = this.#restarts.get(node)
     if (restart === undefined || restart.contacted.has(dest)) return
@@ -178,7 +185,7 @@ export class Setup {
     if (restart === undefined || src === restart.client || restart.contacted.has(src)) {
       return this.#options.nodes.receive(message)
     }
-    // The node cannot know how long a request has waited, so a late reply must not silence it.
+    // The node cannot know how long the request was held back, so allow it to reply after the client's timeout.
     this.#options.clients.acceptLateReply(src)
     restart.held.push(message)
     return true
@@ -193,7 +200,8 @@ export class Setup {
   }
 
   /**
-   * Calls `run` after `ms` ms without any fault. A fault may pause a node, or cut it off from what it needs to recover.
+   * Calls `run` once no fault has been active for `ms` ms. A node must not time out during a fault, which may pause it,
+   * or cut it off from the peers and services that it needs to recover.
    */
   #afterCalm(ms: number, run: () => void, since = this.#options.time.now): void {
     const { lastFaultAt, time } = this.#options

@@ -16,7 +16,8 @@ export class ClockTime extends Time {
   readonly #onDue: () => void
   readonly #due: Array<Event> = []
   /**
-   * The time of the latest due event, a lower bound for `now`. Timers may fire early, but no event may observe that.
+   * The time of the latest due event, a lower bound for `now`. Timers may fire early, but an event must never see a
+   * `now` before its scheduled time.
    */
   #minNow = 0
 

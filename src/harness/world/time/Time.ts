@@ -13,7 +13,10 @@ export abstract class Time {
   /** The time in ms since the start. */
   abstract readonly now: number
 
-  /** A message that a process sends within this time after it has received one counts as a reaction to that. */
+  /**
+   * If a process sends a message within this time after receiving one, the sent message counts as a reaction, and
+   * inherits the `cause` of the received message.
+   */
   readonly reactionMs: number = 0
 
   /** Schedules an event for a time in ms since the start, or for now if that has passed. */
@@ -27,7 +30,10 @@ export abstract class Time {
     this.schedule(time, { run })
   }
 
-  /** Like {@link at}, for an action from outside the world. In virtual time it precedes the events of its moment. */
+  /**
+   * Like {@link at}, for an external action such as the start of a fault. In virtual time, it runs before the ordinary
+   * events that were scheduled for the same time.
+   */
   act(time: number, run: () => void): void {
     this.at(time, run)
   }

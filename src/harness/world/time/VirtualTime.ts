@@ -19,7 +19,10 @@ export class VirtualTime extends Time {
   readonly #future = new EventQueue()
   /** Events that were scheduled for the current time. They run after the queue's events of the same time. */
   readonly #present: Array<Event> = []
-  /** Actions precede the future events of their moment, as those do that a caller performs after `advance`. */
+  /**
+   * The actions scheduled with `act`. They run before the events in `#future` that have the same time. That is the same
+   * order as when a caller advances to that time and then acts manually.
+   */
   readonly #actions = new EventQueue()
   readonly #tasks: Array<() => void> = []
   /** Work outside virtual time that must complete before the next event. */
@@ -73,8 +76,8 @@ export class VirtualTime extends Time {
   }
 
   /**
-   * Stops the clock for work that takes real time, such as a step of another process. Whoever advances the time must
-   * run it: see {@link takeBlocker}.
+   * Stops the clock for work that takes real time, such as a step of another process. The caller of `advance` must
+   * fetch the work with {@link takeBlocker}, and run it.
    */
   block(work: Effect.Effect<void>): void {
     this.#blockers.push(work)
