@@ -28,7 +28,7 @@ import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
 import * as Snapshot from "./Snapshot.ts"
 
-/** A scenario whose nemesis may have any kind of fault, also those that only `test` offers. */
+/** A scenario whose nemesis may have any kind of fault, including `kill`, which only the `test` command offers. */
 export interface Scenario extends Omit<Scenarios.Scenario, "nemesis"> {
   readonly nemesis: ReadonlyArray<Fault.Kind>
 }
@@ -62,13 +62,14 @@ export interface Control<T extends Time = Time> {
 export interface Backend<E> extends Pick<World.Options<Operation>, "start" | "hasBroker" | "setMemoryLimit"> {
   /** Default: clocks cannot be set. */
   readonly setClock?: World.Options<Operation>["setClock"]
-  /** The list to which the backend adds the defects of nodes. Default: it sees none. */
+  /** The list to which the backend adds the defects of nodes. Default: no defects are recorded. */
   readonly defects?: History["defects"]
   /** What the backend adds to the history. */
   readonly diagnostics?: () => Pick<History, "crashes" | "failures" | "logs" | "readiness" | "unended">
   /**
-   * Called with the nodes that failed setup, at the start or after a restart. This must abort, because at the start the
-   * workload then never begins. Default: the run continues.
+   * Called with the nodes that failed setup, at the start or after a restart. The callback must abort the run: after a
+   * failed setup at the start, the workload never begins, so the run would hang. Default: the run continues despite the
+   * failure.
    */
   readonly onUnready?: (unready: ReadonlyArray<Unready>, history: History) => void
   /** Fails when the backend does. */
@@ -91,8 +92,8 @@ export interface Progress {
 /** A run. Nothing happens in it before `init`. */
 export interface Driver<Op extends Operation, E> extends Pick<World.World<Op>, "inflict" | "delivered" | "history"> {
   /**
-   * Makes this request now, from a temporary client. Its id has the time `atMs` since the start of the workload.
-   * Default: now.
+   * Makes this request now, from a temporary client. The request's id is built from `node` and `atMs`, a time since the
+   * start of the workload. `atMs` defaults to now.
    */
   readonly ask: (node: NodeId, asked: Workload.Asked<Op>, atMs?: number) => void
   /** Starts the nodes, and calls `onReady` when the workload can begin. */
@@ -116,7 +117,7 @@ export const requestTimeoutMs = <Op extends Operation>({
     ? scenario.request_timeout
     : workload.timeout(scenario.latency)
 
-/** While the condition holds, seq-kv draws the highest age that the state of a read may have. */
+/** Rigs the RNG of `seq-kv`, so that the service picks the stalest state allowed while `isActive` returns true. */
 const withStaleReads = (service: Services.Startable, isActive: () => boolean): Services.Startable => {
   const rig = (random: Random.Random): Random.Random => ({
     nextDoubleUnsafe: () => (isActive() ? 1 - Number.EPSILON : random.nextDoubleUnsafe()),
@@ -148,7 +149,9 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     random: yield* rng("probes")
   })
 
-  // Whoever reads again and again must get a fresh state at last: nodes in the quiet period, final polls, and probes.
+  // A reader that polls must eventually see fresh state. So staleness is forced only during the workload and the first
+  // round of final reads. It is not forced in the quiet period, for the final polls of a stateful generator such as
+  // `kafka`, or for liveness probes.
   const mayBeStale = (): boolean =>
     isEnding
       ? workload.converse === undefined && !finalPhases.hasFinalReads()

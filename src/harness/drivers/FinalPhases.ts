@@ -1,9 +1,9 @@
 /**
  * The end of a run, after its quiet period.
  *
- * Maelstrom makes the final requests once. That blames a node that is only slow, and misses one that hangs. So a
- * scenario may ask for two more phases: with `convergence_timeout`, the final reads are repeated while they improve;
- * with `liveness_timeout`, {@link Probes} follow them.
+ * Maelstrom makes the final requests once. So it fails a node that is correct but slow, and may not notice a node that
+ * hangs. A scenario may therefore ask for two more phases: with `convergence_timeout`, the final reads are repeated
+ * while they improve; with `liveness_timeout`, {@link Probes} follow them.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -19,32 +19,34 @@ import type { World } from "../world/World.ts"
 import * as Probes from "./Probes.ts"
 import type { Scenario } from "./Scenario.ts"
 
-/** The end of one run. */
+/** The phases that end a run: the final requests, their repetitions, and the liveness probes. */
 export interface FinalPhases<Op extends Operation> {
-  /** The session and the tap to give to the world. */
+  /** The request generator and the message observer (`tap`) to pass to the world. They wrap those in the options. */
   readonly session: Session<Op>
   readonly tap: Tap | undefined
   /** Runs the last phases, and then calls `done`. */
   readonly run: (world: World<Op>, done: () => void) => void
-  /** Whether a round of final requests has completed, and the run goes on. */
+  /**
+   * Whether the first round of final requests has completed. Always false if the scenario asks for no further phase.
+   */
   readonly hasFinalReads: () => boolean
   /** Takes the probes out of a history, and leaves only the last round of final reads marked as final. */
   readonly amend: (history: History<Op>) => History<Op>
 }
 
-/** What the end of a run depends on. */
+/** Options for the final phases. */
 export interface Options<Op extends Operation> extends Pick<FinalPhases<Op>, "session" | "tap"> {
   readonly scenario: Pick<Scenario, "convergence_timeout" | "liveness_timeout" | "quiet">
   readonly workload: Workload<Op>
   readonly time: Time
-  /** Draws the probes. */
+  /** The RNG that generates the requests of the liveness probes. */
   readonly random: Random.Random
 }
 
 /** How many rounds of final reads fit into the convergence timeout. */
 const roundsPerTimeout = 4
 
-/** Makes the end of a run. */
+/** Makes the final phases of a run. */
 export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op> => {
   const { random, scenario, session, tap, time, workload } = options
   const { convergence_timeout: convergenceMs, liveness_timeout: livenessMs, quiet } = scenario
@@ -64,11 +66,11 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
   /** The clients whose request during the workload has timed out, and has had no reply since. */
   const abandoned = new Set<NodeId>()
   let lastLateReplyAt = -Infinity
-  /** The clients whose probe has timed out, each with the reply that it has had since. */
+  /** For each client whose probe has timed out, the reply that arrived after the timeout, if any. */
   const lateReplies = new Map<NodeId, RawBody | undefined>()
-  /** The slots that have made their final request in this round. */
+  /** The indexes of the clients that have made their final request in this round. */
   const finished = new Set<number>()
-  /** A generator with a state of its own makes its final requests only once. */
+  /** The final read to repeat. Undefined for a stateful generator, whose final requests cannot be repeated. */
   const finalRead = workload.converse === undefined ? workload.final : undefined
 
   const amend = (history: History<Op>): History<Op> => ({
@@ -79,7 +81,10 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
     ...(record && { recovery: record })
   })
 
-  /** Waits until late replies have ceased for a quiet period. */
+  /**
+   * With a convergence timeout, waits until no timed-out request has been answered for `quiet` ms. Such late replies
+   * show that a node is still working off a backlog.
+   */
   const drain = (then: () => void): void => {
     const drainedAt = lastLateReplyAt + quiet
     if (convergenceMs !== undefined && time.now < drainedAt) time.at(drainedAt, () => drain(then))
@@ -123,7 +128,7 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
           if (least !== undefined) record = { ...base, lateMs: startedAt - base.since }
           return probe()
         }
-        // Waiting cannot undo this, but another read could hide it.
+        // Stop at a safety violation. Waiting cannot undo it, and another round of reads could hide it.
         if (judgement.findings?.some(({ category, fails }) => fails && category === "safety") === true) return done()
         const best = least === undefined || lag < least.lag ? { lag, at: startedAt } : least
         if (time.now >= Math.max(best.at, lastLateReplyAt) + convergenceMs) return done()

@@ -8,7 +8,7 @@ import type { Tap } from "../world/network/Network.ts"
 
 /** The limit of one run. */
 export interface MessageLimit {
-  /** Adds the count of messages to a tap. */
+  /** Wraps a network observer (`tap`), so that every message sent is checked against the limit. */
   readonly watch: (tap: Tap | undefined) => Tap | undefined
   readonly isExceeded: () => boolean
   /** Adds the failure to a history, if the limit was exceeded. */

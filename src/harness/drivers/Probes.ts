@@ -1,8 +1,8 @@
 /**
  * Checks liveness at the end of a run: every node is asked each type of request, again and again, until it answers.
  *
- * Probes come after the final reads and are kept from the workload's checker. Before the reads, a new update could
- * repair what the faults had broken, and so hide a bug.
+ * These requests are called probes, and the workload's checker does not see them. They are sent after the final reads,
+ * because a probe that writes could repair what the faults had broken, and so hide a bug from those reads.
  */
 import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
@@ -24,13 +24,15 @@ export interface Probe<Op extends Operation> {
   readonly draw: () => Asked<Op>
 }
 
-/** Enough for every common type of request to occur. */
+/** How many requests to generate so that every common type of request is likely to be among them. */
 const minDraws = 50
 
 /**
  * Chooses the probes. Each node gets a new request of each type. It also gets the last request of each type that it
- * left unanswered, in case only one key is stuck. A node may answer at once for a value that it already knows, so each
- * attempt has another new request, from beyond the draws that the workload has made.
+ * left unanswered, in case only one key is stuck.
+ *
+ * A stuck node may still answer at once for a value that it already knows. So each attempt generates a fresh request,
+ * and the generator is first advanced past the values that the workload has used.
  */
 export const choose = <Op extends Operation>(
   workload: Workload<Op>,
@@ -88,7 +90,7 @@ export interface Options<Op extends Operation> {
   readonly workload: Workload<Op>
   readonly time: Time
   readonly ask: (node: NodeId, asked: AskedWithin<Op>) => void
-  /** How long to go on without progress. */
+  /** How long to keep retrying while the nodes make no progress. */
   readonly timeoutMs: number
   /**
    * When a node last answered a request that had timed out. It is then working off a backlog, which is progress too.
@@ -114,7 +116,10 @@ export const run = <Op extends Operation>(
   done: () => void
 ): void => {
   const answered = new Set<Probe<Op>>()
-  /** The probes whose latest attempt was answered. A node that has ceased to lead drops out of these. */
+  /**
+   * The probes whose latest attempt was answered. A probe is removed again if its node stops answering, as a former
+   * leader does.
+   */
   const served = new Set<Probe<Op>>()
   const expired: Array<Attempt<Op>> = []
   let progressAt = time.now
@@ -128,7 +133,7 @@ export const run = <Op extends Operation>(
     served.add(probe)
   }
 
-  /** Gives an attempt that has timed out the newest reply that came late for its probe. */
+  /** If an attempt has timed out, completes it with the newest late reply to any attempt at the same probe. */
   const withLateReply = (attempt: Attempt<Op>): Attempt<Op> => {
     const { asked, operation, probe } = attempt
     if (attempt.reply !== undefined) return attempt
@@ -140,8 +145,8 @@ export const run = <Op extends Operation>(
   }
 
   /**
-   * Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of
-   * request.
+   * Whether a "temporarily unavailable" error is acceptable. Followers may refuse requests that only their leader
+   * serves, so the error is accepted if exactly one node answers that type of request.
    */
   const isLeftToLeader = (attempt: Attempt<Op>): boolean =>
     isRefused(attempt) &&
@@ -189,8 +194,9 @@ export const run = <Op extends Operation>(
 }
 
 /**
- * Whether probes that hang show that the cluster got stuck: it has answered before, or it has lost a message. Otherwise
- * it may never work at this size, like many a Raft on a single node.
+ * Whether unanswered probes should be reported as a stuck cluster. They should if the cluster has answered any request,
+ * or if a message between servers was dropped. Otherwise the program may simply not support this cluster size, like
+ * many Raft implementations on a single node.
  */
 export const showsStuck = (policy: ExpectedErrors.Policy, history: History, { answeredCount }: Result): boolean => {
   const isBetweenServers = betweenServers(history)

@@ -1,6 +1,6 @@
 /**
- * The report of a run that has not ended. A search looks at it before it stops a run, so that it passes over no
- * failure.
+ * A report on a run that is still in progress. `search` checks it before it stops a run early, so that it does not miss
+ * a failure that has already happened.
  */
 import * as Context from "effect/Context"
 import { constVoid } from "effect/Function"
@@ -13,18 +13,18 @@ import type { Workload } from "../workload/Workload.ts"
 import * as Requests from "./Requests.ts"
 import type { Told } from "./Scenario.ts"
 
-/** A run so far. */
+/** The report on an unfinished run. */
 export interface Snapshot {
   readonly report: Report.Report<Told>
   /**
-   * The categories of finding that mean something by now. Before the final reads, for example, no value counts as lost.
+   * The categories of finding that can already be judged. Before the final reads, for example, no value counts as lost.
    */
   readonly judged: ReadonlyArray<Category>
 }
 
 /**
- * Is called as a run starts, with the function that takes its snapshots. It is a service, so that no backend need pass
- * it on.
+ * A hook that is called when a run starts, with a function that takes a snapshot of that run. It is an Effect service,
+ * so that the backends do not have to pass it down to the driver.
  */
 export const Watcher = Context.Reference<(take: () => Snapshot) => void>("maelstrom-gossip/drivers/Watcher", {
   defaultValue: () => constVoid
@@ -42,7 +42,8 @@ export const withPending = <Op extends Operation>(
   const { operations, recovery, transmissions } = history
   const servers = new Set([...history.nodes, ...history.services])
   const lastInvoked = new Map(operations.map(({ client, invoked }) => [client, invoked]))
-  // A client has one request at a time. Final requests and probes change nothing that the checker sees.
+  // A client has one request at a time, so only its latest request can be in flight. Final requests and probes are
+  // skipped, because they change nothing that the checker sees.
   const latest = new Map(
     transmissions
       .filter(({ sent, src }) => !servers.has(src) && sent < (recovery?.since ?? Infinity))

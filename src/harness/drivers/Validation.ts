@@ -95,13 +95,13 @@ export const validate = Effect.fnUntraced(function* (
   }
 })
 
-/** The scenario settings that the validity of a scripted request or fate depends on. */
+/** The scenario settings that the validity of a scripted request or per-message fault depends on. */
 type Limits = Pick<Scenario, "concurrency" | "quiet" | "time_limit">
 
-/** Every client exists from the start of a run, and makes final requests. */
+/** The number of clients is limited, because even an unused client is created at the start and makes final requests. */
 const maxClientsPerNode = 10_000
 
-/** Why a request of a client is invalid, beginning with the field; undefined if it is valid. */
+/** Why a scripted request is invalid, as "field: problem"; undefined if it is valid. */
 export const invalidRequestReason = <Op extends Operation>(
   { at, client, node, request }: ClientRequest,
   workload: Workload<Op>,
@@ -121,7 +121,7 @@ export const invalidRequestReason = <Op extends Operation>(
   return workload.converse === undefined ? `request: is missing, as in {"type": "read"}` : undefined
 }
 
-/** Why a fate is invalid, beginning with the field; undefined if it is valid. */
+/** Why a per-message fault is invalid, as "field: problem"; undefined if it is valid. */
 const invalidFateReason = (
   { delay, dest, fate, src }: MessageFate,
   nodes: ReadonlyArray<NodeId>
@@ -136,7 +136,7 @@ const invalidFateReason = (
     : `delay: is ${delay}; it must be at least 0`
 }
 
-/** Fails if a request of a client or a fate of a message is invalid. */
+/** Fails if an entry of the scenario's `client_requests` or `fates` (per-message faults) is invalid. */
 export const validateInputs = Effect.fnUntraced(function* <Op extends Operation>(
   scenario: Limits & Pick<Scenario, "client_requests" | "fates">,
   workload: Workload<Op>,

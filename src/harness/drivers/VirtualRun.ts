@@ -101,7 +101,7 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, E, R>(
   let isReady = false
   driver.init(() => (isReady = true))
   yield* advance(Infinity, () => isReady || hasEnded)
-  // From a whole ms, a time converts to one since the start of the workload and back without rounding.
+  // Begin the workload at a whole ms, so that converting between run time and workload time causes no rounding error.
   yield* advance(Math.ceil(time.now), isOver)
   if (!isOver()) driver.begin()
   const begunAt = time.now

@@ -12,9 +12,15 @@ import type { Launch, Options, Outcome, SteppedProcess } from "./SteppedProcess.
 export interface Command {
   readonly file: string
   readonly args: ReadonlyArray<string>
-  /** The variables to change, given the inherited ones and the seed of the process. Undefined removes one. */
+  /**
+   * Returns the environment variables to change, given the inherited environment and the seed of the process. A value
+   * of undefined unsets the variable.
+   */
   readonly env: (inherited: NodeJS.ProcessEnv, seed: number) => NodeJS.ProcessEnv
-  /** A shim prints one marker before the first step, which shows that the program has loaded it. */
+  /**
+   * Whether the program runs under a shim. A shim prints an extra end-of-step marker at startup, to show that it has
+   * been loaded.
+   */
   readonly hasShim: boolean
 }
 
@@ -24,7 +30,10 @@ export interface Command {
  */
 const ticksPerTimeout = 20
 
-/** A shim gives up before the harness does, because it can say what the program waits for. */
+/**
+ * The shim's timeout, as a fraction of the step timeout. The shim should time out first, because its error can say what
+ * the program is waiting for.
+ */
 const shimShareOfTimeout = 0.8
 
 const neverStarted = (reason: string): SteppedProcess => ({
@@ -95,7 +104,9 @@ const attach = (child: Children.Child, hasShim: boolean, options: Options): Step
   }
 }
 
-/** Makes a function that starts processes of this command. Those that are left are killed when the scope closes. */
+/**
+ * Makes a function that starts processes of this command. Processes that still run are killed when the scope closes.
+ */
 export const make = Effect.fnUntraced(function* ({ args, env, file, hasShim }: Command) {
   const spawn = yield* Children.make(file, args)
   const launch: Launch = (options) => {

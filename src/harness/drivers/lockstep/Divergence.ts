@@ -36,7 +36,10 @@ export interface Divergence {
   readonly second: string
 }
 
-/** Finds the first message or failure in which two histories differ. Logs are not compared: they may show addresses. */
+/**
+ * Finds the first message or failure in which two histories differ. Logs are not compared: they may contain memory
+ * addresses, which differ between runs.
+ */
 export const find = (first: History, second: History): Divergence | undefined => {
   const index = firstDifference(
     first.transmissions,

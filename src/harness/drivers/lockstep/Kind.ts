@@ -1,5 +1,5 @@
 /**
- * Tells from a file which kind of program it is.
+ * Detects from a program's file whether it is for Node.js, Python or WebAssembly. That decides which shim it gets.
  */
 import { basename } from "node:path"
 import * as Data from "effect/Data"
@@ -10,19 +10,19 @@ export type Kind = Data.TaggedEnum<{
   /** `interpreter` is the name that a shebang of the form `#!/usr/bin/env NAME` looks up. */
   Python: { readonly interpreter: string | undefined }
   WebAssembly: {}
-  /** The fields are those of the error of this name. */
+  /** Virtual time cannot run the program. The fields are passed on to the error `Unsupported`. */
   Unsupported: { readonly reason: string; readonly advice: string }
 }>
 export const Kind = Data.taggedEnum<Kind>()
 
-/** How much of a file is needed. Go's linker leaves its note near the end of the first page. */
+/** How many bytes of a file `detect` needs. The build id that marks a Go binary is near the end of the first 4 KiB. */
 export const headBytes = 8192
 
 const lockstepAdvice = "speak the protocol of docs/LOCKSTEP.md and add --lockstep"
 
 const goAdvice = "build it with GOOS=js GOARCH=wasm go build -o node.wasm"
 
-/** How a compiled program in an unknown language gets virtual time. */
+/** Advice on how to run a compiled program of an unknown language in virtual time. */
 export const nativeAdvice = `${lockstepAdvice}; if it is written in Go, ${goAdvice}`
 
 const scriptAdvice = `give --bin a script with the shebang #!/usr/bin/env node or #!/usr/bin/env python3, or ${lockstepAdvice}`
@@ -36,7 +36,7 @@ const isolatingOption = (args: ReadonlyArray<string>): string | undefined => {
   return args.slice(0, end === -1 ? undefined : end + 1).find((arg) => /^-[bBdOPqsuv]*[EIS]/.test(arg))
 }
 
-/** The kind of a command line; undefined if its program is no known interpreter. */
+/** The kind of program that a command line runs; undefined if the command is neither Node.js nor Python. */
 const ofCommand = ([program = "", ...args]: ReadonlyArray<string>, interpreter?: string): Kind | undefined => {
   if (isNode(program)) return Kind.Node()
   if (!isPython(program)) return undefined
@@ -55,7 +55,8 @@ const ofShebang = (line: string): Kind => {
   const isEnv = basename(program) === "env"
   // Skip the options and variables of `env`.
   const command = isEnv ? args.slice(args.findIndex((arg) => !/^-|=/.test(arg))) : words
-  // With a carriage return, the system finds no interpreter. Then the harness must not find one either.
+  // The OS cannot run a script whose shebang ends in a carriage return. Do not resolve the interpreter in that case, so
+  // that the script fails here too.
   const isLookup = isEnv && args.length === 1 && !line.endsWith("\r")
   return (
     ofCommand(command, isLookup ? args[0] : undefined) ??
@@ -70,8 +71,8 @@ const codeArgument = /^(?:-e$|--eval)|\.[cm]?[jt]s$|^\/(?:.*\/)?[^/.]*$/
 export const detect = (file: string, args: ReadonlyArray<string>, head: string): Kind => {
   if (head.startsWith("\0asm")) return Kind.WebAssembly()
   const isScript = head.startsWith("#!")
-  // A Maelstrom node may well be called `node`, but the interpreter is given code. Version managers put a shell script
-  // in the place of `python3`.
+  // Is the file itself an interpreter? A user's program may also be named `node`, so that name counts only if an
+  // argument gives it code to run. `python3` counts even if it is a script, because version managers wrap it in one.
   const isInterpreter = isPython(file) || (!isScript && args.some((arg) => codeArgument.test(arg)))
   const interpreter = isInterpreter ? ofCommand([file, ...args]) : undefined
   if (interpreter !== undefined) return interpreter

@@ -21,7 +21,7 @@ export interface Options {
   /** Its absolute path. */
   readonly file: string
   readonly args: ReadonlyArray<string>
-  /** Whether it speaks the lock-step protocol itself. Otherwise its kind is told from the file. */
+  /** Whether it speaks the lock-step protocol itself. Otherwise a shim is chosen by inspecting the file. */
   readonly speaksLockstep: boolean
 }
 
@@ -44,7 +44,10 @@ const node = ({ args, file }: Options, shims: string): ChildProcesses.Command =>
   })
 })
 
-/** Compiles the shim, if its folder is writable, even where Python is told not to keep bytecode. */
+/**
+ * Python code that prints the interpreter's path. It also compiles the shim to bytecode if the shim's folder is
+ * writable, even if Python is configured not to cache bytecode.
+ */
 const pythonProbe = "import compileall, sys; compileall.compile_dir(sys.argv[1], quiet=2); print(sys.executable)"
 
 /** What a command prints; undefined if it fails or prints nothing. */
@@ -56,8 +59,9 @@ const outputOf = (name: string, args: ReadonlyArray<string>, cwd: string) =>
   })
 
 /**
- * The executable behind the name of a Python; undefined if it does not run. Version managers put a shell script in
- * front of it, which takes ten times as long to start. Without `-I`, the probe would import from its working directory.
+ * Resolves a name such as `python3` to the real executable; undefined if it does not run. This bypasses the wrapper
+ * scripts of version managers, which take ten times as long to start. `-I` keeps `pythonProbe` from importing modules
+ * from its working directory.
  */
 const resolvePython = (name: string, shim: string) => outputOf(name, ["-I", "-c", pythonProbe, shim], tmpdir())
 
@@ -69,7 +73,7 @@ const isExecutable = (file: string) =>
 
 const python = Effect.fnUntraced(function* ({ args, file }: Options, shims: string, name: string | undefined) {
   const shim = join(shims, "python")
-  // A file that is not executable must fail as in real time.
+  // Do not pass a file without execute permission to the interpreter. It must fail to start, as in a real-time run.
   const interpreter = name !== undefined && (yield* isExecutable(file)) ? yield* resolvePython(name, shim) : undefined
   const command: ChildProcesses.Command = {
     ...(interpreter === undefined ? { file, args } : { file: interpreter, args: [file, ...args] }),
@@ -107,7 +111,8 @@ const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) 
   }
   const command: ChildProcesses.Command = {
     file: execPath,
-    // Optimising Go's huge functions takes three times as long as a whole run without it.
+    // Use only V8's baseline compiler. Optimising Go's huge functions takes three times as long as a whole unoptimised
+    // run.
     args: ["--liftoff-only", join(shims, "go.cjs"), yield* findWasmExec(file), file, ...args],
     hasShim: true,
     env: () => ({ NODE_EXTRA_CA_CERTS: undefined })
@@ -115,7 +120,10 @@ const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) 
   return command
 })
 
-/** Marks the processes and the errors as those of WebAssembly, so that nobody is advised to try it in real time. */
+/**
+ * Launches a WebAssembly program. Its processes and errors get `isWebAssembly`, so that error messages do not suggest a
+ * real-time run, which cannot execute WebAssembly.
+ */
 const launchWebAssembly = (options: Options, shims: string) =>
   Effect.mapBoth(Effect.flatMap(go(options, shims), ChildProcesses.make), {
     onSuccess:

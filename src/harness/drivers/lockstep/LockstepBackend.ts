@@ -29,7 +29,7 @@ export interface Options {
   readonly log: (node: NodeId, bytes: Uint8Array) => void
   /** The limit on the real time of one step. */
   readonly stepTimeoutMs: number
-  /** Called when a node does what virtual time cannot follow. That ends the run. */
+  /** Called when a node does something that virtual time does not support, such as forking. That ends the run. */
   readonly onUnsupported: (unsupported: Unsupported) => void
 }
 
@@ -105,7 +105,7 @@ export const make = Effect.fnUntraced(function* (
           diagnostics.cannotRun(node, unsupported.predicate)
           onUnsupported(unsupported)
         })
-        // No grace period: each of the other nodes would probably cost another timeout.
+        // Abort at once instead of collecting more failures: each other node would probably use up a step timeout too.
         control.abort()
       }
     })

@@ -2,8 +2,8 @@
  * A run of unmodified programs in virtual time.
  *
  * Clients and services are those of a run in real time, but the processes take turns, and their clocks and randomness
- * come from the harness. So one scenario always gives the same history, unless a program gets around that: see
- * `Divergence`.
+ * come from the harness. So one scenario always gives the same history, unless a program has another source of
+ * nondeterminism: see `Divergence`.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -24,7 +24,7 @@ export interface Options<Op extends Operation>
   extends
     Pick<Driver.Options<Op>, "scenario" | "nodes" | "clients" | "workload" | "tap">,
     Partial<Pick<LockstepBackend.Options, "log" | "stepTimeoutMs">> {
-  /** The program, from `Launcher.make`. One serves any number of runs. */
+  /** Starts a process of the program. It comes from `Launcher.make`, and can be reused for any number of runs. */
   readonly launch: Launch
   /** Called periodically. `at` counts from the start of the run. */
   readonly progress?: (progress: Driver.Progress) => Effect.Effect<void>
@@ -36,12 +36,15 @@ export interface Result<Op extends Operation> extends History<Op> {
   readonly unsupported?: Unsupported
 }
 
-/** In real time, a node that computes for this long has missed every timeout, even that of `init`. */
+/**
+ * The default limit on the real time of one step. In a real-time run, a node that computed for this long would miss
+ * every timeout, even the timeout of `init`.
+ */
 const defaultStepTimeoutMs = 10_000
 
 /**
  * Runs the scenario, scripted faults and requests included, and returns the history. The nodes share a new temporary
- * folder. It has been removed by then, and all processes have ended.
+ * folder. When this returns, the folder has been removed and all processes have ended.
  */
 export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
   const { clients, nodes, scenario, tap, workload } = options
@@ -83,8 +86,8 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
 }, Effect.scoped)
 
 /**
- * Checks that a run repeats: runs it again, silently, and returns where it differs from `first`; undefined if nowhere.
- * Nodes that could not be run are not tried again.
+ * Checks that a run is deterministic: runs it again without logs, and returns where it differs from `first`; undefined
+ * if it does not. Skips the check if a node could not be run the first time.
  */
 export const findDivergence = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>, first: History) {
   if (first.failures?.some(({ hasRun }) => !hasRun) === true) return undefined

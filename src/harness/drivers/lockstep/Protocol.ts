@@ -1,6 +1,6 @@
 /**
  * The lock-step protocol, which docs/LOCKSTEP.md specifies: the harness writes one line for each step, and the process
- * ends the step with a marker behind its output.
+ * ends the step by printing a marker line after its output.
  *
  * The Node.js shim bundles this module, so it imports nothing.
  */
@@ -45,7 +45,7 @@ export const formatRefusal = (reason: string): string => `${String.fromCharCode(
 export type Marker =
   /** It waits for a message, or until this time on the monotonic clock, which may be infinite. */
   | { readonly _tag: "Idle"; readonly untilNs: number }
-  /** It does what virtual time cannot follow. `reason` is phrased to follow the node's name. */
+  /** It has done something that virtual time does not support. `reason` is phrased to follow the node's name. */
   | { readonly _tag: "Refused"; readonly reason: string }
 
 /** Parses the text between a marker's first byte and its line feed; undefined if it is no marker. */
@@ -73,11 +73,16 @@ export interface Split {
   readonly output: Buffer
   /** The marker that follows `output`; undefined if the step goes on. */
   readonly marker: Marker | undefined
-  /** The bytes to put before the next chunk: what follows the marker, or what may be the beginning of one. */
+  /**
+   * The bytes to prepend to the next chunk: those after the marker, or the start of a marker that may be incomplete.
+   */
   readonly rest: Buffer
 }
 
-/** Splits bytes at their first marker. What only begins like a marker is output, and so an invalid message. */
+/**
+ * Splits bytes at their first marker. Text that starts with the marker byte but is no valid marker counts as output,
+ * and is later rejected as an invalid message.
+ */
 export const splitAtMarker = (bytes: Buffer): Split => {
   for (let start = bytes.indexOf(markerByte); start !== -1; start = bytes.indexOf(markerByte, start + 1)) {
     const output = bytes.subarray(0, start)

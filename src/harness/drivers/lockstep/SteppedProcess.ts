@@ -15,7 +15,10 @@ export type Outcome =
 
 /** A running process. */
 export interface SteppedProcess {
-  /** Takes a step. If the process `isBusy` since earlier ones, their real time counts towards the limit of this one. */
+  /**
+   * Runs one step. `isBusy` means that the process ended its previous step with work left. The step timeout then keeps
+   * running instead of starting anew.
+   */
   readonly step: (step: StepInput, isBusy: boolean) => Effect.Effect<Outcome>
   /** Kills it at once. */
   readonly kill: () => void
@@ -31,7 +34,7 @@ export interface Options {
   readonly folder: string
   /** The seed of all its randomness: a safe integer, not negative. */
   readonly seed: number
-  /** The limit on the real time for which it computes without waiting. */
+  /** How long the process may compute, in real time, without waiting for input or a timer. */
   readonly stepTimeoutMs: number
   /** Called with each chunk of stdout, and only during a step. */
   readonly onOutput: (bytes: Uint8Array) => void
@@ -39,5 +42,5 @@ export interface Options {
   readonly onLog: (bytes: Uint8Array) => void
 }
 
-/** Starts a process. If that fails, its first step says so. */
+/** Starts a process. If the spawn fails, the first step returns `Exited`. */
 export type Launch = (options: Options) => SteppedProcess

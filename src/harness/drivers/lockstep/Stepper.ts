@@ -1,6 +1,6 @@
 /**
- * Decides when one process takes its steps: one for each message, and one when the time that it waits for has come.
- * Virtual time stands still during a step.
+ * Decides when one process takes its steps: one for each message, and one when its next timer is due. Virtual time
+ * stands still during a step.
  */
 import * as Effect from "effect/Effect"
 import { number } from "../../../node/text/Words.ts"
@@ -17,16 +17,25 @@ import type { Unsupported } from "./Unsupported.ts"
  */
 const uptimeMs = 1_000_000
 
-/** The wall clock at the start of a run: 2030-01-01 UTC, after any custom epoch of a program that generates ids. */
+/**
+ * The wall clock at the start of a run: 2030-01-01 UTC. Id generators such as Snowflake subtract a custom epoch from
+ * the clock, so this must be later than any such epoch.
+ */
 const epochNs = 1_893_456_000_000_000_000n
 
-/** How long a process may be busy in virtual time, without sending anything of its own accord. */
+/**
+ * A process is busy if it ends a step with work left. After this much virtual time of being busy, it counts as
+ * spinning. The time starts anew if it sends a message in a step without input.
+ */
 const maxBusyMs = 5000
 
-/** A busy process is stepped again after 1 ms, or this fraction of the time for which it has been busy. */
+/** A busy process gets its next step after this fraction of the time for which it has been busy, and at least 1 ms. */
 const busyBackoff = 0.05
 
-/** How often a process may run out of input in one instant. More means that messages circulate without any latency. */
+/**
+ * How often a process may empty its input queue while virtual time stands still. Above this limit, messages are assumed
+ * to circulate for ever on a network without latency.
+ */
 const maxStepsPerInstant = 20_000
 
 const waitAdvice = "let it wait for input or a timer, because time passes only while all nodes do"
@@ -99,7 +108,7 @@ export class Stepper {
     }
     const sentBefore = sentCount()
     return Effect.map(process.step(step, this.#busySince !== undefined), (outcome) => {
-      // A process that works through a long backlog is not spinning.
+      // A process that sends messages without new input is working off a backlog, so it does not count as spinning.
       if (message === undefined && sentCount() > sentBefore) this.#busySince = undefined
       this.#onOutcome(outcome, step)
     })

@@ -1,6 +1,6 @@
 /**
- * The pending timers of one process, by deadline and then by age. Unlike the world's `EventQueue`, it can cancel one: a
- * cancelled timer must not cost a step.
+ * The pending timers of one process, ordered by deadline and then by insertion. Unlike the world's `EventQueue`, it can
+ * remove a timer, so that a cancelled timer does not wake the process for a needless step.
  *
  * The Node.js shim bundles this module, so it imports nothing.
  */

@@ -1,5 +1,5 @@
 /**
- * How virtual time says that it cannot run a program: at launch, or in the middle of a run.
+ * The error for a program that cannot run in virtual time. It can occur at launch, or in the middle of a run.
  */
 import * as Data from "effect/Data"
 
@@ -9,7 +9,10 @@ export class Unsupported extends Data.TaggedError("Unsupported")<{
   readonly subject: string
   /** Phrased to follow the subject: "is a native executable", "starts a child process". */
   readonly reason: string
-  /** How to get virtual time, as a clause without a full stop; undefined if there is no way. */
+  /**
+   * What the user can do to run the program in virtual time, as a clause without a full stop; undefined if there is no
+   * way.
+   */
   readonly advice: string | undefined
   /** Whether the program is WebAssembly, which real time cannot run either. Default: false. */
   readonly isWebAssembly?: boolean | undefined

@@ -1,5 +1,6 @@
 /**
- * Starts the processes of one program, watches for their ends, and kills those that are left when the scope closes.
+ * Starts the processes of one program, watches for their exits, and kills the remaining processes when the scope
+ * closes.
  *
  * Each process leads its own process group, which is killed with it. Processes that leave the group are killed at the
  * end: see {@link Reaper}.
@@ -18,7 +19,7 @@ import * as Reaper from "./Reaper.ts"
 export interface Child extends Omit<Pipes.Spawned, "child"> {
   /** Sends a signal to its process group. */
   readonly signal: (name: NodeJS.Signals) => void
-  /** Kills it. Its further output is dropped, but its log is read to the end. */
+  /** Kills the process. Its remaining stdout is dropped, but its stderr is read to the end. */
   readonly kill: () => void
   /** Resolves when it has ended and its streams have been read. */
   readonly ended: Promise<End>
@@ -26,7 +27,7 @@ export interface Child extends Omit<Pipes.Spawned, "child"> {
 
 /** How a process ended. */
 export interface End {
-  /** Phrased to follow the node's name. */
+  /** Why it ended, phrased to follow the node's name, as in "exited with code 1". */
   readonly reason: string
   readonly cause: "spawn" | "exit" | "signal"
   readonly wasKilled: boolean
@@ -77,7 +78,7 @@ const watch = (spawned: Pipes.Spawned, program: Inspected): Child => {
   // Ignore EPIPE: the exit that follows is more informative.
   streams.stdin.on("error", constVoid)
   const signal = (name: NodeJS.Signals) => {
-    // Once the process has been waited for, its id may belong to another.
+    // Once the process has been reaped, its pid may have been reused by another process.
     if (child.exitCode === null && child.signalCode === null) signalGroup(child, name)
   }
   return {
@@ -97,8 +98,9 @@ const watch = (spawned: Pipes.Spawned, program: Inspected): Child => {
 }
 
 /**
- * Makes a function that starts a process in a folder, or returns why it cannot, phrased to follow the node's name.
- * `changeEnv` returns the variables to change, given the inherited ones; undefined removes one.
+ * Makes a function that starts a process in the folder `cwd`. On failure, that function returns a reason such as "did
+ * not start: …". `changeEnv` gets the inherited environment, and returns the variables to change. A value of undefined
+ * unsets the variable.
  */
 export const make = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<string>) {
   const inherited = yield* Reaper.make

@@ -12,8 +12,9 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 const stringsAndWhitespace = /("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g
 
 /**
- * Keeps only the last value of a key that is printed twice, as Maelstrom does. serde's `flatten` and Jackson's type
- * tags print such keys, and serde refuses them. What is nested too deep to print again stays as it is.
+ * Keeps only the last value of a duplicate JSON key, as Maelstrom does. Rust's serde (with `flatten`) and Java's
+ * Jackson (with type tags) can print duplicate keys, and serde refuses to parse them. A message that is nested too
+ * deeply to be serialized again is left unchanged.
  */
 const withoutRepeatedKeys = (text: string): string =>
   JsonKeys.findRepeated(text) === undefined

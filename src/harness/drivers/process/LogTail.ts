@@ -4,10 +4,10 @@
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Crashes from "../../history/Crashes.ts"
 
-/** How much of the end is kept, and of an error's report. That is enough for a long stack trace. */
+/** How many characters are kept of the log's tail, and of an uncaught error. That is enough for a long stack trace. */
 const keptChars = 65_536
 
-/** The limits on a tail in the history. */
+/** How much of a log's tail goes into the run's history. */
 const [maxChars, maxLines] = [4096, 25]
 
 /** How much of a tail is searched again with the next chunk, because a line may span both. */
@@ -35,7 +35,8 @@ class Log {
   }
 
   /**
-   * The last lines. If there were more, these follow an ellipsis, and that follows an uncaught error which they lack.
+   * The last lines of the log. If earlier lines were cut, "…" precedes them. If the cut part held an uncaught error, a
+   * description of that error comes first.
    */
   lastLines(): ReadonlyArray<string> {
     const lines = this.#tail
@@ -56,7 +57,9 @@ export const make = (nodes: ReadonlyArray<NodeId>) => {
     add: (node: NodeId, bytes: Uint8Array): void => logs.get(node)?.add(bytes),
     all: (): Readonly<Record<NodeId, ReadonlyArray<string>>> =>
       Object.fromEntries([...logs].map(([node, log]) => [node, log.lastLines()])),
-    /** The first crash of each node that has logged one. The last error of a process that has `ended` counts as one. */
+    /**
+     * The first uncaught error in each node's log. For a node in `ended` that has none, its last logged error is used.
+     */
     crashes: (ended: ReadonlyArray<NodeId>): Readonly<Record<NodeId, string>> =>
       Object.fromEntries(
         [...logs].flatMap(([node, log]) => {

@@ -14,16 +14,18 @@ const sampleMs = 50
 /** Timers that are later than this show that the harness is short of processor time. */
 const maxLagMs = 100
 
-/** The share of its time that the harness may work. It has one thread for the messages of all runs. */
+/**
+ * The highest acceptable event loop utilization of the harness, whose single thread routes the messages of all runs.
+ */
 const maxUtilization = 0.6
 
 /** With more threads than this waiting for each core, nodes wait noticeably. */
 const maxThreadsPerCore = 3
 
-/** Several runs may be starting, each with five processes. */
+/** The free memory needed to start another run. Several runs may be starting at once, each with five processes. */
 const minFreeBytes = 1_000_000_000
 
-/** Other systems count their file cache as used. */
+/** Checked only on Linux. Other systems count their file cache as used memory, so they report too little as free. */
 const lacksMemory = (): boolean => platform === "linux" && availableMemory() < minFreeBytes
 
 /** How many threads want a core right now; 0 where the system does not tell. */
@@ -35,13 +37,13 @@ const runnableThreads = (): number =>
 
 /** How busy the machine was during some time. */
 export interface Load {
-  /** The longest time for which the harness was held up. */
+  /** The longest event loop delay of the harness. */
   readonly stallMs: number
-  /** Whether the machine was crowded for a good part of the time. */
+  /** Whether there were more than `maxThreadsPerCore` runnable threads per core for over a third of the time. */
   readonly wasCrowded: boolean
 }
 
-/** A longer stall of the harness may have fired a timeout within a node. */
+/** If the harness stalls for longer than this, the delayed messages may have triggered a timeout inside a node. */
 export const maxStallMs = 250
 
 /** The warning for a run under this load; undefined if the machine was not overloaded. */
@@ -68,7 +70,9 @@ export interface Machine {
   readonly measureSlowdown: Effect.Effect<number>
 }
 
-/** Long enough to outlast the head start that a scheduler gives to a process that has slept. */
+/**
+ * How long `measureSlowdown` spins. It must outlast the priority boost that the OS gives to a process after a sleep.
+ */
 const spinMs = 200
 
 const measureSlowdown: Effect.Effect<number> = Effect.sync(() => {

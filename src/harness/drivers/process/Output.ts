@@ -12,7 +12,7 @@ import type { Frame } from "../../world/network/Network.ts"
 /** Longer lines are truncated in error messages. */
 const maxQuotedLength = 100
 
-/** The beginning of a long line, and the part around `position`. By default that is its end. */
+/** Shortens a long line to its beginning and the part around `position`, which defaults to the end of the line. */
 const excerpt = (line: string, position = line.length): string => {
   if (line.length <= maxQuotedLength) return line
   const [headLength, partLength] = [0.4 * maxQuotedLength, 0.6 * maxQuotedLength]

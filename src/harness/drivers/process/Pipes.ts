@@ -2,8 +2,8 @@
  * Spawns processes whose standard streams are pipes, as under Maelstrom.
  *
  * What Node.js calls a pipe is a Unix socket, and on Linux a process cannot open a socket by a name such as
- * `/dev/stderr`. Node.js has no binding for `pipe(2)`, but an unlinked FIFO is the same thing. Other systems keep the
- * sockets, which they can open by name, and so does a system on which FIFOs cannot be created.
+ * `/dev/stderr`. Node.js has no binding for `pipe(2)`, but an unlinked FIFO is the same thing. Other operating systems
+ * can open sockets by such names, so sockets are used there. Sockets are also the fallback if FIFOs cannot be created.
  */
 import { type ChildProcess, execFileSync, spawn, type SpawnOptions } from "node:child_process"
 import { closeSync, constants, mkdtempSync, openSync, rmSync } from "node:fs"
@@ -43,7 +43,10 @@ const closeAll = (pipes: ReadonlyArray<Pipe>): void => {
   }
 }
 
-/** Opens both ends of a FIFO. Each `open` would wait for the other end, so a third descriptor stands in for that. */
+/**
+ * Opens both ends of a FIFO. Opening one end blocks until the other end is open, so a temporary read-write descriptor
+ * is opened first.
+ */
 const openFifo = (path: string): Pipe => {
   const both = openSync(path, constants.O_RDWR)
   try {
@@ -83,7 +86,7 @@ const spawnOn = (stdio: Stdio, file: string, args: ReadonlyArray<string>, option
     closeAll(stdio)
     throw spawned.failure
   }
-  // Otherwise the parent would never see the end of the child's output.
+  // Close the parent's copies of the child's ends. Otherwise the parent would never see EOF on the child's output.
   for (const fd of childEnds) closeSync(fd)
   const stdin = new Socket({ fd: input.write, readable: false, writable: true })
   const reader = ({ read }: Pipe) => new Socket({ fd: read, readable: true, writable: false })

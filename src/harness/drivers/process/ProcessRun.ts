@@ -111,7 +111,7 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
         Effect.map(Validation.toAsked(workload, nodes, { node, request }), (asked) =>
           driver.ask(node, asked, positionMs)
         ),
-      // The race below ends the script.
+      // The script need not detect the end of the run: the race below interrupts it then.
       isOver: Effect.succeed(false),
       finish: Effect.never
     }

@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Stream from "effect/Stream"
 
-/** How much of the file is inspected. A binary file has a NUL byte within that. */
+/** How much of the file is inspected. The file counts as binary if these bytes include a NUL. */
 const headBytes = 200
 
 const exampleShebang = "#!/usr/bin/env python3"

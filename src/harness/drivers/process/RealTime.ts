@@ -1,7 +1,7 @@
 /**
  * `Time` on the real clock: due events run at once, one at a time.
  *
- * No event runs early, and `now` is the clock's reading, because latencies are measured with it. During an event it
+ * No event runs early, and `now` is the clock's reading, because latencies are measured with it. During an event, `now`
  * stands still, as in virtual time, so that a request has the same time wherever it is recorded. All events share one
  * timer, because thousands are pending at once: the timeout of a request stays queued even after the reply.
  */

@@ -11,10 +11,13 @@ import { randomUUID } from "node:crypto"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 
-/** The marker variable. */
+/** The environment variable that marks the processes of a run. */
 const variable = "MAELSTROM_GOSSIP_TRIAL"
 
-/** `$0` is `NAME=value`. The script rescans, because a process may fork before it is killed. */
+/**
+ * Waits for EOF on stdin, and then kills every process whose environment has `$0`, which is `NAME=value`. It scans
+ * repeatedly, because a process may fork before it is killed.
+ */
 const script = `cat >/dev/null
 for attempt in 1 2 3 4 5 6 7 8 9; do
   found=$(grep -las -- "$0" /proc/[0-9]*/environ)

@@ -104,7 +104,8 @@ export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>
     const unsupported = Validation.unsupportedReason(name, scenario)
     if (unsupported !== undefined || hasDisks || !readsDisk.has(name)) return unsupported
     if (name === "restore") return noBackups
-    // A scenario that scripted this fault would have disks, so the manual run would differ from its replay.
+    // Refuse the fault unless disks were turned off explicitly. A scenario that lists this fault gets disks by default,
+    // so a replay would differ from this run, which has none.
     return disks === false
       ? undefined
       : `${fault._tag}: the nodes have no disks, because the scenario has no ${name} fault; start with disks: true`

@@ -1,12 +1,15 @@
 /**
  * Collects the defects of nodes under test. A node survives an exception in one of its parts, and test logs are rarely
- * read. So a defect fails the test, unless the test takes it explicitly.
+ * read. So a defect fails the test, unless the test expects it and fetches it with `take`.
  */
 import * as Effect from "effect/Effect"
 import { textOf } from "../../../node/runtime/step/Defect.ts"
 import type { Observer } from "../../../node/runtime/loop/Observer.ts"
 
-/** Records the defects of every node that uses `observe`. When the scope closes, it dies if any were not taken. */
+/**
+ * Records the defects of every node that uses `observe`. When the scope closes, it fails the test if a defect was not
+ * fetched with `take`.
+ */
 export const make = Effect.gen(function* () {
   const recorded: Array<Error> = []
   const take = Effect.sync((): ReadonlyArray<Error> => recorded.splice(0))

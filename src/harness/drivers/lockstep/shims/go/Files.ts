@@ -1,6 +1,7 @@
 /**
  * The module `fs` as a Go program sees it. Every operation is performed at once, and its callback is queued, so that
- * operations complete in the order in which they began. Standard input comes from the steps.
+ * operations complete in the order in which they began. Standard input consists of the messages that the harness sends
+ * with each step.
  */
 import fs from "node:fs"
 import { type Channel, writeAll } from "../node/Channel.ts"
@@ -60,7 +61,7 @@ export class Files {
     return this.#stdinReads.length > 0
   }
 
-  /** Calls back for one operation. Returns false if none is complete. */
+  /** Runs the callback of one completed operation. Returns false if no operation has completed. */
   completeNext(): boolean {
     const next = this.#completed.shift() ?? (this.#channel.input.length > 0 ? this.#stdinReads.shift() : undefined)
     next?.()

@@ -23,14 +23,14 @@ declare class Go {
   env: NodeJS.ProcessEnv
   exit: (code: number) => void
   readonly mem: DataView
-  /** The module was renamed in Go 1.21. */
+  /** The runtime's imports are under `go` before Go 1.21, and under `gojs` since then. */
   readonly importObject: { readonly go?: Imports; readonly gojs?: Imports }
   _pendingEvent: { readonly id: number }
   _resume(): void
   run(instance: object): Promise<void>
 }
 
-/** A function by which JavaScript runs the program. */
+/** An export of the WebAssembly module that starts or resumes the Go program. */
 type Entry = (...args: Array<number>) => void
 
 /** Node's types lack WebAssembly. */
@@ -65,7 +65,8 @@ runInThisContext(readFileSync(support, "utf8"), { filename: support })
 
 const go = new Go()
 go.argv = [program, ...args]
-// Go has 8 kB for its arguments and environment. This also keeps what differs between runs out of its memory.
+// Drop long variables, because Go has only 8 kB for its arguments and environment. Also drop variables that differ
+// between runs, so that the program's memory is the same in each run.
 go.env = Object.fromEntries(
   Object.entries(process.env).filter(
     ([name]) => !/^(MAELSTROM_(LOCKSTEP_.*|GOSSIP_TRIAL)$|npm_|LS_COLORS$|.*PATH$)/.test(name)
@@ -76,7 +77,7 @@ go.exit = (code) => process.exit(code)
 const imports: Imports = {
   ...(go.importObject.gojs ?? go.importObject.go),
   "runtime.nanotime1": (sp) => go.mem.setBigInt64((sp >>> 0) + 8, BigInt(channel.readMonotonicNs()), true),
-  // Go's own has whole ms only, with which ids from `UnixNano` would collide as they do not in a native build.
+  // The clock of `wasm_exec.js` has only whole ms, so ids from `UnixNano` would collide, unlike in a native build.
   "runtime.walltime": (sp) => {
     const wallNs = channel.readWallNs()
     go.mem.setBigInt64((sp >>> 0) + 8, wallNs / 1_000_000_000n, true)

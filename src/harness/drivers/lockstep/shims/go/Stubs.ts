@@ -1,10 +1,13 @@
 /**
- * Notices the calls of functions that Go has in WebAssembly only as stubs that fail. The program would be blamed for
- * what it does after such a failure. A stub asks nothing of JavaScript, so its code is replaced by a trap before it is
- * compiled.
+ * Detects calls of Go functions that are only failing stubs in WebAssembly, such as `net.Dial`. Such a call must be
+ * reported as unsupported, or the resulting failure would look like a bug in the program. A stub never calls into
+ * JavaScript, so the shim cannot intercept it. Instead, the stub's code is replaced by a trap before compilation.
  */
 
-/** The stubs, by their names in the module, with their names in Go. The linker replaces most punctuation. */
+/**
+ * Maps each stub's symbol in the WebAssembly module to its name in Go. In symbols, the linker replaces most punctuation
+ * with underscores.
+ */
 const stubs = new Map([
   ["os.StartProcess", "os.StartProcess"],
   ["os_exec.__Cmd_.Start", "os/exec"],
@@ -16,7 +19,7 @@ const stubs = new Map([
 const [customSection, codeSection, functionNames] = [0, 10, 1]
 const [headerBytes, unreachable] = [8, 0x00]
 
-/** Reads WebAssembly's binary format. What it returns shares the module's memory. */
+/** Reads WebAssembly's binary format. The buffers that it returns are views, so writing to them patches the module. */
 class Reader {
   readonly #bytes: Buffer
   offset = 0
@@ -34,13 +37,13 @@ class Reader {
     }
   }
 
-  /** Bytes that follow their length. */
+  /** A length-prefixed byte string. */
   block(): Buffer {
     const length = this.integer()
     return this.#bytes.subarray(this.offset, (this.offset += length))
   }
 
-  /** Elements that follow their count. */
+  /** A count-prefixed list of elements. */
   vector<A>(read: (reader: Reader) => A): ReadonlyArray<A> {
     return Array.from({ length: this.integer() }, () => read(this))
   }
@@ -60,16 +63,17 @@ class Reader {
 export const insertTraps = (module: Buffer): void => {
   const sections = (id: number) => new Reader(module.subarray(headerBytes)).sections(id)
   const nameSection = sections(customSection).find((section) => section.block().toString() === "name")
-  // Go names all functions but the imported ones, in the order of their code.
+  // Go's name section lists all functions except imports, in the order of the code section. So the indexes match.
   const names = nameSection
     ?.sections(functionNames)[0]
     ?.vector((reader) => (reader.integer(), reader.block().toString()))
   const bodies = sections(codeSection)[0]?.vector((reader) => reader.block())
   if (names === undefined || bodies?.length !== names.length) return
-  // A first byte of 0 declares no locals. The last byte ends the function.
+  // Fill the body with 0x00, the opcode `unreachable`. As the first byte, it means "no locals". Keep the last byte, the
+  // opcode `end`.
   for (const [index, name] of names.entries()) if (stubs.has(name)) bodies[index]?.subarray(0, -1).fill(unreachable)
 }
 
-/** The stub whose trap has thrown this; undefined if none has. */
+/** The Go name of the stub whose trap caused this exception; undefined if the exception has another cause. */
 export const findTrapped = (thrown: unknown): string | undefined =>
   thrown instanceof Error ? stubs.get(/^ +at (\S+)/m.exec(thrown.stack ?? "")?.[1] ?? "") : undefined

@@ -4,7 +4,7 @@
 import fs from "node:fs"
 import { clockReadNs, formatMarker, formatRefusal, parseStep } from "../../Protocol.ts"
 
-// The shim replaces some of these.
+// Keep the originals, because the shim later replaces some of these functions.
 const { readSync, writeSync } = fs
 const { wait } = Atomics
 
@@ -79,7 +79,10 @@ export class Channel {
     this.wait(0)
   }
 
-  /** Says that the program cannot go on in virtual time, and waits to be killed. An exception could be caught. */
+  /**
+   * Tells the harness that the program cannot go on in virtual time, and blocks until the process is killed. It does
+   * not throw, because the program could catch an exception.
+   */
   refuse(reason: string): never {
     writeAll(1, Buffer.from(formatRefusal(reason)))
     for (;;) this.#readLine()
@@ -93,11 +96,14 @@ export class Channel {
     if (line !== undefined) this.input.push(Buffer.from(`${line}\n`, "latin1"))
   }
 
-  /** Reads a line as Latin-1, which keeps its bytes. The harness writes nothing behind it. */
+  /**
+   * Reads a line as Latin-1, which preserves its bytes. The harness sends one line per step, so a read never goes past
+   * the line feed.
+   */
   #readLine(): string {
     for (let text = ""; ;) {
       const count = blocking(() => readSync(0, this.#buffer))
-      // The harness is gone. Exit handlers of the program must not run: they may wait for it.
+      // The harness is gone. Exit handlers of the program must not run: they may wait for the harness.
       if (count === 0) process.kill(process.pid, "SIGKILL")
       text += this.#buffer.toString("latin1", 0, count)
       if (this.#buffer[count - 1] === lineFeed) return text

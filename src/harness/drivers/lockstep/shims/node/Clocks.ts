@@ -17,7 +17,7 @@ const installDate = (channel: Channel): void => {
   RealDate.prototype.constructor = Date
 }
 
-/** A formatter that is given no date formats the current one. */
+/** Patches `Intl.DateTimeFormat`, which would read the real clock when it is called without a date. */
 const installIntl = (channel: Channel): void => {
   const { prototype } = Intl.DateTimeFormat
   const { formatToParts } = prototype
@@ -87,7 +87,8 @@ export const install = (channel: Channel): void => {
   process.uptime = () => uptimeMs() / 1000
   process.hrtime = Object.assign(hrtime, { bigint: () => BigInt(channel.readMonotonicNs()) })
   os.uptime = () => channel.readMonotonicNs() / 1e9
-  // It would set virtual timers until libuv's clock, which cannot be replaced, has advanced.
+  // `util.throttle` reads libuv's clock, which the shim cannot replace. It would keep setting virtual timers until that
+  // real clock had advanced.
   const throttle = () => channel.refuse("calls util.throttle, which reads the real clock")
   if ("throttle" in util) Object.defineProperty(util, "throttle", { value: throttle })
 }

@@ -1,8 +1,8 @@
 /**
  * The virtual event loop. It runs one callback in each turn of Node's own loop, and ends the step when none is left.
  *
- * {@link RealWork}, such as that on files, always completes first. So it takes no virtual time, and never races
- * with a timer, a message or an immediate.
+ * {@link RealWork}, such as file I/O, always completes first. So it takes no virtual time, and never races with a
+ * timer, a message or an immediate.
  */
 import { AsyncResource } from "node:async_hooks"
 import { TimerQueue } from "../../TimerQueue.ts"
@@ -25,7 +25,10 @@ export interface Reader {
 /** After this many immediates in one step, the program is taken to be spinning on them. */
 const maxImmediatesPerStep = 1000
 
-/** A process learns of an event from outside only in its next step, so its reaction comes later than in real time. */
+/**
+ * Why a program that reacts to external events is unsupported. It would see such an event only in its next step, and so
+ * would react later than in real time.
+ */
 const tooLate = "sends a message in reaction to a socket, a pipe, a signal or a watched file"
 
 /** The timers, immediates and readers of the program. */
@@ -41,7 +44,10 @@ export class EventLoop {
   readonly #context = new AsyncResource("EventLoop")
   #isScheduled = false
   #immediatesInStep = 0
-  /** While the events that have come from outside since the last step are handled: how much had been printed before. */
+  /**
+   * The value of `printedBytes` before Node handled external events, such as signals, at the start of this step;
+   * undefined at other times. If the count grows, the program has sent a message in reaction to such an event.
+   */
   #printedBefore: number | undefined
 
   constructor(channel: Channel, realWork: RealWork) {
@@ -61,7 +67,8 @@ export class EventLoop {
       this.#channel.refuse(tooLate)
     this.#printedBefore = undefined
     const reader = [...this.readers].find(({ isReading }) => isReading())
-    // Without another turn the process exits as it would in real time, unless it is still loading modules.
+    // Nothing keeps the program alive, so schedule no further turn. The process then exits as it would in real time,
+    // unless it is still loading modules.
     if (reader === undefined && this.referenced.size === 0) return
     const run = this.#next(reader)
     this.wake()

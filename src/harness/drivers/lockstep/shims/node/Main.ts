@@ -15,7 +15,8 @@ import * as WebAssembly from "./WebAssembly.ts"
 
 const seed = process.env[seedVariable]
 
-// Worker threads and child processes preload the shim too. They find no seed, and are left alone.
+// Worker threads and child processes preload the shim too. They do not inherit the seed, so the shim does nothing
+// there.
 if (seed !== undefined) {
   delete process.env[seedVariable]
   Randomness.install(Number(seed))

@@ -33,7 +33,10 @@ const makePrng = (seed: number): Prng => {
   }
 }
 
-/** A process id for this seed. It is above those of Linux and macOS, so a signal to it reaches no real process. */
+/**
+ * A fake process id for this seed. It is above the highest pid of Linux and macOS, so a signal to it reaches no real
+ * process.
+ */
 const pidOf = (seed: number): number => 2 ** 22 + 1 + (seed % 2 ** 22)
 
 type Bytes = ArrayBufferLike | NodeJS.ArrayBufferView
@@ -52,7 +55,7 @@ const withCallback =
   }
 
 const installCrypto = (prng: Prng): void => {
-  /** `offset` and `size` count elements. */
+  /** Fills `target` with random bytes. `offset` and `size` are in array elements, not in bytes. */
   const fill = <T extends Bytes>(target: T, offset = 0, size = Infinity): T => {
     const bytes = ArrayBuffer.isView(target)
       ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
@@ -63,7 +66,7 @@ const installCrypto = (prng: Prng): void => {
   }
   const formatUuid = (version: number, bytes: Buffer): string => {
     bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | (version << 4), 6)
-    // Variant 1.
+    // Set the UUID's variant bits to 10, as RFC 4122 demands.
     bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8)
     return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")
   }
@@ -77,7 +80,7 @@ const installCrypto = (prng: Prng): void => {
   const { randomInt: realRandomInt } = crypto
   const randomInt = (first: number, second?: number): number => {
     const [min, max] = isNumber(second) ? [first, second] : [0, first]
-    // It throws for an invalid range.
+    // Call the real function only to validate the arguments: it throws for an invalid range.
     realRandomInt(min, max)
     return min + Math.floor(prng.nextDouble() * (max - min))
   }
@@ -92,9 +95,10 @@ const installCrypto = (prng: Prng): void => {
     randomUUID,
     randomUUIDv7
   }
-  // A program may test for a function that this version of Node lacks.
+  // Replace only the functions that this version of Node has, so that a program's feature detection stays right.
   Object.assign(crypto, Object.fromEntries(Object.entries(replacements).filter(([name]) => name in crypto)))
-  // This is the global `crypto` too, and `getRandomValues` of the module calls it.
+  // `webcrypto` is also the global `crypto`, and `getRandomValues` of `node:crypto` calls it. So this patches all
+  // three.
   Object.assign(crypto.webcrypto, { getRandomValues: (array: Bytes) => fill(array), randomUUID })
 }
 

@@ -1,22 +1,25 @@
 /**
- * What a program waits for apart from timers and input. It is awaited in real time, while virtual time stands still.
+ * Waits for a program's real work: everything asynchronous apart from timers and standard input, such as file I/O. The
+ * wait takes real time, while virtual time stands still.
  *
- * Work is found by a barrier, not by its kind, so that new functions of Node need nothing here. The thread pool has one
- * thread, so a job that is queued now ends after all earlier ones. If no other callback has run by then, none has begun
- * new work.
+ * Work in libuv's thread pool is detected with a barrier, so that no Node API needs its own patch. The pool has one
+ * thread, so a dummy job that is queued now ends after all earlier jobs. If no other callback has run by then, nothing
+ * can have started new work.
  *
- * What waits for another thread, process or machine keeps Node alive, and is awaited for as long as it does.
+ * Workers, child processes and connections do not use the pool. They are awaited for as long as they keep Node alive.
  */
 import { createHook } from "node:async_hooks"
 import fs from "node:fs"
 import type { Worker } from "node:worker_threads"
 import type { Channel } from "./Channel.ts"
 
-// The shim or the program may replace these.
+// Keep the originals, because the shim or the program may replace these functions.
 const { access } = fs
 const [realSetImmediate, realSetTimeout, realNowNs] = [setImmediate, setTimeout, process.hrtime.bigint]
 
-/** The active resources that never end, because they only listen or are kept for reuse. Any other is awaited. */
+/**
+ * The types of active resource that are not awaited: they never end, because they only listen or are kept for reuse.
+ */
 const permanent = new Set([
   "MessagePort",
   "PipeWrap",
@@ -28,7 +31,7 @@ const permanent = new Set([
   "FileHandleReadWrap"
 ])
 
-/** What users call the resources that may never end. */
+/** Readable names of resource types, for the error about a wait that does not end. */
 const names = new Map([
   ["Worker", "a worker thread"],
   ["ProcessWrap", "a child process"],
@@ -43,18 +46,19 @@ const isHandle = (resource: object): resource is Handle => "hasRef" in resource
 
 /** Watches the resources of the program. */
 export class RealWork {
-  /** Whether the program has ever had a handle, through which something outside can call it. */
+  /** Whether the program has ever opened a libuv handle, such as a socket, through which external events can arrive. */
   hasHandles = false
   readonly #channel: Channel
   readonly #maxWaitMs: number
   #callbacks = 0
   /**
-   * Node does not list workers as active. One runs the module hooks, and is referenced while an import waits for it.
+   * The handles of worker threads, which `getActiveResourcesInfo` does not list. They include Node's own worker for
+   * module hooks, which is referenced while an import waits for it.
    */
   readonly #workerHandles: Array<Handle> = []
   readonly #workers = new Set<Worker>()
 
-  /** The program is refused if one wait takes more than `maxWaitMs` of real time. */
+  /** The program is reported as unsupported if one wait takes more than `maxWaitMs` of real time. */
   constructor(channel: Channel, maxWaitMs: number) {
     this.#channel = channel
     this.#maxWaitMs = maxWaitMs
@@ -88,7 +92,7 @@ export class RealWork {
   }
 
   #findAwaited(): string | undefined {
-    // An unreferenced worker is left alone, unless the program listens to it, and so may be waiting for its result.
+    // Do not wait for a worker after `unref()`, unless the program listens for its messages and so may need its result.
     const hasMessageListener = [...this.#workers].some((worker) => worker.listenerCount("message") > 0)
     if (hasMessageListener || this.#workerHandles.some((handle) => handle.hasRef())) return "Worker"
     return process.getActiveResourcesInfo().find((name) => !permanent.has(name))

@@ -1,6 +1,6 @@
 /**
- * The standard streams. Input comes from the steps, however the program reads it. Output is written synchronously, so
- * that it precedes the marker.
+ * Replaces the standard streams. Whichever API the program reads stdin with, it gets the messages that the harness
+ * sends with each step. Output is written synchronously, so that it precedes the end-of-step marker.
  */
 import fs from "node:fs"
 import { Readable, Writable } from "node:stream"
@@ -10,7 +10,7 @@ import type { EventLoop, Reader } from "./EventLoop.ts"
 /** The paths under which a program can open its standard input. */
 export const stdinPaths = new Set<unknown>(["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"])
 
-/** What programs call on the sockets that the standard streams are in real time. */
+/** Stubs for socket members. Without the shim the standard streams are sockets, so programs may use these members. */
 const socketMembers = (fd: number) => ({ fd, _handle: { setBlocking: () => 0 }, ref: () => {}, unref: () => {} })
 
 const makeOutput = (channel: Channel, fd: number): Writable => {
@@ -31,7 +31,7 @@ const makeInput = (loop: EventLoop, channel: Channel): Readable => {
     }
   })
   loop.readers.add({
-    // A listener for "readable" counts as a pause, but reads.
+    // A stream with a "readable" listener reports that it is paused, although the program is reading it.
     isReading: () => wantsData && !stdin.destroyed && (!stdin.isPaused() || stdin.listenerCount("readable") > 0),
     read: () => {
       wantsData = false
@@ -67,7 +67,7 @@ const installFileReads = (loop: EventLoop, channel: Channel): void => {
   const readStdin = (...args: Array<unknown>): void => {
     const callback = args.pop()
     if (typeof callback !== "function") throw new TypeError('The "cb" argument must be of type function')
-    // The buffer is the first argument, a member of it, or left to Node.
+    // `fs.read` takes the buffer as an argument or in an options object, or else allocates one itself.
     const [first] = args
     const given = ArrayBuffer.isView(first) ? first : Reflect.get(Object(first), "buffer")
     const buffer = given ?? Buffer.alloc(16 * 1024)
@@ -85,7 +85,7 @@ const installFileReads = (loop: EventLoop, channel: Channel): void => {
     const callback = args.at(-1)
     if (typeof callback === "function") process.nextTick(callback, null, 0)
   }
-  /** A proxy keeps the symbols that `util.promisify` looks for. */
+  /** Wraps `real` so that calls on stdin go to `fake`. A proxy keeps the symbols that `util.promisify` looks for. */
   const divert = <F extends object>(real: F, isStdin: (first: unknown) => boolean, fake: (...args: never) => unknown) =>
     new Proxy(real, {
       apply: (target: F & Function, self, args) =>
@@ -99,7 +99,7 @@ const installFileReads = (loop: EventLoop, channel: Channel): void => {
     read: divert(read, isFd, readStdin),
     readSync: divert(readSync, isFd, readStdinSync)
   })
-  // A file handle reads without these functions, and would take the steps for input.
+  // A `FileHandle` bypasses the functions above, so it would read the raw lines of the lock-step protocol.
   const refuse = () => channel.refuse("opens standard input through fs/promises")
   Object.assign(fs.promises, { open: divert(fs.promises.open, isPath, refuse) })
 }

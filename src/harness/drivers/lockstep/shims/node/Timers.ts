@@ -10,7 +10,7 @@ import type { EventLoop, Task } from "./EventLoop.ts"
 
 type Callback = (...args: Array<unknown>) => void
 
-/** Node takes a longer delay, a shorter one than 1 ms, or anything else for 1 ms. */
+/** The longest delay of a timer. Node uses 1 ms instead if a delay is longer, is below 1 ms, or is not a number. */
 const maxDelayMs = 2 ** 31 - 1
 
 const checkCallback = (callback: unknown): void => {
@@ -20,7 +20,7 @@ const checkCallback = (callback: unknown): void => {
 }
 
 const makeCallbackApi = (loop: EventLoop, channel: Channel) => {
-  /** The timers that the program knows by their numbers. */
+  /** The timers that the program has converted to numeric ids, which `clearTimeout` also accepts. */
   const numbered = new Map<number, Handle>()
   let lastNumber = 0
 
@@ -184,7 +184,10 @@ const installAtomicsWait = (channel: Channel): void => {
   })
 }
 
-/** V8 would end `Atomics.waitAsync` in real time, and in a task that Node does not report. So waiters are kept here. */
+/**
+ * Reimplements `Atomics.waitAsync` on virtual timers. V8's version would time out in real time, and would resolve in a
+ * task that Node's async hooks do not report.
+ */
 const installAtomicsWaitAsync = (api: CallbackApi): void => {
   const { notify, wait } = Atomics
   const realWaitAsync: (...args: Array<unknown>) => { readonly value: unknown } = Reflect.get(Atomics, "waitAsync")
@@ -203,7 +206,8 @@ const installAtomicsWaitAsync = (api: CallbackApi): void => {
         const waiter = { buffer: array.buffer, offset: offsetOf(array, index), end }
         const timer = timeoutMs <= maxDelayMs ? api.setTimeout(() => end("timed-out"), timeoutMs).unref() : undefined
         waiters.add(waiter)
-        // This is how Node itself waits for the thread of the module hooks.
+        // Without a timeout, also wait for a real `notify` from another thread. Node itself waits in this way for the
+        // thread that runs module hooks.
         if (timer === undefined) void Promise.resolve(realWaitAsync(array, index, expected).value).then(end)
       })
       return { async: true, value }

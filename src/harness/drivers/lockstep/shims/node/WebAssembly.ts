@@ -1,5 +1,6 @@
 /**
- * V8 compiles WebAssembly on threads of its own, of which Node reports nothing. So it is compiled synchronously.
+ * Makes the compilation of WebAssembly synchronous. V8 would compile on background threads that Node does not report,
+ * so the shim could not wait for them before it ends a step.
  */
 
 /** Node's types lack WebAssembly. */

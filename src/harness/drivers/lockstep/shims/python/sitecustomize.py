@@ -10,7 +10,7 @@ import sys
 def _import_shadowed() -> None:
     """Imports the installation's own sitecustomize, which this one hides.
 
-    Homebrew's completes sys.path, for instance.
+    For example, Homebrew's sitecustomize adds folders to sys.path.
     """
     sys.path.remove(os.path.dirname(__file__))
     shim = sys.modules.pop(__name__)
@@ -20,7 +20,7 @@ def _import_shadowed() -> None:
         sys.modules[__name__] = shim
 
 
-# Child processes import this module too. They find no seed, and are left alone.
+# Child processes import this module too. They do not inherit the seed, so the shim is not installed there.
 _seed = os.environ.pop("MAELSTROM_LOCKSTEP_SEED", None)
 if _seed is not None:
     if sys.implementation.name != "cpython" or sys.version_info < (3, 9):  # noqa: UP036

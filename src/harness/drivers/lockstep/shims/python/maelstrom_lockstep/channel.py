@@ -17,10 +17,11 @@ def _write_marker(text: bytes) -> None:
 
 
 class Channel:
-    """The steps of this process, with the time and the input that they have brought.
+    """This process's end of the lock-step protocol: its virtual time, and its pending input.
 
-    The steps arrive on standard input. That is moved to another descriptor, and the program gets a new pipe with only
-    the messages. So whatever works on a pipe works on its standard input.
+    The harness writes one line per step to standard input. The channel moves that stream to another descriptor, and
+    puts a new pipe on descriptor 0, which carries only the messages. So the program can read its standard input in any
+    way that works on a pipe.
     """
 
     def __init__(self) -> None:
@@ -47,7 +48,7 @@ class Channel:
             self._begin_step()
 
     def feed(self) -> None:
-        """Writes as much input to the program's pipe as it takes."""
+        """Writes as much pending input to the program's stdin pipe as fits without blocking."""
         if not self._backlog:
             return
         try:

@@ -11,7 +11,7 @@ from .scheduler import Scheduler
 
 
 def _is_running(pid: int) -> bool:
-    """Leaves the exit status for the program to collect."""
+    """Whether a child still runs. It does not reap the child, so the program can still collect the exit status."""
     try:
         return os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None
     except ChildProcessError:
@@ -21,7 +21,7 @@ def _is_running(pid: int) -> bool:
 def install(scheduler: Scheduler) -> None:
     def awaiting(spawn: Callable[..., int]) -> Callable[..., int]:
         def start(*args: object, **kwargs: object) -> int:
-            # On macOS, Python has it since version 3.13.
+            # On macOS, os.waitid exists only since Python 3.13.
             if not hasattr(os, "waitid"):
                 scheduler.channel.refuse("starts a child process")
             pid = spawn(*args, **kwargs)

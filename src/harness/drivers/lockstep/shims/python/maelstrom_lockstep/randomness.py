@@ -22,7 +22,7 @@ class System:
 
     def __init__(self, seed: int) -> None:
         self._random = Random(seed)
-        # Above the ids of Linux and macOS, so a signal to it reaches no real process.
+        # A fake pid above the highest pid of Linux and macOS, so that a signal to it reaches no real process.
         self._pid = 2**22 + 1 + seed % 2**22
 
     def urandom(self, size: int) -> bytes:
@@ -51,7 +51,7 @@ def _patch_random(module: ModuleType) -> None:
 
 
 def _patch_uuid(module: ModuleType) -> None:
-    """uuid1 would use the system's library, which reads the real clock, and the address of a network card."""
+    """Makes uuid1 deterministic. It would use the MAC address, and a system library that reads the real clock."""
     module._generate_time_safe = None
     module._node = 0x02_00_00_00_00_01
 
@@ -60,7 +60,7 @@ _hashes = count(1)
 
 
 def _hash_by_age(instance: object) -> int:
-    """A hash for objects that would be hashed by their address, which the operating system chooses at random."""
+    """A hash from a counter. It replaces the default hash, which depends on a randomized memory address."""
     attributes = instance.__dict__
     if "_lockstep_hash" not in attributes:
         attributes["_lockstep_hash"] = next(_hashes)
@@ -68,12 +68,12 @@ def _hash_by_age(instance: object) -> int:
 
 
 def _patch_futures(module: ModuleType) -> None:
-    """wait and as_completed, of both asyncio and concurrent.futures, keep futures in sets."""
+    """Gives futures a deterministic hash, because wait and as_completed iterate over sets of futures."""
     module.Future.__hash__ = _hash_by_age
 
 
 def _patch_tasks(module: ModuleType) -> None:
-    """asyncio.as_completed would start coroutines in the order of their addresses."""
+    """Makes asyncio.as_completed start coroutines in the given order, not in the order of their memory addresses."""
     real = module.as_completed
 
     def as_completed(fs: Iterable[object], **options: object) -> object:
@@ -90,7 +90,7 @@ def install(seed: int) -> None:
     on_import("uuid", _patch_uuid)
 
     threading.Thread.__hash__ = _hash_by_age
-    # The futures and tasks that are implemented in C cannot be changed.
+    # Make asyncio use its pure-Python futures and tasks, because the C versions cannot be patched.
     sys.modules["_asyncio"] = None
     on_import("asyncio.futures", _patch_futures)
     on_import("asyncio.tasks", _patch_tasks)

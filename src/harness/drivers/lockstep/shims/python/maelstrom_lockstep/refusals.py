@@ -1,6 +1,7 @@
-"""Refuses what virtual time cannot follow: a second copy of this process, and waits that only the system can end.
+"""Stops a program that does what virtual time does not support: fork, exec, or sigwait and its variants.
 
-A refusal is no exception, because the program could catch that, and would then be blamed for what it does next.
+The shim tells the harness instead of raising an exception. The program could catch an exception, and whatever went
+wrong afterwards would look like its own bug.
 """
 
 from __future__ import annotations

@@ -33,11 +33,11 @@ class Task:
 
 
 class Waiter:
-    """One wait of a task. It ends by the first of a wake-up and a timeout."""
+    """One wait of a task. It ends with a wake-up or a timeout, whichever comes first."""
 
     def __init__(self, task: Task, handler: Callable[[], None] | None = None) -> None:
         self.task = task
-        # What the main task is to run when the wait ends, if this is no wait of its own.
+        # Set only for a simulated signal: the handler that the main task runs when this waiter is woken.
         self.handler = handler
         self.is_waiting = True
         self.has_timed_out = False
@@ -47,15 +47,16 @@ class Scheduler:
     """Runs tasks in the order in which they become runnable, and ends the step when none is."""
 
     def __init__(self, channel: Channel, max_wait_s: float) -> None:
-        """The program is refused if it waits for real work for more than max_wait_s of real time."""
+        """max_wait_s limits each real-time wait, as for a child process. A longer wait is reported as unsupported."""
         self.channel = channel
         self.current = self._main = Task()
         self._max_wait_s = max_wait_s
-        # The functions that tell whether real work is still pending, each with the name of that work.
+        # Work that takes real time, such as a child process. Maps a function that tells whether the work is still
+        # pending to the work's name for error messages.
         self._real_work: dict[Callable[[], bool], str] = {}
         self._handlers: deque[Callable[[], None]] = deque()
         self._runnable: deque[Task] = deque()
-        # A heap of (deadline, age, waiter). Waiters that were woken stay in it until they reach its top.
+        # A heap of (deadline, sequence number, waiter). Waiters that were woken stay in it until they reach its top.
         self._timers: list[tuple[int, int, Waiter]] = []
         self._ages = count()
         # The waiters for file descriptors, each with the function that polls them.
@@ -81,7 +82,7 @@ class Scheduler:
             while waiter.is_waiting:
                 self._switch()
         finally:
-            # A handler may raise an exception.
+            # End the wait even if a signal handler has raised an exception.
             waiter.is_waiting = False
         return not waiter.has_timed_out
 
@@ -100,7 +101,7 @@ class Scheduler:
         self.wake(Waiter(self._main, handler))
 
     def interrupt_at(self, deadline_ns: int, handler: Callable[[], None]) -> Waiter:
-        """Interrupts later, unless the result is no longer waiting by then."""
+        """Like interrupt, but at deadline_ns. To cancel it, set is_waiting of the returned waiter to False."""
         waiter = Waiter(self._main, handler)
         heappush(self._timers, (deadline_ns, next(self._ages), waiter))
         return waiter
@@ -128,7 +129,7 @@ class Scheduler:
         self._switch()
 
     def add(self, task: Task) -> None:
-        """Makes a task runnable. That of a new thread must begin by acquiring its turn."""
+        """Makes a task runnable. A new thread must acquire task.turn before it runs any of the program's code."""
         if not task.is_runnable:
             task.is_runnable = True
             self._runnable.append(task)

@@ -1,7 +1,8 @@
 """Blocking sockets on the scheduler.
 
 A socket that has connected or sent to an address is remote: its peer may answer in real time, so virtual time stands
-still while the program waits for it. A selector cannot be told to do that, so such a socket must block to read.
+still while the program waits for it. The shim cannot do that for a wait in a selector, so only blocking reads of a
+remote socket are supported.
 """
 
 from __future__ import annotations

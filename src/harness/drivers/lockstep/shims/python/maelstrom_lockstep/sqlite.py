@@ -1,6 +1,7 @@
-"""SQLite sleeps in native code while it waits for a lock, so the holder would never get its turn.
+"""Replaces SQLite's busy timeout with retries that sleep in virtual time.
 
-It waits here instead.
+SQLite would wait for a lock in native code, without yielding to the scheduler. So the holder of the lock would never
+run.
 """
 
 from __future__ import annotations
@@ -26,9 +27,9 @@ def _patch(module: ModuleType, channel: Channel) -> None:
         return isinstance(error, module.OperationalError) and str(error) == "database is locked"
 
     def holds_lock(connection: object) -> bool:
-        """Whether it has begun to read or write its only database.
+        """Whether the connection has an open read or write transaction. False if it has several databases.
 
-        Python does not tell, but a checkpoint is refused just then.
+        Python has no API for this, but SQLite refuses a checkpoint in exactly that state.
         """
         cursor = module.Cursor(connection)
         try:
@@ -43,7 +44,8 @@ def _patch(module: ModuleType, channel: Channel) -> None:
             try:
                 return call()
             except module.Error as error:
-                # SQLite never waits to upgrade a read transaction: that could deadlock, or its snapshot is stale.
+                # Like SQLite, fail at once if a read transaction cannot be upgraded to a write. Waiting could deadlock,
+                # and would not help if the transaction's snapshot is stale.
                 if not is_locked(error) or (not COMMIT.match(sql) and holds_lock(connection)):
                     raise
             time.sleep(RETRY_INTERVAL_S)
@@ -61,7 +63,7 @@ def _patch(module: ModuleType, channel: Channel) -> None:
                 try:
                     return super().executescript(script)
                 except module.Error as error:
-                    # It cannot be retried, because a part of it may have run.
+                    # A script cannot be retried, because some of its statements may already have run.
                     if timeout > 0 and is_locked(error):
                         channel.refuse("waits for a lock of SQLite in executescript")
                     raise

@@ -19,8 +19,8 @@ from select import select as real_select
 from .scheduler import Scheduler
 from .threads import Lock
 
-# A program that polls this often in a row without finding anything, and without any time passing, then waits for input
-# for up to POLL_SLEEP_S.
+# After this many non-blocking polls in a row have found nothing, the next poll blocks for up to POLL_SLEEP_S. So
+# virtual time advances even if a program busy-polls.
 MAX_EMPTY_POLLS = 20
 POLL_SLEEP_S = 0.005
 
@@ -46,13 +46,13 @@ class Io:
         self._empty_polls = 0
 
     def wait(self, poll: Callable[[], object], timeout_s: float | None) -> bool:
-        """Waits until poll returns something true, or for the timeout. Returns False if that is known to have come."""
+        """Waits until poll returns something true. Returns False on a timeout, but always True if timeout_s is 0."""
         if poll():
             self._empty_polls = 0
         elif timeout_s != 0:
             self._empty_polls = 0
             return self._wait_until(poll, timeout_s)
-        # asyncio polls between any two callbacks. That is no sign of having nothing to do.
+        # asyncio polls between callbacks even when it has work to do, so its empty polls never lead to a sleep.
         elif self._empty_polls < MAX_EMPTY_POLLS or _is_in_asyncio():
             self._empty_polls += 1
             self._scheduler.yield_turn()
@@ -83,7 +83,10 @@ class Io:
         return real_read(fd, size)
 
     def write(self, fd: int, data: bytes) -> int:
-        """A full pipe waits for its reader, which may be another thread. The harness reads the standard streams."""
+        """Like os.write, but yields to the scheduler while a pipe is full, because its reader may be another thread.
+
+        stdout and stderr are written directly, because the harness reads them.
+        """
         if fd in (1, 2) or not _is_pipe(fd) or not os.get_blocking(fd):
             return real_write(fd, data)
         view = memoryview(data).cast("B")
@@ -93,7 +96,7 @@ class Io:
         return len(view)
 
     def set_blocking(self, fd: int, blocking: bool) -> None:
-        """Output stays blocking. Otherwise it would depend on real time in which step a long message is complete."""
+        """Keeps stdout and stderr blocking. Otherwise real timing would decide in which step a long write ends."""
         real_set_blocking(fd, blocking or fd in (1, 2))
 
     def open(
@@ -118,7 +121,7 @@ class Io:
 
 
 class RawPipe(io.FileIO):
-    """The reading end of a pipe. It waits in os.read, and so on the scheduler."""
+    """The reading end of a pipe. It reads through the patched os.read, so other threads run while it waits."""
 
     read = io.RawIOBase.read
     readall = io.RawIOBase.readall
@@ -133,7 +136,10 @@ class RawPipe(io.FileIO):
 
 
 class BufferedPipe(io.BufferedReader):
-    """A BufferedReader holds a real lock while it waits. A second reader must wait for it on the scheduler instead."""
+    """A BufferedReader that is guarded by one of the scheduler's locks.
+
+    BufferedReader holds a native lock while it waits. A second reader that blocked on that lock would never yield.
+    """
 
     def __init__(self, raw: RawPipe) -> None:
         super().__init__(raw)
@@ -178,7 +184,8 @@ class Poller:
 def _install_pollers(waits: Io) -> None:
     for name, unit_s in (("poll", 0.001), ("epoll", 1)):
         if hasattr(select, name):
-            # A method of the partial, because the module selectors stores these in classes.
+            # Use the bound method __call__. The module selectors stores these as class attributes, where a function
+            # would get an extra self argument.
             setattr(select, name, partial(Poller, waits, getattr(select, name), unit_s).__call__)
     # Without these, the module selectors falls back on poll.
     for name in ("kqueue", "devpoll"):

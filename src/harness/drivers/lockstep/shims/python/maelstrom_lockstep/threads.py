@@ -15,7 +15,7 @@ from .scheduler import Scheduler, Task, Waiter
 
 
 class Lock:
-    """threading.Lock. It is handed to its waiters in order."""
+    """Replaces threading.Lock. Waiting threads get the lock in FIFO order."""
 
     scheduler: Scheduler
 
@@ -93,7 +93,7 @@ def _join(thread: threading.Thread, timeout: float | None = None) -> None:
         _real_join(thread, timeout)
     elif running.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
         running.release()
-        # The thread has given up its turn, and only its teardown is left.
+        # The thread's function has returned, so this real join waits only for the thread's teardown.
         _real_join(thread)
 
 
@@ -103,7 +103,7 @@ def _is_alive(thread: threading.Thread) -> bool:
 
 
 def _join_all() -> None:
-    """Waits for all threads but daemons when the main thread ends. Python would do that without the scheduler."""
+    """Joins all non-daemon threads at exit. Python's own join would block without letting those threads run."""
     while True:
         threads = [t for t in threading.enumerate() if not t.daemon and t is not threading.current_thread()]
         if not threads:
@@ -159,6 +159,6 @@ def install(scheduler: Scheduler) -> None:
     setattr(threading, name, Starter(scheduler, getattr(threading, name)).start)
     threading.Thread.join = _join
     threading.Thread.is_alive = _is_alive
-    # The first to be registered runs last, after executors have told their workers to end.
+    # Exit hooks run in reverse order, so this one runs last, after executors have told their workers to end.
     threading._register_atexit(_join_all)
     on_import("multiprocessing.synchronize", _patch_semaphores)
