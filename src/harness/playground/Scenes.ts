@@ -12,8 +12,9 @@ export interface Scene extends Play {
 }
 
 /**
- * The request rate is so low that only scripted actions happen. Nodes get disks only in a run with a crash, so disk
- * syncs take no time: otherwise adding a crash would change the run before it.
+ * The flags that all scenes share. The request rate is so low that only scripted actions happen. Fsyncs take no time,
+ * because nodes get disks only in a run with a crash: with slow fsyncs, adding a crash would also change what happens
+ * before the crash.
  */
 const quiet = { rate: "0.001", "sync-time": "0" }
 

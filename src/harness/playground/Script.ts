@@ -67,8 +67,9 @@ const parseLine = (
 }
 
 /**
- * Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. A node that
- * joins is absent until then: since it last left, or else from the start.
+ * Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. A node with a
+ * `join` line is absent until that line's time, starting from its last `leave`, or from the start of the run if it has
+ * none.
  */
 export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scenario, lines: ReadonlyArray<string>) {
   const actions: Array<Action> = []

@@ -1,6 +1,7 @@
 /**
- * Nodes built on gossip. The set is gossip with renamed messages. The counter is a set of increments, each tagged with
- * a random number so that equal increments stay distinct.
+ * Nodes for the set and counter workloads, built on the gossip component. The `g-set` node exposes gossip's replicated
+ * set under that workload's message types. The counter is a set of increments, each tagged with a random number so that
+ * equal increments stay distinct.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"

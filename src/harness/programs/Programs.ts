@@ -2,7 +2,8 @@
  * The nodes that `simulate` runs, one program per workload.
  *
  * The executable's own node serves broadcast. The documentation's examples serve echo, unique-ids, lin-kv, kafka and
- * transactions. Sets and counters are built on gossip. The map is that of `serve`.
+ * transactions. Sets and counters are built on gossip. The map workload runs the same replicated map as the `serve`
+ * command.
  */
 import type * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -60,15 +61,17 @@ const onGossip =
 /** The consistency model of the register example, which stays available during partitions. */
 const registerModel = "read-committed"
 
-/** In larger clusters, `topology` lists only the receiver's own neighbours. These nodes use nothing else of it. */
+/**
+ * In clusters above this size, `topology` lists only the receiver's own neighbours, which is all that the nodes use.
+ */
 const maxNodesWithFullTopology = 1000
 
-/** The longest chain of fsyncs and timers that a node waits for: that of opening its journal. */
+/** The most fsyncs and timers that a node waits for in a row. This happens when it opens its journal. */
 const maxWaitsInARow = 10
 
 /**
  * The map workload, with time limits that allow for the network, disks and timers of a scenario, and for the size of
- * its nodes' pages.
+ * its nodes' pull responses.
  */
 export const mapWorkload = (
   { failure_timeout, latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario,

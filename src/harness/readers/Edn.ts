@@ -1,7 +1,7 @@
 /**
  * A reader for EDN as Clojure prints it, which returns the JSON equivalent: keywords, symbols and characters become
- * strings; lists and sets, arrays; and a tagged value, such as a record, the value itself. Values that EDN holds equal
- * give equal JSON: sets are sorted, ratios are reduced, and characters, instants and UUIDs have one spelling.
+ * strings; lists and sets, arrays; and a tagged value, such as a record, the value itself. Values that EDN considers
+ * equal give equal JSON: sets are sorted, ratios are reduced, and characters, instants and UUIDs have one spelling.
  *
  * The library `edn-data` cannot do this job: it rounds every 64-bit integer, since Clojure prints those without `N`; it
  * reads `1.0` as `1`; and it accepts mismatched brackets and a key without a value.
@@ -54,7 +54,10 @@ const normalizeCharacter = (text: string): string => {
   return `\\${characterNames.get(char) ?? char}`
 }
 
-/** The one spelling of an instant or a UUID. Clojure reads an instant without an offset as UTC, to the millisecond. */
+/**
+ * The canonical spelling of an instant or a UUID. Clojure reads an instant without an offset as UTC, to the
+ * millisecond.
+ */
 const normalizeTagged = (tag: string, text: string): string => {
   if (tag === "#uuid") return text.toLowerCase()
   if (tag !== "#inst") return text
@@ -71,10 +74,10 @@ const constants = new Map<string, Schema.Json>([
 const shortInteger = /^(?:0|-?[1-9]\d{0,14})$/
 const decimal = /^[-+]?\d+(?:\.\d*)?(?:[eE][-+]?\d+)?[NM]?$/
 
-/** EDN forbids these, and Clojure reads them as octal. */
+/** Integers with leading zeros. EDN forbids them, and Clojure reads them as octal. */
 const paddedInteger = /^[-+]?0\d+N?$/
 
-/** Such as the addresses in `#object[…]`. */
+/** Hexadecimal integers, such as the addresses in `#object[…]`. */
 const hexadecimal = /^(?:\+|(-))?(0x[\dA-Fa-f]+)$/
 const ratio = /^([-+]?\d{1,1000})\/(0*[1-9]\d{0,1000})$/
 
@@ -85,11 +88,11 @@ const reduce = (numerator: bigint, denominator: bigint): Schema.Json => {
   return divisor === denominator ? Numbers.byValue(top) : `${top}/${denominator / divisor}`
 }
 
-/** The name under which a JSON object holds the entry with this key. */
+/** Converts the key of an EDN map, which may be any value, to the name of a JSON property. */
 export const keyName = (key: unknown): string =>
   Predicate.isString(key) ? Numbers.digitsOf(key) : Numbers.unseal(JSON.stringify(key))
 
-/** Numbers in their order, and then all other values in that of their canonical forms. */
+/** Sorts a set: numbers first, in ascending order, and then all other values by their canonical text. */
 const sortSet = (elements: ReadonlyArray<Schema.Json>, offset: number): Schema.JsonArray => {
   const numbers = elements.filter(Predicate.isNumber)
   const others = elements.filter((element) => !Predicate.isNumber(element))
@@ -101,8 +104,8 @@ const sortSet = (elements: ReadonlyArray<Schema.Json>, offset: number): Schema.J
 }
 
 /**
- * Is told of each value within the `:value` of an operation that becomes a JSON string: what it was, such as "keyword",
- * and the string. It returns an objection, if it has one.
+ * Called for each EDN value inside an operation's `:value` that is converted to a JSON string. It gets the EDN type,
+ * such as "keyword", and the string. It returns an error message to reject the value, or else undefined.
  */
 export type CheckText = (kind: string, text: string) => string | undefined
 
@@ -112,7 +115,7 @@ class Reader {
   #offset = 0
   /** How many maps are open. */
   #mapDepth = 0
-  /** Whether the current value is data of the test: in `:value`, and no key of a map. */
+  /** Whether the reader is inside an operation's `:value`, and not in a map's key. Only there is `checkText` called. */
   #isData = false
 
   constructor(text: string, checkText: CheckText | undefined) {
@@ -120,7 +123,7 @@ class Reader {
     this.#checkText = checkText
   }
 
-  /** Reads the next value. `tag` is the one before it, if any. */
+  /** Reads the next value. `tag` is the EDN tag that precedes the value, if any. */
   value(tag = ""): Schema.Json {
     switch (this.#peek()) {
       case "[":
@@ -186,7 +189,7 @@ class Reader {
     return values
   }
 
-  /** `namespace` is that of its keywords, as in `#:net{:sent 1}`. */
+  /** Reads a map. `namespace` is prepended to its keyword keys, so that `#:net{:sent 1}` has the key `net/sent`. */
   #map(namespace: string): Schema.JsonObject {
     const map: Record<string, Schema.Json> = {}
     const isData = this.#isData
@@ -239,11 +242,15 @@ class Reader {
   }
 }
 
-/** The keywords that name micro-operations. They stand where no data does. */
+/**
+ * The keywords that name micro-operations. Their position sets them apart from keys and values, so `:r` cannot be
+ * confused with a string `"r"`.
+ */
 const microOperations = new Set(["r", "w", "append", "send", "poll"])
 
 /**
- * Makes a check, for one history, that no two values that differ in EDN become the same string, as `:a` and `"a"` do.
+ * Makes a check for one history. It rejects different EDN values that become the same JSON string, such as `:a` and
+ * `"a"`.
  */
 export const makeTextCheck = (): CheckText => {
   const kinds = new Map<string, string>()

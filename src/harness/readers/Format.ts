@@ -8,19 +8,19 @@ import type * as Workloads from "../workload/Workloads.ts"
 import type { Invalid, Location } from "./Invalid.ts"
 import * as Numbers from "./Numbers.ts"
 
-/** An operation of a file, before its workload is known. */
+/** An operation that was read from a file, but not yet decoded for a workload. */
 export interface Recorded {
   readonly at: Location
   /** Where its completion is, if that is recorded separately. */
   readonly completedAt?: Location
-  /** Its request and reply as those of a workload, or why it cannot be an operation of that workload. */
+  /** Converts the operation to a request and a reply of this workload, or fails with the reason why it does not fit. */
   readonly toSaved: (workload: Workloads.Name) => Result.Result<Saved, string>
 }
 
 /** The operations of a file. */
 export interface Recording {
   readonly operations: ReadonlyArray<Recorded>
-  /** What is odd about the file, though it can be judged. */
+  /** Warnings about problems in the file that do not prevent checking it. */
   readonly warnings: ReadonlyArray<string>
 }
 
@@ -32,14 +32,14 @@ export interface Collector {
   readonly finish: () => Recording
 }
 
-/** A time, which may be sealed. */
+/** A timestamp: a number, or a sealed number, which is a string that keeps its exact digits (see `Numbers`). */
 export const Time = Schema.Unknown.pipe(
   Schema.refine((u): u is number | string => Number.isFinite(Numbers.isSealed(u) ? Number(Numbers.digitsOf(u)) : u), {
     expected: "a number"
   })
 )
 
-/** A process: a number, which may be sealed, or a name. */
+/** The id of a Jepsen process (a client): an integer or a name. A very large integer is a string too: see `Numbers`. */
 export const Process = Schema.Union([Schema.Int, Schema.String])
 
 /** The name of the client that a process stands for. */

@@ -27,7 +27,7 @@ export const format = ({ at, reason }: Invalid): string =>
 /** Quotes the beginning of a text from the file, on one line. */
 export const excerpt = (text: string): string => JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text)
 
-/** Describes the first key that an object of valid JSON has twice; undefined if there is none. */
+/** An error message for the first duplicate key in a valid JSON text; undefined if there is none. */
 export const describeRepeatedKey = (json: string): string | undefined => {
   const key = JsonKeys.findRepeated(json)
   return key === undefined ? undefined : `an object has the key ${excerpt(key)} twice; remove one`

@@ -60,7 +60,7 @@ interface Pair extends JepsenValues.Values {
 
 const nsPerMs = 1e6
 
-/** Threads record their events concurrently, so times may go back a little. More than this draws a warning. */
+/** Threads record their events concurrently, so times may go back a little. A larger step back causes a warning. */
 const maxTimeJitterMs = 1000
 
 /** How long Maelstrom waits before the final reads. */
@@ -78,7 +78,8 @@ const formatError = (error: unknown): string => {
 }
 
 /**
- * A thread keeps its node. After an `:info` it continues as a new process, whose number is higher by the concurrency.
+ * The node that an event's process talked to. Each Jepsen worker thread is bound to one node. After an `:info`, the
+ * thread adds the concurrency to its process number, so `process % concurrency` identifies the thread.
  */
 const nodeOf = ({ node, process }: Event, cluster: Cluster | undefined): string | undefined => {
   if (Predicate.isString(node)) return node
@@ -86,7 +87,10 @@ const nodeOf = ({ node, process }: Event, cluster: Cluster | undefined): string 
   return cluster.nodes[(process % cluster.concurrency) % cluster.nodes.length]
 }
 
-/** When the reads after the last wait for recovery begin; infinite if the history does not end with such reads. */
+/**
+ * When the final reads begin. They are recognized as the reads that end the history after a pause of at least
+ * `recoveryMs`. Infinite if there are none.
+ */
 const findFinalReadsStart = (pairs: ReadonlyArray<Pair>): number => {
   let [start, busyUntil] = [Infinity, 0]
   for (const { completed, f, invoked } of pairs) {
@@ -103,7 +107,7 @@ const toRecorded = (pairs: ReadonlyArray<Pair>): ReadonlyArray<Recorded> => {
   const toSaved = (pair: Pair, workload: Workloads.Name) =>
     Result.map(JepsenValues.toBodies(workload, pair, isKeyed), ({ reply, request }): Saved => {
       const { client, completed, ending, f, invoked, node, reason } = pair
-      // Maelstrom marks the final reads of every workload but this one.
+      // Maelstrom does not mark the final reads of `g-set`, so they are recognized by their time.
       const final = pair.final || (workload === "g-set" && invoked >= finalReadsStart)
       return { client, node, final, invoked, completed, request: { type: f, ...request }, ending, reply, reason }
     })
@@ -121,7 +125,10 @@ class Pairing {
   readonly #pairs: Array<Pair> = []
   /** The invocation of each client that awaits its completion. */
   readonly #pending = new Map<string, Pair>()
-  /** The time of the latest event. It increases strictly, so that times give the order of the file. */
+  /**
+   * The time of the latest event. It is forced to increase strictly, so that sorting by time keeps the order of the
+   * file.
+   */
   #nowNs = -1
   #timeWarning: string | undefined
 
@@ -129,7 +136,7 @@ class Pairing {
     this.#cluster = cluster
   }
 
-  /** Adds an event of a client. Returns why it cannot follow the earlier ones, if so. */
+  /** Adds an event of a client. Returns an error message if the event contradicts the earlier events. */
   add(event: Event, at: Location): string | undefined {
     const timeNs = Predicate.isNotNullish(event.time) ? this.#readTime(event.time) : undefined
     if (timeNs !== undefined && this.#nowNs - timeNs > maxTimeJitterMs * nsPerMs) {

@@ -78,8 +78,8 @@ const kafka = ({ f, result, value }: Values): Result.Result<Bodies, string> => {
 }
 
 /**
- * The bodies of an operation of a workload. `isKeyed` is what {@link hasKey} says of the history. Clojure takes `nil`
- * for an empty list.
+ * Builds the request and reply bodies of an operation for this workload. `isKeyed` is the result of {@link hasKey} for
+ * the history's first operation. As in Clojure, `nil` counts as an empty list.
  */
 export const toBodies = (workload: Workloads.Name, values: Values, isKeyed: boolean): Result.Result<Bodies, string> => {
   const { f, result, value } = values

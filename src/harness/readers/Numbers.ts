@@ -1,9 +1,9 @@
 /**
  * Exact numbers in histories.
  *
- * A 64-bit float would round a 64-bit id, and make two values one. So a number that no float stands for is _sealed_: it
- * becomes a string of its digits behind a marker. Checkers only compare values, so that suffices, and {@link unseal}
- * prints it as a number again.
+ * A 64-bit float would round a 64-bit id, so two different ids could become equal. A number that a float cannot hold is
+ * therefore _sealed_: it becomes a string of a marker character and its digits. That suffices, because checkers only
+ * compare values. {@link unseal} prints it as a number again.
  */
 import * as Predicate from "effect/Predicate"
 import { isPreserved } from "../../node/protocol/Literals.ts"
@@ -14,7 +14,7 @@ const marker = "\uFDD0"
 /** Converts a decimal literal to a number, or seals it. Equal numbers give equal results, however they are spelled. */
 export type ReadNumber = (literal: string) => number | string
 
-/** Trailing zeros are written out up to this many. */
+/** A number with more trailing zeros than this is spelled with an exponent. */
 const maxZeros = 100
 
 /** The canonical spelling of a decimal literal that is not zero. */
@@ -49,7 +49,9 @@ export const isSealed = (value: unknown): value is string => Predicate.isString(
 /** Whether a value holds a sealed number, at any depth. */
 export const hasSealed = (value: unknown): boolean => JSON.stringify(value).includes(marker)
 
-/** Whether a text of a file has the marker, so that a string of it could be taken for a sealed number. */
+/**
+ * Whether input text contains the marker character, so that one of its strings could be mistaken for a sealed number.
+ */
 export const hasMarker = (text: string): boolean => /\uFDD0|\\u[fF][dD][dD]0/.test(text)
 
 /** The digits of a sealed number; any other text stays as it is. */
@@ -60,7 +62,7 @@ const quotedSeal = new RegExp(`\\\\?"${marker}(-?(?:0|[1-9]\\d*)(?:\\.0|e-?\\d+)
 /** Prints the sealed numbers in JSON, or in a text that quotes JSON, as numbers. */
 export const unseal = (text: string): string => text.replaceAll(quotedSeal, "$1").replaceAll(marker, "")
 
-/** Matches every number that may need a seal: all but short integers. */
+/** Matches every number that may have to be sealed to stay exact: all but short integers. */
 const suspect = /\d[.eE]|\d{16}/
 
 const stringOrSuspect = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+[.eE][\d.eE+-]*|-?\d{16,}/g
@@ -77,8 +79,8 @@ export const parseJson = (text: string, readNumber: ReadNumber): unknown => {
 }
 
 /**
- * Makes a reader for the times of one history. Times beyond 2^53, such as ns since 1970, are counted from the first
- * one, so that they keep their order.
+ * Makes a reader for the times of one history. Times beyond 2^53, such as ns since 1970, are made relative to the
+ * history's first time, so that rounding does not make different times equal.
  */
 export const makeTimeReader = (): ((time: number | string) => number) => {
   let origin: bigint | undefined

@@ -18,7 +18,7 @@ import * as Numbers from "./Numbers.ts"
 import { type Entry, Splitter } from "./Splitter.ts"
 import * as Text from "./Text.ts"
 
-/** What `judge` reads, for errors. */
+/** Describes the inputs that `judge` accepts. It is appended to error messages. */
 export const forms =
   "judge reads a run's folder, its operations.jsonl, or the history.edn of Maelstrom or Jepsen, also as JSON; " +
   "a file may be gzipped"
@@ -36,7 +36,7 @@ const parseJson = ({ at, text }: Entry, readNumber: Numbers.ReadNumber): Result.
   )
 
 const parseEdn = ({ at, text }: Entry, checkText: Edn.CheckText | undefined): Result.Result<unknown, Invalid> =>
-  // The values of the nemesis are dropped, so they cannot be confused with any.
+  // Skip `checkText` for events of the nemesis. They are discarded, so their values cannot collide with a client's.
   Result.mapError(Edn.parse(text, text.includes(":process :nemesis") ? undefined : checkText), ({ offset, reason }) => {
     const linesBefore = text.slice(0, offset).split(/\r\n?|\n/).length - 1
     return new Invalid({
@@ -67,10 +67,10 @@ const detectFormat = (entry: Entry, cluster: Jepsen.Cluster | undefined): Result
     return Result.fail(new Invalid({ reason, at: entry.at }))
   })
 
-/** Checking takes at least as much memory again as reading. */
+/** The fraction of the heap that reading may fill. The rest is needed to check the history. */
 const maxHeapShare = 0.6
 
-/** Why reading must stop, if the heap is nearly full. V8 would abort the process instead. */
+/** An error message if the heap is nearly full; otherwise undefined. Without this check, V8 would abort the process. */
 const findHeapShortage = (): string | undefined => {
   const { heap_size_limit: limitBytes, used_heap_size: usedBytes } = getHeapStatistics()
   return usedBytes < maxHeapShare * limitBytes

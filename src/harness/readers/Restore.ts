@@ -30,7 +30,10 @@ interface Mismatch {
   readonly reason: string
 }
 
-/** Counters and offsets are computed with, not only compared, so they cannot be sealed. */
+/**
+ * Adds a hint to a schema error that a very large number may have caused. Such numbers are read as strings (sealed).
+ * That does not work for counters and offsets, because checkers do arithmetic on them.
+ */
 const explainSeal = (saved: Saved, reason: string): string =>
   /number|integer/.test(reason) && Numbers.hasSealed(saved)
     ? `${reason}; sums and offsets must be integers within ±(2^53 − 1)`
@@ -83,8 +86,9 @@ const isUnknownRequest = ({ reason }: Mismatch): boolean => reason.startsWith("f
 const progressOf = (mismatch: Mismatch): number => 2 * mismatch.index + (isUnknownRequest(mismatch) ? 0 : 1)
 
 /**
- * Restores the operations as those of the first workload that all of them fit. The wrong ones fail within a few
- * operations. If none fits, the mismatch is that of the one that got furthest.
+ * Infers the workload: decodes the operations with the first workload whose schemas fit all of them. This is cheap,
+ * because a wrong workload fails within a few operations. If no workload fits, returns the mismatch of the workload
+ * that decoded the most operations.
  */
 const infer = (operations: ReadonlyArray<Recorded>): Result.Result<Restored, Mismatch> => {
   let best = restoreAs(operations, "broadcast")
@@ -93,13 +97,16 @@ const infer = (operations: ReadonlyArray<Recorded>): Result.Result<Restored, Mis
     const next = restoreAs(operations, name)
     if (Result.isSuccess(next) || progressOf(next.failure) > progressOf(best.failure)) best = next
   }
-  // The two counters have the same schemas and the same checker.
+  // `g-counter` and `pn-counter` have the same schemas and checker, so only a negative delta tells them apart.
   return Result.map(best, (restored) =>
     restored.operations.some((one) => deltaOf(one) < 0) ? { ...restored, workload: "pn-counter" } : restored
   )
 }
 
-/** Locates a mismatch at the completion, unless it is clearly one of the request. */
+/**
+ * Converts a mismatch to an error. It points to the line of the invocation if the request is at fault, and otherwise to
+ * the line of the completion.
+ */
 const toInvalid = ({ reason, recorded: { at, completedAt = at } }: Mismatch, advice: string): Invalid =>
   completedAt === at || /^(f|request)\b/.test(reason)
     ? new Invalid({ reason: `${reason}; ${advice}`, at })
@@ -111,7 +118,7 @@ const isOfMap = ({ toSaved }: Recorded): boolean =>
     onFailure: () => false
   })
 
-/** Decodes the operations as those of this workload, or else of the one that they fit. */
+/** Decodes the operations with the workload `name`. If `name` is undefined, the workload is inferred. */
 export const restore = (
   operations: ReadonlyArray<Recorded>,
   name: Workloads.Name | undefined

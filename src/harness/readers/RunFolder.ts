@@ -21,7 +21,7 @@ import { forms } from "./Reader.ts"
 /** A folder holds no run that can be read. The message begins with the path. */
 export class FolderError extends Data.TaggedError("FolderError")<{ readonly message: string }> {}
 
-/** What a run recorded beside its history. */
+/** The settings and failures of a run, read from the files next to its history. */
 export interface Run {
   readonly workload: Workloads.Name | undefined
   readonly consistencyModels: ReadonlyArray<string> | undefined
@@ -97,8 +97,8 @@ const parseResults = (text: string): Result.Result<Run, string> => {
 }
 
 /**
- * The consistency models of a run of transactions from before 0.3.0, whose `results.json` lacks them. Its page shows
- * the command, which omits defaults.
+ * Reads the consistency models from a run's HTML report, because `results.json` lacked them before 0.3.0. The report
+ * shows the command line, which omits `--consistency-models` if it had the default value.
  */
 const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<string> | undefined => {
   const [command, subcommand] = /<pre>[^<]*? (simulate|test) --[^<]*<\/pre>/.exec(html) ?? []
@@ -109,7 +109,7 @@ const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<str
   return models.split(",")
 }
 
-/** Jepsen logs its options first. The rest of the log, a line for each operation, may be huge. */
+/** How much of `jepsen.log` is read. Jepsen logs its options first, and the rest of the log may be huge. */
 const logHeadBytes = 1_000_000
 
 const isNames = Schema.is(Schema.NonEmptyArray(Schema.String))
@@ -124,7 +124,7 @@ const toFraction = (availability: unknown): number => {
 
 /**
  * Finds the options in `jepsen.log`; undefined if it has none. The map of options holds objects that are not EDN, so
- * only single entries are parsed. Those of its top level begin a line.
+ * only single entries are parsed. A top-level entry is recognized by being at the start of a line.
  */
 const parseLog = (log: string): Run | undefined => {
   const start = log.indexOf("Running test:")
@@ -150,7 +150,7 @@ const parseLog = (log: string): Run | undefined => {
 const readHead = (file: string, bytesToRead?: number) =>
   FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
 
-/** Reads what the run that wrote this history recorded beside it; undefined if nothing. */
+/** Reads a run's settings from the `results.json` or `jepsen.log` next to its history; undefined if there are none. */
 export const readRun = Effect.fnUntraced(function* (historyFile: string) {
   const path = yield* Path.Path
   const folder = path.dirname(historyFile)

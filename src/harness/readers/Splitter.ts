@@ -2,8 +2,8 @@
  * Splits a history into the texts of its operations, as its chunks arrive.
  *
  * An operation is a JSON object or an EDN map. Operations follow one another, with or without a vector or list around
- * them, and line breaks mean nothing. So the whole text, which may exceed the length of a string, is never held, and
- * each operation keeps its line number.
+ * them, and line breaks mean nothing. The whole file is never held in memory, because it may exceed the maximum length
+ * of a string. Each operation keeps its line number.
  */
 import { maxBytes } from "../../node/protocol/Lines.ts"
 import { maxDepth } from "../../node/protocol/Value.ts"
@@ -16,10 +16,10 @@ export interface Entry {
   readonly at: Location
 }
 
-/** What the current character is part of. A `tag` is one between operations, such as `#jepsen.history.Op`. */
+/** What the current character is part of. A `tag` is an EDN tag between operations, such as `#jepsen.history.Op`. */
 type Mode = "code" | "string" | "comment" | "tag"
 
-/** An operation adds a few levels around its values. */
+/** The nesting limit of an operation: the limit for values, plus a few levels for the operation's own structure. */
 const maxNesting = maxDepth + 10
 
 const closers: Readonly<Record<string, string>> = { "[": "]", "(": ")" }
@@ -41,7 +41,7 @@ export class Splitter {
   /** The open vector or list around the operations. */
   #outer: { readonly closer: string; readonly line: number } | undefined
 
-  /** An error on the line that has been reached. */
+  /** Makes an error that points to the current line. */
   invalidHere(reason: string): Invalid {
     return new Invalid({ reason, at: { line: this.#line, nth: 1 } })
   }
@@ -77,7 +77,7 @@ export class Splitter {
       : entries
   }
 
-  /** The error of a text that ends here, if any. */
+  /** To be called at the end of the file. Returns an error if an operation or the enclosing list is still open. */
   end(): Invalid | undefined {
     if (this.#depth > 0) return this.#invalidEntry("does not end")
     if (this.#outer === undefined) return undefined

@@ -15,7 +15,7 @@ type Bytes = Stream.Stream<Uint8Array, Invalid>
 /** A piece of the text. */
 export interface Chunk {
   readonly text: string
-  /** Whether the bytes that follow it are not text. Nothing may be read after such a chunk. */
+  /** Whether invalid bytes follow this text. If so, the caller must stop reading. */
   readonly isBeforeError: boolean
 }
 
@@ -44,7 +44,7 @@ const gunzip = NodeStream.pipeThroughDuplex<Uint8Array, Invalid>({
 
 const isGzipped = ([first, second]: Uint8Array): boolean => first === 0x1f && second === 0x8b
 
-/** A history begins with an ASCII character, so UTF-16 shows even without a byte order mark. */
+/** A history begins with an ASCII character, so a zero byte reveals UTF-16 even without a byte order mark. */
 const encodingOf = ([first, second]: Uint8Array): string => {
   if ((first === 0xff && second === 0xfe) || second === 0) return "utf-16le"
   return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8"
@@ -52,11 +52,12 @@ const encodingOf = ([first, second]: Uint8Array): string => {
 
 const decodeAs = (encoding: string, bytes: Bytes): Stream.Stream<Chunk, Invalid> => {
   const strict = new TextDecoder(encoding, { fatal: true })
-  /** Without bytes, it flushes the decoder. */
+  /** Decodes a chunk. Without an argument, it flushes the decoder. */
   const decodeChunk = (chunk?: Uint8Array): Chunk => {
     const decoded = Result.try(() => strict.decode(chunk, { stream: chunk !== undefined }))
     if (Result.isSuccess(decoded)) return { text: decoded.success, isBeforeError: false }
-    // The text up to the error gives its line. The chunk may begin with the rest of a character.
+    // Return the text before the invalid bytes, so that the error gets the right line number. A U+FFFD at the very
+    // start does not count, because the chunk may begin in the middle of a valid character.
     const [text = ""] = new TextDecoder(encoding).decode(chunk).split(/(?<=[^\uFFFD])\uFFFD/, 1)
     return { text, isBeforeError: true }
   }

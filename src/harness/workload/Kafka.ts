@@ -295,7 +295,8 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
       last,
       learn,
       goOn,
-      // With recorded offsets, a client would skip or repeat messages whenever the logs turn out differently.
+      // Poll from the client's current offsets, not from the recorded ones. The logs may differ in a replay, and the
+      // client would then skip or repeat messages.
       replay: (state, { client }, request) =>
         request.type === "poll" ? { type: "poll", offsets: positionsOf(state, client) } : request
     },

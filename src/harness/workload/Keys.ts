@@ -9,7 +9,9 @@ import type * as Random from "effect/Random"
 /** The active keys, each with the last value written to it. */
 export type Keys = ReadonlyArray<readonly [key: number, last: number]>
 
-/** Only the likeliest keys are kept. The others are too unlikely for a random number of 53 bits. */
+/**
+ * The limit on active keys. Each further key would be half as likely, so a 53-bit random number would never pick it.
+ */
 const maxActiveKeys = 64
 
 /** The initial keys. */

@@ -91,7 +91,7 @@ interface State extends Workload.Run {
 }
 
 /**
- * The index of the group of the client in this slot. A group has two clients per node; the remainder joins the last
+ * The index of the group of the client in this slot. A group has two clients per node; leftover clients join the last
  * group.
  */
 const groupOf = ({ clients, nodes }: State, slot: number): number =>
@@ -106,7 +106,8 @@ const next = (
   const groupIndex = groupOf(state, slot)
   const before = Option.getOrElse(HashMap.get(state.groups, groupIndex), (): Group => ({ key: nextKey, clients: [] }))
   const isKnown = before.clients.includes(client)
-  // Maelstrom's limit is 20 clients per key, whatever the size of the group.
+  // Maelstrom moves to a new key after 20 clients. A large group would reach that without any replacement, so allow at
+  // least twice the size of a group.
   const isExhausted = !isKnown && before.clients.length >= Math.max(20, 4 * nodes)
   const group = isExhausted ? { key: nextKey, clients: [] } : before
   const { key } = group
@@ -134,7 +135,7 @@ export const linKv = Workload.make({
   calls: [Workload.query(Read, ReadOk), Workload.update(Write, WriteOk), Workload.update(Cas, CasOk)],
   takesLateAnswers: true,
   timeout: (latency) => Math.max(1000, 10 * latency),
-  // The readers of a key are one pool, and its writers another.
+  // With one client per node in each pool, the readers of a key form one scheduling pool, and its writers another.
   poolSize: ({ nodes }) => nodes,
   requests: {
     initial: (run): State => ({ ...run, groups: HashMap.empty(), nextKey: 0 }),
@@ -142,7 +143,7 @@ export const linKv = Workload.make({
     learn: (state) => state,
     replay: (_state, _turn, request) => request
   },
-  // A write needs no earlier request to succeed.
+  // When shrinking, try a write in place of a `cas`. A write succeeds even if the earlier requests are removed.
   simplify: (request) => (request.type === "cas" ? [{ type: "write", key: request.key, value: request.to }] : []),
   check: ({ operations }) => Linearizability.check(operations)
 })

@@ -24,8 +24,8 @@ export const nullAsEmpty = <A>(
   )
 
 /**
- * Marks a query whose timeout Jepsen records as `fail`. It does not replace the client then, so a late reply is
- * harmless.
+ * Lets a node answer this query after the client's timeout. Jepsen records such a timeout as `fail` and keeps the
+ * client, so under Maelstrom the late reply still has a valid destination.
  */
 export const withLateReplies = <Op extends Operation>(call: Call<Op>): Call<Op> => ({
   ...call,

@@ -2,15 +2,15 @@
  * The workload of the replicated map: clients write, read, list and watch three families of keys. Every value is
  * unique.
  *
- * - `shared/`: a few keys at a time, with removals and times to live. Each gives way to a new one after some writes. If
- *   they were written for ever, the next write would cover up one that was lost.
- * - `flag/`: many keys that are only ever overwritten. Nothing excuses their absence, and they make a pull take many
- *   pages.
- * - `service/`: keys that nodes announce and withdraw, and one for each node that it keeps.
+ * - `shared/`: a few keys at a time, with removals and times to live. Each key is replaced by a new key after some
+ *   writes. If a key were written for ever, the next write would hide a lost write.
+ * - `flag/`: many keys that are only ever overwritten. They are never removed and never expire, so the checker can tell
+ *   when one is lost. There are enough of them that a pull needs many responses.
+ * - `service/`: keys that nodes announce and withdraw. Each node also has its own key, which it never withdraws.
  *
- * In the end all nodes are asked for their status, are read key by key, and list all keys, which is all that is asked
- * about the flags. Recovery and expiry take their time, so each read is repeated until all nodes are current and agree.
- * Last, their status is watched while they are idle.
+ * At the end, clients ask every node for its status, read each key outside `flag/`, and list all keys. Recovery and
+ * expiry take time, so each of these reads is repeated until all nodes are up to date and agree. Last, if there is a
+ * broker, clients poll the status of the idle nodes for a while.
  */
 import * as Equal from "effect/Equal"
 import * as HashMap from "effect/HashMap"
@@ -38,28 +38,31 @@ type Request = MapOperation["request"]
 
 /** How many shared keys are in use at a time, and how many have the same prefix. */
 const poolSize = 4
-/** A key gives way after 1 to this many writes. */
+/** A shared key is replaced by a new key after a random number of writes, from 1 to this. */
 const maxWritesPerKey = 16
 const maxTtlMs = 16_000
 const minTtlMs = 250
 
 const flagPrefix = "flag/"
 const maxFlags = 48
-/** One put of a flag in twenty has a value of this many characters, which a node with a low limit cannot take. */
+/**
+ * One in twenty puts under `flag/` has a value of this length. It can exceed the limits that the faults `low-payload`
+ * and `low-memory` set.
+ */
 const largeValueChars = 2500
 
-/** A node announces its own key again after this long, in case its process has been replaced. */
+/** A node announces its own key again after this long, in case a restart has removed the announcement. */
 const reannounceMs = 12_000
 
 /**
- * Each client watches both. The changes of all keys come thick and fast, so only a quieter prefix tells when each of
- * them happened.
+ * Each client watches both prefixes. A watch on all keys returns many changes at once, so only a watch on the quieter
+ * prefix shows when a single change happened.
  */
 const watchedPrefixes = ["", "service/"]
 
 /**
- * For how long keys are read again in the end, besides the failure timeout and the time of pulls. It is longer than the
- * longest backoff of any profile.
+ * How long the final reads are repeated while nodes disagree. The failure timeout and the time for pulls are added to
+ * it. It exceeds the longest backoff of any profile.
  */
 const settleTimeoutMs = 120_000
 
@@ -75,9 +78,9 @@ interface Slot {
 /** The progress of the final reads. */
 interface Final {
   readonly reads: ReadonlyArray<Request>
-  /** The index of the one that is being made. */
+  /** The index in `reads` of the read in progress. */
   readonly index: number
-  /** What each node has last answered to it; undefined if that has not settled. */
+  /** The fingerprint of each node's latest reply to that read; undefined if the reply may still change. */
   readonly answers: HashMap.HashMap<NodeId, string | undefined>
   readonly deadlineMs: number
   /** The nodes that are asked; undefined if all are. */
@@ -93,7 +96,7 @@ interface State {
   /** How many shared keys and values were used. */
   readonly keyCount: number
   readonly valueCount: number
-  /** How many puts and removals have ended, drawn or replayed. */
+  /** How many puts and removals have completed, whether they were generated or came from a script. */
   readonly writeCount: number
   /** Every key that was updated, with the versions that a client has last seen of it. */
   readonly versions: HashMap.HashMap<string, ReadonlyArray<string>>
@@ -101,7 +104,7 @@ interface State {
   readonly cursors: HashMap.HashMap<string, string>
   /** When each node last announced its own key, by the node's index. */
   readonly announcedMs: HashMap.HashMap<number, number>
-  /** The types of request that have not succeeded yet. */
+  /** One request of each type that has not succeeded yet. They are sent after the final reads. */
   readonly unproven: ReadonlyArray<Request>
   readonly final: Final | undefined
 }
@@ -111,13 +114,16 @@ const randomInt = (random: Random.Random, bound: number): number => Math.floor(r
 const prefixOf = (number: number): string => `shared/${Math.floor(number / poolSize)}/`
 const sharedKey = (number: number): string => `${prefixOf(number)}${number % poolSize}`
 
-/** Two nodes share two keys, so that announcements conflict, but a reply does not grow with the cluster. */
+/**
+ * Picks a key for a node to announce. Each pair of nodes shares two keys. So announcements conflict, but the number of
+ * a key's conflicts does not grow with the cluster.
+ */
 const announcedKey = (slot: number, random: Random.Random): string =>
   `service/${slot - (slot % 2) + randomInt(random, 2)}`
 
 /**
- * A run is valid only if a request of each type succeeds. In a short one, faults may hit all of a rare type, so it is
- * made once more in the end.
+ * A run is valid only if a request of each type succeeds. In a short run, faults may make all requests of a rare type
+ * fail. The request of that type from this list is then sent at the end.
  */
 const probes: ReadonlyArray<Request> = [
   { type: "map_put", key: "probe", value: "put" },
@@ -130,14 +136,14 @@ const probes: ReadonlyArray<Request> = [
 
 const watcherOf = (client: NodeId, prefix = ""): string => `${client} ${prefix}`
 
-/** Polls for changes. A client that has no cursor gets one from a list. */
+/** Polls for changes. A client without a cursor sends `map_list` instead, whose reply has a cursor. */
 const watch = ({ cursors }: State, { client }: Workload.Turn, prefix = ""): Request =>
   Option.match(HashMap.get(cursors, watcherOf(client, prefix)), {
     onNone: () => ({ type: "map_list", prefix }),
     onSome: (cursor) => ({ type: "map_watch", prefix, cursor })
   })
 
-/** Names the versions of a key that a client has last seen, if there are any. */
+/** The `replaces` field of a write: the versions of the key that were last seen by any client, if there are any. */
 const replacesOf = ({ versions }: State, key: string) => {
   const seen = Option.getOrElse(HashMap.get(versions, key), () => [])
   return seen.length > 0 ? { replaces: seen } : {}
@@ -163,13 +169,16 @@ const drawWrite = (state: State, random: Random.Random): readonly [Request, Stat
   return [{ type: "map_put", key, value: valueCount, ...ttl, ...replaces }, next]
 }
 
-/** Most reads are of keys in use. The others see what becomes of keys that nobody writes any more. */
+/**
+ * Picks a shared key to read. Most reads go to keys that are still being written. The rest go to recent keys, to check
+ * those that are no longer written.
+ */
 const drawKeyNumber = ({ keyCount, pool }: State, random: Random.Random): number =>
   random.nextDoubleUnsafe() < 0.7
     ? (pool[randomInt(random, poolSize)]?.number ?? 0)
     : Math.max(0, keyCount - 1 - randomInt(random, Math.min(keyCount, 10 * poolSize)))
 
-/** The flags become more as a run goes on, so that a short one overwrites some too. */
+/** Picks a key under `flag/`. The range of keys starts small and grows, so that even a short run overwrites some. */
 const drawFlag = ({ valueCount }: State, random: Random.Random): string =>
   `${flagPrefix}${randomInt(random, Math.min(maxFlags, 2 + valueCount / 3))}`
 
@@ -210,7 +219,8 @@ const drawRead = (state: State, turn: Workload.Turn, random: Random.Random): Req
   if (drawn < 0.68) return { type: "map_list", prefix: flagPrefix }
   if (drawn < 0.76) return { type: "map_get", key: announcedKey(randomInt(random, state.nodeCount), random) }
   if (drawn < 0.84) return { type: "map_list", prefix: "service/" }
-  // It tells the checker that a node's set has caught up too. Only a node on a broker can wait for a lost peer.
+  // Only a status shows the checker that both the node's set and its map have caught up. That matters only with a
+  // broker, where a node's initial sync can wait for a dead peer.
   if (drawn < 0.88 && state.hasBroker) return status
   return watch(state, turn, watchedPrefixes[randomInt(random, watchedPrefixes.length)])
 }
@@ -248,8 +258,8 @@ const last = (state: State, turn: Workload.Turn): readonly [Request | undefined,
 }
 
 /**
- * Equal at nodes that agree; undefined if the answer is about to change. A script may set a time to live that is too
- * long to wait for.
+ * A fingerprint of a reply, which is equal for nodes that agree. It is undefined if the reply may still change, as when
+ * a key is about to expire. A TTL above `maxTtlMs`, which only a script can set, is not waited for.
  */
 const stableFingerprintOf = (
   read: Get | List | Status,
@@ -266,7 +276,10 @@ const stableFingerprintOf = (
   return entries.some(({ ttl_ms = Infinity }) => ttl_ms <= maxTtlMs) ? undefined : fingerprintOf(entries)
 }
 
-/** Goes on to the next read when all nodes agree on this one, or have had their time. A list may take several pages. */
+/**
+ * Records the reply to a final read. Moves on to the next read when all nodes agree, or when the deadline has passed.
+ * If a list has more results, the next read fetches its next page.
+ */
 const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): Final => {
   if (operation.f !== "map_get" && operation.f !== "map_list" && operation.f !== "gossip_status") return final
   if (!Equal.equals(operation.request, final.reads[final.index])) return final
@@ -293,7 +306,8 @@ const learnVersions = (versions: State["versions"], operation: MapOperation): St
 }
 
 /**
- * A watcher goes on where its last reply ended. Any list gives a cursor to the watchers of its client that have none.
+ * Updates the watch cursors. A watch continues from the cursor in its last reply. The reply to a `map_list` provides
+ * the cursor for each of that client's watches that has none.
  */
 const learnCursors = (cursors: State["cursors"], operation: MapOperation): State["cursors"] => {
   if (operation.ending !== "ok") return cursors
@@ -309,7 +323,10 @@ const learnCursors = (cursors: State["cursors"], operation: MapOperation): State
     .reduce((before, watcher) => HashMap.set(before, watcher, operation.reply.cursor), cursors)
 }
 
-/** Versions and cursors are drawn by the nodes, so a replay takes those of its own run. */
+/**
+ * Version ids and cursors are generated by the nodes, and may differ in a replay. So this replaces the recorded ones
+ * with those of the current run.
+ */
 const replay = (state: State, turn: Workload.Turn, request: Request): Request => {
   if (request.type === "map_watch") {
     const fresh = watch(state, turn, request.prefix)
@@ -376,7 +393,8 @@ export const map = (options?: MapChecker.Options) =>
       learn,
       replay
     },
-    // Without a broker, this message is what wakes a node that has no journal.
+    // Without a broker, a node that has no journal starts to gossip only at its first message after `init`. `topology`
+    // is that message.
     topology: true,
     takesLateAnswers: true,
     timeout: (latency) => Math.max(1000, 10 * latency),

@@ -46,7 +46,10 @@ const messages = <const Write extends string>(write: Write) => {
   return { Txn: Message.body("txn", { txn: Schema.Array(step) }), TxnOk: Message.body("txn_ok", { txn: completed }) }
 }
 
-/** Makes a workload whose write micro-operation is named `write`. `analyze` infers the versions from a history. */
+/**
+ * Makes a workload whose write micro-operation is named `write`. `analyze` infers the versions of each key from a
+ * history.
+ */
 export const make =
   <const Write extends string>(
     name: string,

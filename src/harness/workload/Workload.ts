@@ -185,8 +185,8 @@ const attempting: Kind = { isQuery: false, isDefiniteFailure: constFalse }
 const querying: Kind = { isQuery: true, isDefiniteFailure: constTrue }
 
 /**
- * An operation without its outcome. Add that with `Object.assign`: a spread would give every operation its own V8
- * hidden class, and slow down every property access.
+ * An operation without its outcome. Add the outcome with `Object.assign`: a spread would give every operation its own
+ * V8 hidden class, and slow down every property access.
  */
 const invocation = <Request extends Message.Tagged>(
   request: Request,

@@ -177,7 +177,7 @@ const setBusy = (isNowBusy: boolean): void => {
   stopButton.hidden = !isNowBusy
 }
 
-/** Ends the run in progress. Terminating its worker works however long a step of the simulation takes. */
+/** Ends the run in progress. It terminates the worker, which works even in the middle of a long simulation step. */
 const stop = (): void => {
   if (!isBusy) return
   engine?.terminate()
