@@ -54,7 +54,7 @@ export const make = Effect.fnUntraced(function* (options: {
     receive: (transmission) => {
       const { dest: src, src: dest, text } = transmission
       const service = byName.get(src)
-      // Keep numbers exactly as written. JavaScript would round a nanosecond timestamp, and would turn 1.0 into 1.
+      // Protect numbers from the JSON parser, which would round a nanosecond timestamp, and would turn 1.0 into 1.
       const request = Wire.envelope(sealNumbers(text))
       if (service === undefined || Result.isFailure(request)) return
       current = rngOf(transmission)

@@ -35,9 +35,7 @@ export class BrokerClient {
   readonly #unsubscribes = new Set<() => void>()
   /** The callbacks of the pings that have not been answered yet. */
   readonly #pings = new Set<() => void>()
-  /**
-   * The pending timer. Replacing this object cancels the timer, which compares it with its own object when it fires.
-   */
+  /** The pending timer. Replacing it cancels it, because a timer acts only if it is still stored here. */
   #timer: { readonly purpose: "dial" | "give up" } | undefined
   #wasConnected = false
   #connects = 0

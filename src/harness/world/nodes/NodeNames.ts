@@ -11,8 +11,8 @@ export const numbered = (count: number): ReadonlyArray<NodeId> =>
   Array.from({ length: count }, (_, index) => `n${index}`)
 
 /**
- * The names of the nodes of a run. The membership protocol arranges nodes in a ring by name, so with random names each
- * seed tests a different ring.
+ * The names of the nodes of a run. The membership protocol arranges nodes in a ring by the hashes of their names, so
+ * with random names each seed tests a different ring.
  */
 export const of = (run: {
   readonly node_count: number
