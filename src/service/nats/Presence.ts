@@ -51,6 +51,14 @@ const decoder = new TextDecoder()
  */
 const directPrefixes = ['{"type":"here",', '{"type":"probe"}'].map((text) => new TextEncoder().encode(text))
 
+/**
+ * With a stalled disk, a node must look like a paused process. A heartbeat would keep its announcements alive at its
+ * peers, while their withdrawals wait for the disk. So it sends only messages that do not keep it a member. That
+ * includes the claim to its name, which goes only to another process with the same name.
+ */
+const isSentDuringStall = ({ type }: Messages.Message, isToOwnName: boolean): boolean =>
+  type === "gone" || type === "starting" || isToOwnName
+
 /** A node's membership in its cluster. */
 export interface Presence {
   /** Emits the members and the state of the link: once at the start, and again after each change. */
@@ -130,9 +138,7 @@ export const make = Effect.fnUntraced(function* (
       return void Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
     }
     const { message, to } = output
-    // With a stalled disk, the node must look like a paused process. A heartbeat would keep its announcements alive at
-    // its peers, while their withdrawals wait for the disk.
-    if (isDiskStalled && message.type !== "gone") return
+    if (isDiskStalled && !isSentDuringStall(message, to === self)) return
     const subject =
       to === undefined ? Subjects.toGroup(cluster, Subjects.members, self) : Subjects.to(cluster, to, self)
     // If nobody subscribes to the `who`, the NATS server reports that on this reply subject.
@@ -194,6 +200,11 @@ export const make = Effect.fnUntraced(function* (
     if (hasJoined || from === self || message.type === "gone")
       apply(Membership.onMessage(state, from, message, nowMs()))
     else if (message.type === "who") sayStarting()
+    // A new node that hears of nobody with data concludes that its cluster is empty. So a stalled node with data
+    // answers it as during the replay of the journal.
+    const isNewNode = message.type === "who" && message.from?.initial_sync_done === false
+    if (isDiskStalled && isNewNode && state.own.has_data === true && state.own.initial_sync_done === true)
+      perform(send(undefined, { type: "starting", process, has_data: true }))
     return true
   }
 

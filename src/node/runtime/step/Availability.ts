@@ -112,7 +112,8 @@ export const advance = (before: Availability, facts: Omit<Facts, "graceSinceMs">
 }
 
 /** Why a node with this readiness refuses a read. */
-export const describeRefusal = ({ reason, state }: Readiness.Readiness): string =>
-  state === "shutting-down" || (state === "disconnected" && reason === Readiness.diskStalled.reason)
-    ? reason
-    : `this node has not caught up with its cluster yet (${reason ?? "waiting for its disk"})`
+export const describeRefusal = (readiness: Readiness.Readiness): string => {
+  const { reason = "waiting for its disk", state } = readiness
+  const isUnrelatedToData = state === "shutting-down" || readiness === Readiness.diskStalled
+  return isUnrelatedToData ? reason : `this node has not caught up with its cluster yet (${reason})`
+}
