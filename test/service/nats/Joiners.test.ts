@@ -16,7 +16,8 @@ it.each<[string, boolean, (member: ScriptedMember) => unknown]>([
   ["the last member leaves", true, (member) => member.receive("b", gone)],
   ["it leaves after the last member", false, (member) => [member.receive("b", gone), member.receive("j", gone)]],
   ["it returns with its initial sync done", false, (member) => member.meet("j", { initial_sync_done: true })],
-  ["a minute passes among live peers", false, (member) => member.wait(61_000, ["b"])]
+  ["a minute passes among live peers", false, (member) => member.wait(61_000, ["b"])],
+  ["a minute passes without any peer", false, (member) => member.wait(61_000)]
 ])("whether a joiner that was declared dead is still known after %s: %s", (_, isKnown, happen) => {
   const member = among("a", ["b", "dead"])
   member.meet("j", { initial_sync_done: false })
