@@ -3,8 +3,8 @@
  *
  * A call on a stalled disk must wait in the thread pool, so that the node can report the stall. But a commit has four
  * calls, and a trip through the pool costs more than a write or a `stat`. So these two run synchronously if the disk
- * has just answered another call. If the disk stalls at that very point, the whole process blocks, which its peers
- * handle as a pause.
+ * has just answered another call. The price: if a stall begins during a commit, and lets the running call finish, the
+ * next call blocks the whole process. Its peers handle that as a pause.
  */
 import { fdatasync, stat, statfsSync, type Stats, statSync, write, writeSync } from "node:fs"
 import * as Effect from "effect/Effect"

@@ -327,7 +327,10 @@ const holdsOnlyCopy = (state: State): boolean =>
  *
  * A node without a disk also invites a peer to pull its whole replica, because the peers that acknowledged its writes
  * may have left since. If all remaining peers are still catching up, every item of this node counts as undelivered
- * until that pull is acknowledged. The same holds while any peer is in its initial sync: see LastCopy.ts.
+ * until that pull is acknowledged.
+ *
+ * The same holds while any peer is in its initial sync (see LastCopy.ts). That is not decided here once and for all,
+ * because such peers may come and go during the drain.
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
   const { delivery, link, store } = before
