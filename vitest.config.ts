@@ -25,6 +25,7 @@ const slow = [
   "planning/Forecast.slow",
   "map/Traps.slow",
   "map/Scripts.slow",
+  "workload/Map.slow",
   "lockstep/LockstepRun.slow",
   "commands/Judge.slow",
   "nats/Convergence.slow",

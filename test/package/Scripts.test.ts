@@ -1,10 +1,10 @@
 /** The scripts of `package.json` run in the shell of any system. */
-import { spawnSync } from "node:child_process"
 import { readdirSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import manifest from "../../package.json" with { type: "json" }
 import { assertMentions } from "../Mentions.ts"
 import { root } from "../process/Executable.ts"
+import { runTool } from "./RunTool.ts"
 
 const programs = new Set(["node", "npm", "npx", ...readdirSync(`${root}/node_modules/.bin`)])
 
@@ -18,18 +18,8 @@ it.each(Object.entries(manifest.scripts))(
   }
 )
 
-const runTool = (...args: ReadonlyArray<string>) =>
-  spawnSync(process.execPath, ["test/tools/Run.mjs", ...args], { cwd: root, encoding: "utf8" })
-
 it("npm run bench lists the benchmarks if it is given an unknown name", () => {
   const { status, stderr } = runTool("bench", "htpp")
   assert.strictEqual(status, 2)
   assertMentions(stderr, "htpp", "http", "trials")
-})
-
-it.each([
-  [[], "--profile"],
-  [["map"], "map workload"]
-])("npm run soak with the name %j passes flags on to that soak test", (name, expected) => {
-  assert.include(runTool("soak", ...name, "--help").stdout, expected)
 })

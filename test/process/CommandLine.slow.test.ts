@@ -1,9 +1,11 @@
 /**
- * The built executable's flags and variables in their combinations. Each takes a process.
+ * The built executable's flags and variables in their combinations, and a copy of it. Each case takes a process.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { assertRefused, live, parseStart, run } from "./Executable.ts"
+import * as FileSystem from "effect/FileSystem"
+import * as Path from "effect/Path"
+import { assertRefused, dist, emptyFolder, live, parseStart, run, sample } from "./Executable.ts"
 import { receivers } from "./Receivers.ts"
 
 describe("flags and variables", () => {
@@ -91,6 +93,38 @@ describe("invalid options", () => {
     live(
       Effect.gen(function* () {
         assertRefused(yield* run("", parseStart(start)), ...expected)
+      })
+    )
+  )
+})
+
+describe("the samples", () => {
+  it.live("a copy of dist alone answers, from another working directory", () =>
+    live(
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const path = yield* Path.Path
+        const folder = path.join(yield* emptyFolder, "copy of dist")
+        yield* fs.copy(yield* dist, folder)
+        const input = yield* sample("2-read.in")
+        const expected = yield* sample("2-read.out")
+        const cwd = yield* emptyFolder
+        const bare = yield* run(input, { folder, cwd })
+        assert.strictEqual(bare.stdout, expected)
+        const withFlags = yield* run(input, { folder, cwd, args: ["--fanout", "3"] })
+        assert.strictEqual(withFlags.stdout, expected)
+      })
+    )
+  )
+})
+
+describe("flags and variables", () => {
+  it.live("a flag overrides its variable, even an invalid one", () =>
+    live(
+      Effect.gen(function* () {
+        const args = ["--fanout", "3"]
+        assert.lengthOf(yield* receivers({ args, env: { MAELSTROM_GOSSIP_FANOUT: "1" } }), 3)
+        assert.lengthOf(yield* receivers({ args, env: { MAELSTROM_GOSSIP_FANOUT: "none" } }), 3)
       })
     )
   )

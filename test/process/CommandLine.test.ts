@@ -5,9 +5,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as FileSystem from "effect/FileSystem"
-import * as Path from "effect/Path"
-import { dist, emptyFolder, live, run, sample } from "./Executable.ts"
+import { live, run, sample } from "./Executable.ts"
 import { receivers } from "./Receivers.ts"
 
 describe("the samples", () => {
@@ -35,24 +33,6 @@ describe("the samples", () => {
         const { exitCode, stdout } = yield* run(yield* sample("2-read.in"))
         assert.strictEqual(stdout, yield* sample("2-read.out"))
         assert.strictEqual(exitCode, 0)
-      })
-    )
-  )
-
-  it.live("a copy of dist alone answers, from another working directory", () =>
-    live(
-      Effect.gen(function* () {
-        const fs = yield* FileSystem.FileSystem
-        const path = yield* Path.Path
-        const folder = path.join(yield* emptyFolder, "copy of dist")
-        yield* fs.copy(yield* dist, folder)
-        const input = yield* sample("2-read.in")
-        const expected = yield* sample("2-read.out")
-        const cwd = yield* emptyFolder
-        const bare = yield* run(input, { folder, cwd })
-        assert.strictEqual(bare.stdout, expected)
-        const withFlags = yield* run(input, { folder, cwd, args: ["--fanout", "3"] })
-        assert.strictEqual(withFlags.stdout, expected)
       })
     )
   )
@@ -86,15 +66,5 @@ describe("flags and variables", () => {
 
   it.live("a new value goes to two of three peers by default", () =>
     live(Effect.map(receivers({}), (peers) => assert.lengthOf(peers, 2)))
-  )
-
-  it.live("a flag overrides its variable, even an invalid one", () =>
-    live(
-      Effect.gen(function* () {
-        const args = ["--fanout", "3"]
-        assert.lengthOf(yield* receivers({ args, env: { MAELSTROM_GOSSIP_FANOUT: "1" } }), 3)
-        assert.lengthOf(yield* receivers({ args, env: { MAELSTROM_GOSSIP_FANOUT: "none" } }), 3)
-      })
-    )
   )
 })

@@ -1,9 +1,13 @@
-import { assert, it } from "@effect/vitest"
+/**
+ * `search --bin` and `test --shrink`, with the built executable.
+ */
+import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { assertMentions } from "../Mentions.ts"
 import * as Bugs from "../tools/search/Bugs.ts"
 import { emptyFolder, file, live, root, run } from "./Executable.ts"
+import * as Breaks from "./Breaks.ts"
 
 const exitCodeOf = (...args: ReadonlyArray<string>) => Effect.map(run("", { args }), ({ exitCode }) => exitCode)
 
@@ -133,3 +137,26 @@ it.live.each([
       })
     )
 )
+
+const search = Effect.fnUntraced(function* (mode: string) {
+  const folder = yield* emptyFolder
+  const flags = "-w echo --rate 5 --time-limit 1 --runs 20 --jobs 1 --json".split(" ")
+  const { exitCode, stdout } = yield* run("", {
+    args: ["search", "--bin", Breaks.bin, ...flags, "--out", folder, "--", mode],
+    // Unlike the flag, the variable is allowed.
+    env: { MAELSTROM_GOSSIP_FANOUT: "3" }
+  })
+  return { exitCode, found: JSON.parse(stdout), script: JSON.parse(yield* file(folder, "script.json")) }
+})
+
+describe("search --bin", () => {
+  it.live("a crash shrinks to one with the same exception, which is shown", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, found, script } = yield* search("crashes")
+        assert.deepStrictEqual([exitCode, script.nodes.length, script.requests.length], [1, 2, 1])
+        assert.include(found.evidence.join("\n"), "Error: planted")
+      })
+    )
+  )
+})

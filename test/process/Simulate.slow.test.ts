@@ -1,5 +1,6 @@
 /**
- * `simulate` as a process: one seed gives one trace, byte for byte, regardless of the environment and the load, and signals end it cleanly.
+ * `simulate` as a process: one seed gives one trace, byte for byte, regardless of the environment, the load and the
+ * number of jobs. Signals and a full disk end it cleanly.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -129,5 +130,49 @@ describe("--out", () => {
         assert.deepStrictEqual(yield* fs.readDirectory(folder), [])
       })
     )
+  )
+})
+
+describe("output", () => {
+  it.live("a valid and complete run prints a text report, exit code 0", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stderr, stdout } = yield* simulate(healthy)
+        assert.match(stdout, /^5 nodes.*20 ms.*30 requests.*3 s.*seed 1\n/)
+        assert.include(stdout, "who had it when")
+        assert.match(stdout, /\nverdict +valid, complete\n$/)
+        assert.strictEqual(stderr, "")
+        assert.strictEqual(exitCode, 0)
+      })
+    )
+  )
+
+  it.live("--jobs simulates in parallel, and prints the same output in the same order", () =>
+    live(
+      Effect.gen(function* () {
+        const alone = yield* simulateHere(`${healthy} --json --runs 3`)
+        const together = yield* simulate(`${healthy} --json --runs 3 --jobs 2`)
+        assert.lengthOf(together.lines, 4)
+        assert.strictEqual(together.stdout, alone.stdout)
+      })
+    )
+  )
+})
+
+describe("--out on a full disk", () => {
+  it.live.each(["operations.jsonl", "messages.jsonl", "results.json"])(
+    "a full disk is reported on stderr, exit code 3, and no file of the run is left: %s",
+    (name) =>
+      live(
+        Effect.gen(function* () {
+          const fs = yield* FileSystem.FileSystem
+          const folder = yield* emptyFolder
+          yield* fs.symlink("/dev/full", `${folder}/${name}`)
+          const { exitCode, stderr } = yield* simulateHere(`${healthy} --out ${folder}`)
+          assert.match(stderr, /^maelstrom-gossip: --out .*: cannot be written \(ENOSPC: .*\)\n$/)
+          assert.strictEqual(exitCode, 3)
+          assert.deepStrictEqual(yield* fs.readDirectory(folder), [])
+        })
+      )
   )
 })

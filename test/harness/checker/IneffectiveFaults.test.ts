@@ -8,81 +8,14 @@ import * as RunPage from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { outline } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
-import { gCounter } from "../../../src/harness/workload/Counter.ts"
 import { echo } from "../../../src/harness/workload/Echo.ts"
-import { uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import * as Stubs from "../drivers/Stubs.ts"
-
-const seeds = Array.from({ length: 20 }, (_, seed) => seed + 1)
-
-/** An echo node that also writes to its peers, to `seq-kv` or to nobody for each request. */
-const talkingTo =
-  (whom: "peers" | "seq-kv" | "nobody"): Stubs.Stub =>
-  ({ peers, reply, send }) =>
-  (message) => {
-    const { echo: payload, type } = message.body
-    if (type === "init" || type === "echo") reply(message, type === "echo" ? { echo: payload } : {})
-    if (type !== "echo") return
-    for (const dest of whom === "peers" ? peers : whom === "nobody" ? [] : [whom]) {
-      send(dest, { type: "read", key: payload, msg_id: 1 })
-    }
-  }
-
-const warningsOf = (whom: Parameters<typeof talkingTo>[0], scenario: Partial<Driver.Scenario>) =>
-  Effect.map(Stubs.run(echo, talkingTo(whom), { rate: 50, ...scenario }), ({ verdict }) => {
-    assert.notStrictEqual(verdict.valid, false)
-    return (verdict.ineffective_faults ?? []).map(({ text }) => text)
-  })
+import { talkingTo, warningsOf } from "./Talkers.ts"
 
 const networkFaults = ["partition", "one-way", "loss", "duplicate", "reorder"] as const
 
 describe("faults that have an effect", () => {
-  it.effect.each([2, 3, 5])(
-    "a counter without retries fails under partitions of %i nodes, with every seed",
-    (node_count) =>
-      Effect.gen(function* () {
-        const counter: Stubs.Stub = ({ peers, reply, send }) => {
-          let value = 0
-          return (message) => {
-            const { delta = 0, type } = message.body
-            value += Number(delta)
-            if (type === "add") for (const peer of peers) send(peer, { type: "tell", delta })
-            if (type !== "tell") reply(message, type === "read" ? { value } : {})
-          }
-        }
-        for (const seed of seeds) {
-          const { verdict } = yield* Stubs.run(gCounter, counter, {
-            node_count,
-            nemesis: ["partition"],
-            rate: 20,
-            seed
-          })
-          assert.isFalse(verdict.valid, `seed ${seed}`)
-          assert.isUndefined(verdict.ineffective_faults)
-        }
-      })
-  )
-
-  it.effect("ids from a counter in memory repeat under kill, with every seed", () =>
-    Effect.gen(function* () {
-      const ids: Stubs.Stub = ({ node, reply }) => {
-        let count = 0
-        return (message) => reply(message, { id: `${node}-${count++}` })
-      }
-      for (const seed of seeds) {
-        const { verdict } = yield* Stubs.run(uniqueIds, ids, { nemesis: ["kill"], time_limit: 20_000, seed })
-        assert.isFalse(verdict.valid, `seed ${seed}`)
-      }
-    })
-  )
-
-  it.effect.each(["pause", "kill"] as const)("a single correct node is valid under %s, with every seed", (kind) =>
-    Effect.gen(function* () {
-      for (const seed of seeds) assert.isEmpty(yield* warningsOf("nobody", { node_count: 1, nemesis: [kind], seed }))
-    })
-  )
-
   it.effect.each(networkFaults)("%s gets no warning if it affects messages to peers, or to services", (kind) =>
     Effect.gen(function* () {
       assert.isEmpty(yield* warningsOf("peers", { nemesis: [kind], latency: 100 }))

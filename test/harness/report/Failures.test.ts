@@ -4,16 +4,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import { Fault } from "../../../src/harness/history/History.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
 import { uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { lost, Script } from "./evidence/Script.ts"
-
-const textOf = (report: Report.Report) => account(report, { evidence: true }).join("\n")
-const failureOf = (html: string) => /<section id="failure">[^]*?<\/section>/.exec(html)?.[0] ?? ""
+import { failureOf, textOf } from "./FailureTexts.ts"
 
 /** A set whose one value is dropped on its way from n0 to n1. */
 const losing = new Script()
@@ -77,23 +74,6 @@ describe("a failed run", () => {
       assertMentions(text, "the end", "Error: boom", "frame0")
       assert.isBelow(text.length, 1500)
     }
-  })
-
-  it("a run with thousands of failures and faults has a short report", () => {
-    const script = new Script()
-    for (let index = 0; index < 4000; index++) {
-      const reply =
-        index % 3 === 0 ? { type: "error", code: 11, text: "e".repeat(5000) } : { type: "generate_ok", id: index >> 2 }
-      script.ask("n0", { type: "generate" }, reply, [index / 10, index / 10 + 0.05])
-    }
-    const faults = Array.from({ length: 500 }, (_, from) => ({
-      fault: Fault.Pause({ nodes: ["n1"] }),
-      from,
-      to: from + 1
-    }))
-    const report = script.report(uniqueIds, { faults }, 1)
-    assert.isBelow(textOf(report).length, 8000)
-    assert.isBelow(failureOf(page(report)).length, 30_000)
   })
 
   it("a user's checker with a sentence for every request has a short report, and its page opens on the first", () => {

@@ -1,48 +1,9 @@
 import { availableParallelism } from "node:os"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type { Machine } from "../../../src/harness/drivers/process/Machine.ts"
 import * as LoadGuard from "../../../src/harness/search/LoadGuard.ts"
-import type { Failure } from "../../../src/harness/search/Trial.ts"
 import { failure, outcomeOf, script } from "./Outcomes.ts"
-
-const timedOut: Failure = { ...failure, kind: "unavailable: timeout", category: "availability" }
-
-it.live("timeouts that need other runs beside them are doubted, not confirmed, and lower the number of runs", () =>
-  Effect.gen(function* () {
-    let [running, most] = [0, 0]
-    const run = Effect.fnUntraced(function* (_script: unknown, onStarted: () => void) {
-      most = Math.max(most, ++running)
-      onStarted()
-      yield* Effect.sleep(100)
-      return outcomeOf(running-- > 1 ? timedOut : undefined)
-    })
-    const guard = yield* LoadGuard.make({ run, jobs: 2, timeoutMsOf: () => 1000, machine: machineOf(false) })
-    const runBoth = Effect.replicateEffect(guard.trial(script), 2, { concurrency: 2 })
-    const [first] = yield* runBoth
-    assert.isTrue(first?.failure?.isDoubtful)
-    assert.isUndefined(yield* guard.recheck(script, timedOut))
-    most = 0
-    yield* runBoth
-    assert.strictEqual(most, 1)
-  })
-)
-
-it.live("a lost value is doubted if the harness was held up during its run", () =>
-  Effect.gen(function* () {
-    const block = Effect.sync(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400))
-    const run = () => Effect.as(Effect.all([Effect.sleep(10), block, Effect.sleep(100)]), outcomeOf(failure))
-    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000 })
-    assert.isTrue((yield* guard.trial(script)).failure?.isDoubtful)
-  })
-)
-
-const machineOf = (isCrowded: boolean, slowdown = 1, stallMs = 0): Machine => ({
-  measureSlowdown: Effect.succeed(slowdown),
-  isFull: () => false,
-  isCrowded: () => isCrowded,
-  measure: Effect.map((result) => [result, { stallMs, wasCrowded: isCrowded }] as const)
-})
+import { machineOf, timedOut } from "./Machines.ts"
 
 it.effect.each([
   ["safety", [false, false, false]],

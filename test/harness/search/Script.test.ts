@@ -1,40 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Programs from "../../../src/harness/programs/Programs.ts"
 import * as Script from "../../../src/harness/search/Script.ts"
-import { toSimulated, validate } from "../../../src/harness/search/Validation.ts"
+import { validate } from "../../../src/harness/search/Validation.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
-
-const node = { profile: "default", settings: {}, peers: "all" } as const
-
-const stormy: Scenario.Scenario = {
-  ...Scenario.defaults,
-  node_count: 3,
-  concurrency: 6,
-  rate: 30,
-  time_limit: 2000,
-  latency: 20,
-  latency_dist: "exponential",
-  nemesis: Scenario.faults,
-  nemesis_interval: 400
-}
-
-const replay = (workload: Programs.WorkloadName, script: Script.Script) =>
-  Effect.flatMap(toSimulated(script), (scenario) => Programs.simulate(workload, scenario, node))
+import { node, replay, stormy, testReplays } from "./Replays.ts"
 
 describe("a script", () => {
-  it.live.each(Programs.workloads)("the script of a run of %s under all faults gives the same run", (workload) =>
-    Effect.gen(function* () {
-      const original = yield* Programs.simulate(workload, stormy, node)
-      const script = yield* Script.parse(Script.format(Script.fromReport(original)))
-      assert.isUndefined(script.nemesis)
-      assert.isAbove(script.requests.length, 5)
-      const { history } = yield* replay(workload, script)
-      assert.deepStrictEqual(history.operations, original.history.operations)
-      assert.deepStrictEqual(history.transmissions, original.history.transmissions)
-    })
-  )
+  testReplays(["broadcast"])
 
   it.live("the map passes a script without requests, although its final requests write a key", () =>
     Effect.gen(function* () {

@@ -1,40 +1,12 @@
 import { assert, describe, expectTypeOf, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Parts from "../../../src/node/api/Parts.ts"
-import * as Script from "../../../src/harness/search/Script.ts"
 import * as Search from "../../../src/harness/search/Search.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
-
-const correct = Parts.parts({ profile: "default", peers: "all", settings: {} })
-const neverRetries = Parts.parts({
-  profile: "default",
-  peers: "all",
-  settings: { fanout: 10, meeting_ms: 0, repair_interval_ms: 0 }
-})
-
-const counterexampleOf = <A, E>(search: Effect.Effect<A, E>) =>
-  Effect.map(Effect.flip(search), (error) => {
-    assert.instanceOf(error, Search.Counterexample)
-    return error as Search.Counterexample
-  })
+import { correct, counterexampleOf, neverRetries } from "./Subjects.ts"
 
 describe("a search", () => {
-  it.effect("a search shrinks gossip without retries to one lost message, which correct nodes survive", () =>
-    Effect.gen(function* () {
-      const subject = { parts: neverRetries, workload: broadcast }
-      const { kind, message, script } = yield* counterexampleOf(
-        Search.search({ ...subject, nemesis: ["loss", "partition"] })
-      )
-      const { fates, faults, nodes, requests } = script
-      assert.deepStrictEqual([nodes, requests.length, faults, fates.length], [["n0", "n1"], 1, [], 1])
-      assert.deepStrictEqual(yield* Script.parse(message.slice(message.indexOf("{\n"))), script)
-      assert.strictEqual((yield* counterexampleOf(Search.replay({ ...subject, script }))).kind, kind)
-      yield* Search.replay({ parts: correct, workload: broadcast, script })
-    })
-  )
-
   it.effect("a search whose shrinking budget is spent still has a failing script", () =>
     Effect.gen(function* () {
       const subject = { parts: neverRetries, workload: broadcast }
@@ -78,15 +50,4 @@ describe("a search", () => {
     expectTypeOf({ runs: 1, inconclusive: 0, requests: 1, node_counts: [1], faults: {} }).toExtend<Search.Tally>()
     expectTypeOf(({ late, unfinished }: Search.Tally): number => late + unfinished).returns.toBeNumber()
   })
-
-  it.effect("shrinking keeps the settings that are fixed", () =>
-    Effect.gen(function* () {
-      const fixed = { node_count: 3, concurrency: 6, latency: 7, latency_dist: "uniform", topology: "line" } as const
-      const { script } = yield* counterexampleOf(
-        Search.search({ parts: neverRetries, workload: broadcast, nemesis: ["loss"], fixed })
-      )
-      assert.deepInclude(Script.toScenario(script), fixed)
-      assert.lengthOf(script.requests, 1)
-    })
-  )
 })

@@ -3,35 +3,10 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Predicate from "effect/Predicate"
-import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import * as Programs from "../../../src/harness/programs/Programs.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
-import * as MapSweep from "../../tools/soak/MapSweep.ts"
-
-const run = (changes: Partial<Scenario.Scenario>, settings = {}) =>
-  Programs.simulate(
-    "map",
-    { ...Scenario.defaults, node_count: 3, latency: 20, ...changes },
-    { profile: "default", settings, peers: "all", publish: changes.publish }
-  )
+import { run, testRandomRuns } from "./MapRuns.ts"
 
 describe("the map workload", () => {
-  it.live("clients make every kind of request, and a partition leaves conflicts", () =>
-    Effect.gen(function* () {
-      const faults = [{ from: 1000, to: 4000, fault: Fault.Partition({ groups: [["n0"], ["n1", "n2"]] }) }]
-      const { history, verdict } = yield* run({ rate: 200, time_limit: 5000, faults })
-      const kinds = history.operations.flatMap(({ final, request }) =>
-        final ? [] : [[request.type, ...["ttl_ms", "replaces"].filter((field) => field in request)].join(" ")]
-      )
-      const writes = ["put", "put ttl_ms", "put replaces", "put ttl_ms replaces", "remove", "remove replaces"]
-      const expected = [...writes, "get", "list", "watch", "announce", "withdraw"].map((kind) => `map_${kind}`)
-      assert.sameMembers([...new Set(kinds)], expected)
-      assert.deepStrictEqual(verdict.signature, [])
-      assert.isAbove(verdict.figures["conflicts"] ?? 0, 0)
-    })
-  )
-
   it.live("a run is valid if faults hit every request of a type", () =>
     Effect.gen(function* () {
       const faults = [{ from: 0, to: 10_000, fault: Fault.Crash({ nodes: ["n0"] }) }]
@@ -39,51 +14,5 @@ describe("the map workload", () => {
     })
   )
 
-  it.live("the final reads give up on nodes that never agree, and the run is not complete", () =>
-    Effect.gen(function* () {
-      const faults = [{ from: 0, to: 10_000, fault: Fault.Loss({ share: 1 }) }]
-      const { verdict } = yield* run({ faults }, { repair_interval_ms: 0 })
-      assert.deepStrictEqual([verdict.valid, verdict.signature], [true, ["divergent-key"]])
-    })
-  )
-
-  it.live("the final list is read to its end, if it takes several replies", () =>
-    Effect.gen(function* () {
-      const { history, verdict } = yield* run({ rate: 100, time_limit: 5000 }, { message_bytes: 4000 })
-      assert.isTrue(verdict.complete)
-      assert.isTrue(history.operations.some(({ final, request }) => final && "after" in request))
-    })
-  )
-
-  it.live("the final reads wait for a pull that takes minutes, because its pages are small", () =>
-    Effect.gen(function* () {
-      const faults = [{ from: 9000, to: 10_000, fault: Fault.Amnesia({ nodes: ["n1"] }) }]
-      const scenario = { node_count: 2, publish: true, latency: 1000, rate: 200, faults }
-      const { history, verdict } = yield* run(scenario, { message_values: 1 })
-      assert.deepStrictEqual(verdict.signature, [])
-      const stale = history.operations.findLast(
-        ({ reply }) => Predicate.hasProperty(reply, "current") && !reply.current
-      )
-      assert.isAbove(stale?.invoked ?? 0, 150_000)
-    })
-  )
-
-  it.live.each([
-    { restart: Fault.Crash, journal: "a map and no set", ready: true },
-    { restart: Fault.Amnesia, journal: "nothing", ready: false }
-  ])("a node that replays $journal, and whose only peer dies before the first page, says ready: $ready", (given) =>
-    Effect.gen(function* () {
-      const faults = [
-        { from: 3000, to: 4000, fault: given.restart({ nodes: ["n1"] }) },
-        { from: 5000, to: 6000, fault: Fault.Die({ nodes: ["n0"] }) }
-      ]
-      const { history } = yield* run({ node_count: 2, publish: true, latency: 200, time_limit: 6000, faults })
-      const { reply } = history.operations.findLast(({ f }) => f === "gossip_status") ?? {}
-      assert.deepInclude<unknown>(reply, { nodes: ["n1"], ready: given.ready })
-    })
-  )
-
-  it.live.each([1, 2, 3, 4])("the map keeps its promises in the random run %i", (seed) =>
-    Effect.map(MapSweep.failuresOf(seed), (failures) => assert.deepStrictEqual(failures, []))
-  )
+  testRandomRuns([1, 2])
 })

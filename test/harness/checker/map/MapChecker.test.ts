@@ -382,14 +382,3 @@ describe("final reads", () => {
     assertMentions(findings[0]?.text ?? "", "n2")
   })
 })
-
-it("the checker takes 60,000 operations on one key", () => {
-  const rounds = Array.from({ length: 30_000 }, (_, index) => {
-    const [node = "", next = ""] = [nodes[index % 3], nodes[(index + 1) % 3]]
-    const written = put(node, 10 * index, index)
-    return { operations: [written, get(next, 10 * index + 5, [written])], message: gossip(node, next, 10 * index + 2) }
-  })
-  const operations = rounds.flatMap((round) => round.operations)
-  const messages = rounds.map(({ message }) => message)
-  assert.deepStrictEqual(anomalies([...operations, get("n2", 600_000, [])], { messages }), ["lost-put"])
-})

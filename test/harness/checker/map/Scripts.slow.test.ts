@@ -1,5 +1,6 @@
 /**
- * Each saved script fails without the rule that it is named for. Otherwise it would guard nothing.
+ * The map passes the saved scripts. Each script fails without the rule that it is named for. Otherwise it would guard
+ * nothing.
  */
 import * as Fs from "node:fs"
 import * as Path from "node:path"
@@ -46,6 +47,15 @@ for (const { kind, name, settings, withoutRule } of Scripts.cases) {
       const { replay } = yield* Effect.promise(() => loadEdited(name, withoutRule))
       const { signature = [] } = yield* replay(Scripts.read(name), settings)
       assert.include(signature, kind, signature.join())
+    })
+  )
+}
+
+for (const { name, promise, settings } of Scripts.cases) {
+  it.live(promise, () =>
+    Effect.gen(function* () {
+      const verdict = yield* Scripts.replay(Scripts.read(name), settings)
+      assert.deepStrictEqual([verdict.valid, verdict.complete, verdict.signature], [true, true, []])
     })
   )
 }

@@ -10,13 +10,13 @@ import { histories, restore } from "../Jepsen.ts"
 
 const models = Models.names.filter((name) => name in (histories("txn-list-append")[0]?.models ?? {}))
 
-/** Tests the large histories of a workload, which take a second each, or its others. */
+/** Tests the large histories of a workload, including those of real runs, or its others. */
 export const testAgainstElle = <Op extends Operation>(
   make: (options?: TransactionsOptions) => Workload<Op>,
   size: "large" | "small"
 ) => {
   const { name } = make()
-  const selected = histories(name).filter((history) => history.name.startsWith("large") === (size === "large"))
+  const selected = histories(name).filter((history) => /^(large|real)/.test(history.name) === (size === "large"))
   it.each(selected)(`the ${name} history $name gets Elle's verdict under each model: $about`, (judged) => {
     const history = restore(judged, make())
     for (const model of models) {

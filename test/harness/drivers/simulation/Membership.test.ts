@@ -3,8 +3,6 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Parts from "../../../../src/node/api/Parts.ts"
-import * as Forgotten from "../../../../src/harness/checker/set/Forgotten.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Run from "../../../../src/harness/drivers/simulation/Run.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
@@ -14,11 +12,7 @@ import { holdings } from "../../../../src/harness/report/recording/Knowledge.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { assertMentions } from "../../../Mentions.ts"
-
-const parts = Parts.parts({ profile: "default", settings: {}, peers: "all", publish: true })
-
-/** So few requests that only those of a script are made. */
-const idle = { ...Scenario.defaults, node_count: 3, rate: 0.001, time_limit: 20_000, latency: 10, publish: true }
+import { idle, parts } from "./BrokerCluster.ts"
 
 const play = (script: ReadonlyArray<string>, changes: Partial<Scenario.Scenario> = {}) =>
   Effect.flatMap(applyScript({ ...idle, ...changes }, script), (scenario) => Simulation.simulate({ scenario, parts }))
@@ -115,21 +109,6 @@ describe("nodes that leave and join", () => {
 })
 
 describe("these faults at random", () => {
-  it.live.each([1, 2])("broadcast loses only what every holder has lost, with seed %i", (seed) =>
-    Effect.gen(function* () {
-      const nemesis = ["restore", "join", "leave", "partition", "pause"] as const
-      const scenario = { ...idle, node_count: 5, rate: 30, time_limit: 8000, nemesis, nemesis_interval: 800, seed }
-      const { forgotten, history, verdict } = yield* Simulation.simulate({ scenario, parts })
-      assert.includeMembers(
-        history.faults.map(({ fault }) => fault._tag),
-        ["Restore", "Join", "Leave"]
-      )
-      assert.deepStrictEqual([verdict.defects, Forgotten.inexcusable(verdict.set.incomplete, forgotten)], [[], []])
-      const again = yield* Simulation.simulate({ scenario, parts })
-      assert.strictEqual(JSON.stringify(again.history), JSON.stringify(history))
-    })
-  )
-
   it.effect.each(["join", "leave"] as const)("%s is refused where init fixes the members", (kind) =>
     Effect.gen(function* () {
       const scenario = { ...idle, publish: false }

@@ -5,7 +5,6 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
-import * as Programs from "../../../../src/harness/programs/Programs.ts"
 import * as Message from "../../../../src/node/protocol/Message.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 import * as Readiness from "../../../../src/node/runtime/transport/Readiness.ts"
@@ -33,15 +32,5 @@ it.live("a node that enters and leaves service with one and the same reason is r
       history.readiness?.filter(({ reason }) => reason === "behind").map(({ isReady }) => isReady),
       [true, false, true]
     )
-  })
-)
-
-it.live.each([0, 2000])("a workload on a broker meets synced nodes, at a latency of %i ms", (latency) =>
-  Effect.gen(function* () {
-    const faults = { nemesis: ["partition"], availability: 1 } as const
-    const scenario = { ...Scenario.defaults, ...faults, latency, request_timeout: 10_000, seed: 1, publish: true }
-    const node = { profile: "default", settings: {}, peers: "all", publish: true } as const
-    const { verdict } = yield* Programs.simulate("broadcast", scenario, node)
-    assert.deepStrictEqual(verdict.problems, [])
   })
 )

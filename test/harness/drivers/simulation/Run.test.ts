@@ -5,31 +5,12 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { Gossip } from "../../../../src/node/api/Gossip.ts"
 import * as Run from "../../../../src/harness/drivers/simulation/Run.ts"
-import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
 import { Fault, type History } from "../../../../src/harness/history/History.ts"
-import { seeded } from "../../../node/gossip/Seeded.ts"
 import { assertMentions } from "../../../Mentions.ts"
-
-const scenario: Scenario.Scenario = {
-  ...Scenario.defaults,
-  rate: 20,
-  latency: 30,
-  scatter: 0,
-  time_limit: 3000,
-  quiet: 2000,
-  nemesis: ["loss"],
-  nemesis_interval: 500
-}
-
-const start = (given: Partial<Scenario.Scenario> = {}) =>
-  Run.start({ scenario: { ...scenario, ...given }, parts: Gossip.layer, workload: broadcast })
-
-const asText = (history: History) => JSON.stringify(history)
-
-const alone = Fault.Partition({ groups: [["n1"], ["n0", "n2", "n3", "n4"]] })
+import { alone, asText, scenario, start } from "./ManualRuns.ts"
 
 describe("a manual run", () => {
   it.effect(
@@ -87,38 +68,6 @@ describe("a manual run", () => {
       yield* cut.end
       const { faults } = yield* run.finish
       assert.deepStrictEqual(faults, [{ fault: alone, from: 500, to: 800 }])
-    })
-  )
-
-  it.effect("a manual run equals its script byte for byte, even if an action coincides with an event", () =>
-    Effect.gen(function* () {
-      for (let seed = 1; seed <= 6; seed++) {
-        const random = yield* seeded(`by hand ${seed}`)
-        const full = yield* Simulation.run({ scenario: { ...scenario, seed }, parts: Gossip.layer })
-        const events = full.transmissions.map(({ sent }) => sent).filter((at) => at > 0 && at < 4000)
-        const some = () => events[Math.floor(random.nextDoubleUnsafe() * events.length)] ?? 1
-        const [from = 1, at = 2, to = 3] = [some(), some(), some() + 1].toSorted((a, b) => a - b)
-        const request = { type: "broadcast", message: "by hand" } as const
-
-        const run = yield* start({ seed })
-        yield* run.advance(from)
-        const cut = yield* run.inflict(alone)
-        yield* run.advance(at)
-        yield* run.ask("n1", request)
-        yield* run.advance(to)
-        yield* cut.end
-        const manual = yield* run.finish
-
-        const script = {
-          ...scenario,
-          seed,
-          faults: [{ fault: alone, from, to }],
-          requests: [{ at, node: "n1", request }]
-        }
-        const scripted = yield* Simulation.run({ scenario: script, parts: Gossip.layer })
-        assert.strictEqual(asText(manual), asText(scripted), `seed ${seed}: ${from}, ${at}, ${to}`)
-        assert.notStrictEqual(asText(manual), asText(full))
-      }
     })
   )
 

@@ -9,21 +9,12 @@ import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
 import { descriptorOf } from "../../../../src/harness/faults/Fault.ts"
 import { healthy, make as makeInjector } from "../../../../src/harness/faults/Injector.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
-import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { VirtualTime } from "../../../../src/harness/world/time/VirtualTime.ts"
-import { flood } from "./Programs.ts"
 import { assertMentions } from "../../../Mentions.ts"
-
-const scenario: Scenario.Scenario = { ...Scenario.defaults, rate: 50, latency: 20, network: "ideal" }
-
-const run = (faults: ReadonlyArray<Scenario.TimedFault>, rest: Partial<Scenario.Scenario> = {}) =>
-  Simulation.run({ scenario: { ...scenario, ...rest, faults }, parts: flood })
+import { dropped, run, scenario } from "./TimedRuns.ts"
 
 /** When the workload began, in ms since the start. */
 const begin = ({ lastRequestsAt }: History) => lastRequestsAt - scenario.quiet - scenario.time_limit
-
-const dropped = ({ transmissions }: History) =>
-  transmissions.flatMap(({ dest, fate, src }) => (fate._tag === "Dropped" ? [{ dest, src, ...fate }] : []))
 
 describe("timed faults", () => {
   it.live("a partition cuts exactly the links between its groups, for exactly its duration", () =>
@@ -48,33 +39,6 @@ describe("timed faults", () => {
       const history = yield* run([pause], { network: "maelstrom" })
       assert.isTrue(history.operations.some(({ ending, node }) => node === "n2" && ending === "info"))
       assert.deepStrictEqual(history.silences, [])
-    })
-  )
-
-  it.live("timed faults are added to random ones, and do not change which faults are drawn at random", () =>
-    Effect.gen(function* () {
-      const withNemesis = { nemesis: ["partition" as const], nemesis_interval: 1000 }
-      const without = yield* run([], withNemesis)
-      const both = yield* run([{ from: 3000, to: 4000, fault: Fault.Pause({ nodes: ["n2"] }) }], withNemesis)
-      const [timed, others] = [true, false].map((isTimed) =>
-        both.faults.filter(({ fault }) => (fault._tag === "Pause") === isTimed)
-      )
-      assert.lengthOf(timed ?? [], 1)
-      assert.deepStrictEqual(others, without.faults)
-      assert.deepStrictEqual(
-        both.operations.map(({ request }) => request),
-        without.operations.map(({ request }) => request)
-      )
-    })
-  )
-
-  it.live("a node that crashes at a given time loses what is sent to it until it restarts", () =>
-    Effect.gen(function* () {
-      const fault = Fault.Crash({ nodes: ["n3"] })
-      const history = yield* run([{ from: 1000, to: 4000, fault }])
-      const lost = dropped(history)
-      assert.isNotEmpty(lost)
-      for (const { dest, why } of lost) assert.deepStrictEqual([dest, why], ["n3", "crash"])
     })
   )
 

@@ -10,7 +10,6 @@ import * as Metric from "effect/Metric"
 import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import * as TestClock from "effect/testing/TestClock"
-import { Gossip } from "../../../../src/node/api/Gossip.ts"
 import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../../src/node/runtime/parts/Handler.ts"
@@ -18,7 +17,6 @@ import * as Output from "../../../../src/node/runtime/parts/Output.ts"
 import { RequestError } from "../../../../src/node/runtime/parts/RequestError.ts"
 import * as Rpc from "../../../../src/node/runtime/parts/Rpc.ts"
 import { TestCluster } from "../../../../src/harness/drivers/testing/TestCluster.ts"
-import { ReadOk } from "../../../../src/node/protocol/Broadcast.ts"
 import { body, union } from "../../../../src/node/protocol/Message.ts"
 import type { Envelope } from "../../../../src/node/protocol/Wire.ts"
 import { LinKv } from "../../../../src/node/kv/LinKv.ts"
@@ -670,43 +668,5 @@ describe("TestCluster with handlers and services", () => {
       )
       assert.strictEqual(error._tag, "DuplicateHandler")
     })
-  )
-})
-
-describe("TestCluster with gossip", () => {
-  /** All messages of a cluster with this seed, while values spread despite loss and a partition. */
-  const run = (seed: number) =>
-    Effect.gen(function* () {
-      const { ask, drop, heal, nodes, partition, sent } = yield* TestCluster
-      let count = 0
-      yield* drop(() => count++ % 3 === 0)
-      for (let value = 0; value < 20; value++) {
-        if (value === 5) yield* partition([["n0", "n1"]])
-        if (value === 15) yield* heal
-        yield* ask(`n${value % nodes.length}`, { type: "broadcast", message: value })
-        yield* TestClock.adjust(50)
-      }
-      yield* TestClock.adjust("20 seconds")
-      for (const node of nodes) {
-        const { messages } = yield* ask(node, { type: "read" }, ReadOk)
-        assert.lengthOf(messages, 20)
-      }
-      return yield* sent
-    }).pipe(Effect.provide(TestCluster.layer(Gossip.layer, { nodes: 5, seed, latency: 10 })))
-
-  it.effect("one seed gives one run, and another seed another", () =>
-    Effect.gen(function* () {
-      const runs: Array<ReadonlyArray<Envelope>> = []
-      for (const seed of [1, 1, 2]) {
-        yield* TestClock.setTime(0)
-        runs.push(yield* run(seed))
-      }
-      const [one, same, other] = runs
-      assert.isAbove(one?.length ?? 0, 100)
-      assert.deepStrictEqual(same, one)
-      assert.notDeepEqual(other, one)
-      // By default, the test clock warns after waiting a second of real time for a fiber, which a busy machine may
-      // need.
-    }).pipe(Effect.provide(TestClock.layer({ warningDelay: "1 hour" })))
   )
 })

@@ -36,12 +36,6 @@ describe("an excerpt", () => {
     const line = '{"src":"n0","dest":"c0","body":{"type":"generate_ok","id":9007199254740993}}'
     assert.strictEqual(ofMessage(line, focusOf(""), ["type"]), '{"id": 9007199254740993}')
   })
-
-  it("deep, wide and long input stays short", () => {
-    const deep = range.slice(0, 900).reduce<unknown>((inner) => [inner], "x")
-    const wide = Object.fromEntries(range.map((index) => [`field ${index}`, "y".repeat(50)]))
-    for (const value of [deep, wide, "z".repeat(1e6)]) assert.isAtMost(ofValue(value, focusOf("")).length, 401)
-  })
 })
 
 it("a number with thousands separators is in the focus of an excerpt", () => {
