@@ -41,13 +41,13 @@ it.each<{ condition: Condition; changes: Partial<Script>; now: string; before: s
     before: "1 request a second"
   }
 ])(
-  "a $condition that shrinking has changed is given as it is now, and as it was",
+  "the explanation of a failure gives $condition before and after shrinking if it has changed",
   ({ before, changes, condition, now }) =>
     assertMentions(explain(condition, changes), "fails", now, before, "shrinking")
 )
 
 it.each<Condition>(["node_count", "clientsPerNode", "latency", "latency_dist", "topology", "time_limit"])(
-  "a %s that shrinking has kept is given once",
+  "the explanation of a failure does not mention shrinking if %s is unchanged",
   (condition) => assert.notInclude(explain(condition, { requests: [] }), "shrinking")
 )
 

@@ -23,7 +23,7 @@ const idle = (nodeCount: number): Partial<Outcome> => ({
   ineffectiveFaults: [{ fault: "loss", text: `idle among ${nodeCount}` }]
 })
 
-it.effect("a fault that never had an effect gets the warning of the largest run", () =>
+it.effect("if a fault had no effect in any run, a search prints the warning from the largest run", () =>
   Effect.map(explore([{}, idle(1), idle(3), idle(2)]), (state) =>
     assertEachMentions(formatWarnings(state, ["loss"]), ["idle among 3"])
   )
@@ -37,7 +37,7 @@ it.effect("a fault that had an effect in one run gets no warning, and is said to
   })
 )
 
-it.effect("a fault that no passing run had gets a warning", () =>
+it.effect("a search warns of a fault that occurred in no passing run", () =>
   Effect.map(explore([{}, { faults: ["loss"], failure: { ...failure, isDoubtful: true } }]), (state) =>
     assertEachMentions(formatWarnings(state, ["loss", "clock"]), ["loss"], ["clock"])
   )

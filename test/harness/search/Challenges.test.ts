@@ -13,7 +13,7 @@ const normalize = (flags: ReadonlyArray<string>): string =>
     .toSorted()
     .join(" ")
 
-it("the challenges that a search knows have the commands of the manual", () => {
+it("the Gossip Glomers challenges that a search knows have the same flags as in the manual", () => {
   const page = readFileSync(new URL("../../../docs/GLOMERS.md", import.meta.url), "utf8")
   const commands = page.match(/(?<=^maelstrom-gossip test ).*--bin \.\/node\.py.*$/gm) ?? []
   assert.sameMembers(
@@ -22,7 +22,7 @@ it("the challenges that a search knows have the commands of the manual", () => {
   )
 })
 
-it("the run of a challenge has its rate, length, clients and faults, and none of a search's allowances", () => {
+it("a challenge's script has its rate, length, clients and faults, but not the extra time that a search allows", () => {
   const scripts = challenges.filter(({ name }) => name === "6b").map((one) => toScript(one, 0))
   const load = { rate: 1000, time_limit: 20_000, concurrency: 4, nemesis: ["partition"], availability: 1 } as const
   const rest = { seed: 1, quiet: 0, requests: [], faults: [], fates: [] }
@@ -34,6 +34,6 @@ it.each<[string, Partial<Script>]>([
   ["3c", { workload: "broadcast", faults: [{ from: 0, to: 1, fault: Fault.Loss({ share: 1 }) }] }],
   ["6b", { workload: "txn-rw-register", consistency_models: ["read-uncommitted"] }],
   ["6c", { workload: "txn-rw-register", consistency_models: ["read-committed"] }]
-])("challenge %s is the first to be compared with a run of %j", (name, run) => {
+])("Gossip Glomers challenge %s is the first choice for comparison with a failing run of %j", (name, run) => {
   assert.strictEqual(candidatesFor({ ...failure, script: { ...script, ...run } }, {})[0]?.name, name)
 })

@@ -97,27 +97,26 @@ const needs: ReadonlyArray<{ flags: string; fails: (run: Run) => boolean; has: s
   { flags: "--time-limit 20", has: "30 s", fails: (run) => run.time_limit > 20_000, given: { workload: "kafka" } }
 ]
 
-it.effect.each(needs)("nodes that need $flags are told that, and no other flag", ({ fails, flags, given, has }) =>
-  Effect.map(textOf(fails, given), (text) => assertMentions(text, has, `(${flags})`))
+it.effect.each(needs)(
+  "if nodes pass only with $flags, the explanation names exactly those flags",
+  ({ fails, flags, given, has }) => Effect.map(textOf(fails, given), (text) => assertMentions(text, has, `(${flags})`))
 )
 
-it.effect(
-  "nodes that rely on two conditions are told the more telling one, with the flags that make the run pass",
-  () =>
-    Effect.map(
-      textOf((run) => run.latency > 0 || run.node_count !== 5),
-      (text) => assertMentions(text, "latency of 50", "--latency 0", "--node-count 5")
-    )
+it.effect("if nodes pass only when two settings change, the explanation blames one, and gives the flags for both", () =>
+  Effect.map(
+    textOf((run) => run.latency > 0 || run.node_count !== 5),
+    (text) => assertMentions(text, "latency of 50", "--latency 0", "--node-count 5")
+  )
 )
 
-it.effect("the latency is blamed for a failure that only one seed shows, because the run is otherwise the same", () =>
+it.effect("the latency is blamed if the same run passes without it, even if only one seed fails", () =>
   Effect.map(
     textOf((run) => run.latency > 0 && run.seed === 1),
     (text) => assertMentions(text, "(--latency 0)")
   )
 )
 
-it.effect("in virtual time, the run at its drawn size is made only once without its latency", () =>
+it.effect("in virtual time, the search for a cause repeats the original run without latency only once", () =>
   Effect.gen(function* () {
     const runs: Array<Run> = []
     yield* causeOf((run) => runs.push(run) > 0 && run.latency > 0)
@@ -152,11 +151,11 @@ const blameless: ReadonlyArray<{ what: string; fails: (run: Run) => boolean; giv
   { what: "is of a workload without a challenge", fails: (run) => run.latency > 0, given: { workload: "map" } }
 ]
 
-it.effect.each(blameless)("no condition is blamed for a failure that $what", ({ fails, given }) =>
+it.effect.each(blameless)("no setting is blamed for a failure that $what", ({ fails, given }) =>
   Effect.map(textOf(fails, given), (text) => assert.isUndefined(text))
 )
 
-it.effect("a run that was stopped early is tried under other conditions only for as long as it lasted", () =>
+it.effect("a run that was stopped early is retried with other settings only for as long as it had lasted", () =>
   Effect.gen(function* () {
     const durations = new Set<number>()
     const fails = (run: Run) => durations.add(run.time_limit).size > 0
@@ -165,7 +164,7 @@ it.effect("a run that was stopped early is tried under other conditions only for
   })
 )
 
-it.effect("a condition that shrinking has removed gives way to one that is left", () =>
+it.effect("if shrinking has removed the blamed setting, the explanation blames one that the shrunk run still has", () =>
   Effect.gen(function* () {
     const isRace = (run: Run) => run.latency > 0 && clientCount(run) > run.node_count
     const shrunk: Script = { ...script, concurrency: 2 }
@@ -178,10 +177,12 @@ it.effect("a condition that shrinking has removed gives way to one that is left"
   })
 )
 
-it.effect("a condition is named with the size of the run that passed without it, and without the challenge", () =>
-  Effect.gen(function* () {
-    const text = yield* textOf((run) => run.latency > 0, { settings: { rate: 20, time_limit: 3000 } })
-    assertMentions(text, "--latency 0", "3 s", "20 requests")
-    assert.notInclude(text, "challenge")
-  })
+it.effect(
+  "the explanation gives the length and rate of the run that passed, and cites no challenge for a short run",
+  () =>
+    Effect.gen(function* () {
+      const text = yield* textOf((run) => run.latency > 0, { settings: { rate: 20, time_limit: 3000 } })
+      assertMentions(text, "--latency 0", "3 s", "20 requests")
+      assert.notInclude(text, "challenge")
+    })
 )

@@ -48,7 +48,7 @@ const verdictsOf = (subject: typeof correct, base: Script) =>
     verdictOf(Search.replay({ ...subject, script: { ...base, max_messages } }))
   ).pipe(Effect.map(Arr.dedupe))
 
-it.effect("a replay passes nodes that were only late, wherever the limit on messages ends it", () =>
+it.effect("a replay passes slow but correct nodes, wherever the message limit stops the run", () =>
   Effect.map(verdictsOf(correct, script), (verdicts) => assert.deepStrictEqual(verdicts, ["passes"]))
 )
 
@@ -56,13 +56,13 @@ it.effect("a replay fails nodes that have lost a value, also if it ends while th
   Effect.map(verdictsOf(neverRetries, script), (verdicts) => assert.deepStrictEqual(verdicts, ["lost"]))
 )
 
-it.effect("a replay fails if its run stays in doubt, and says so", () =>
+it.effect("a replay fails on a suspected loss that it cannot rule out, and marks it as unconfirmed", () =>
   Effect.map(verdictsOf(neverRetries, Struct.omit(script, ["convergence_timeout"])), (verdicts) =>
     assert.deepStrictEqual(verdicts, ["lost?"])
   )
 )
 
-it.effect("a search fails if a run stays in doubt, and says so", () =>
+it.effect("a search fails on a suspected loss that it cannot rule out, and marks it as unconfirmed", () =>
   Effect.gen(function* () {
     // Only the fourth run, which is that of `test`, has the fault. The limit lets the others end, and stops it after its final reads.
     const fixed = {

@@ -26,11 +26,11 @@ const withoutClient = ({ requests, ...rest }: Script): Script => ({
 describe("edits of time", () => {
   const script = scriptOf([100, 200, 1000], { faults: [during(50, 900, crash), during(200, 300, loss)] })
 
-  it("truncating drops what begins at the new end or later, and ends the faults there", () => {
+  it("truncating a script drops the requests and faults from its new end on, and ends open faults there", () => {
     assert.deepStrictEqual(timesOf(Edits.truncate(script, 200)), [[100], [[50, 200]], 200])
   })
 
-  it("an excerpt ends half a second after its last request", () => {
+  it("a script that is cut down to some requests ends half a second after the last of them", () => {
     assert.deepStrictEqual(timesOf(Edits.excerpt(script, script.requests.slice(0, 2))), [
       [100, 200],
       [
@@ -42,7 +42,7 @@ describe("edits of time", () => {
     assert.strictEqual(Edits.excerpt(script, []).time_limit, 500)
   })
 
-  it("saturated faults last until half a second after the last request at least, and hit every message", () => {
+  it("saturating a fault makes it hit every message, until at least half a second after the last request", () => {
     const faults = [crash, Fault.Duplicate({ share: 0.1 })].map((fault) => during(1, 2, fault))
     assert.deepStrictEqual(Edits.saturate(scriptOf([0, 4800]), faults).faults, [
       during(0, 5300, crash),
@@ -90,7 +90,7 @@ describe("edits of time", () => {
   })
 })
 
-it("fixed settings come back where an edit has changed them, and each rate limits its own fault", () => {
+it("settings that the user fixed are restored after an edit, and a fixed rate limits only its own fault", () => {
   const script = scriptOf([], {
     latency: 0,
     scatter: 0,
@@ -123,7 +123,7 @@ describe("edits of nodes and clients", () => {
   }
 
   it.each(Object.entries(kinds))(
-    "a %s follows the names of its nodes, and goes when too few are left",
+    "a %s is updated when nodes are renamed, and dropped when too few of its nodes are left",
     (kind, make) => {
       const keeping = (...kept: ReadonlyArray<string>) =>
         Edits.renameInFault(make(["a"], ["b", "c"]), (node) => (kept.includes(node) ? [node.toUpperCase()] : []))
@@ -143,7 +143,7 @@ describe("edits of nodes and clients", () => {
     fates: [fateOf("lost", 2, { src: "n2", dest: "lin-kv" }), fateOf("lost", 0)]
   })
 
-  it("the nodes that are kept take the first names, and keep their randomness, requests and messages", () => {
+  it("nodes that shrinking keeps are renamed from n0 on, and keep their seeds, requests and message faults", () => {
     assert.deepStrictEqual(Edits.keepNodes(three, ["n0", "n2"]), {
       ...scriptOf([{ node: "n0" }, { id: 2, at: 200, node: "n1" }], { nodes: ["n0", "n1"], node_seeds: [0, 2] }),
       faults: [during(0, 1, loss)],
@@ -172,7 +172,7 @@ describe("edits of nodes and clients", () => {
     ])
   })
 
-  it("colliding requests are sent with the first, and by a client each if clients may be added", () => {
+  it("making requests collide sends all at the time of the first, each from its own client if that is allowed", () => {
     const [own, shared] = [Edits.collide(clients, true), Edits.collide(clients, false)]
     assert.deepStrictEqual(
       [timesOf(own)[0], timesOf(shared)[0]],
@@ -209,7 +209,7 @@ describe("the timing of a run", () => {
     return Timing.fromHistory(history as unknown as History)
   }
 
-  it("a request arrives when its node has received it, and just after a message that it has waited for", () => {
+  it("a request's recorded arrival is its delivery time, or just after the message that it was queued behind", () => {
     const toNode = { src: "c1", dest: "n0" }
     const { arrivals } = timingOf([
       sent(10, delivered(10), toNode),
@@ -220,7 +220,7 @@ describe("the timing of a run", () => {
     assert.deepStrictEqual([...arrivals.values()], [10, 25.001, 30, 40])
   })
 
-  it("each message of the workload gets the fate that it had", () => {
+  it("each delay, loss and duplication of a message during the workload is recorded as a per-message fault", () => {
     const { departures, fates } = timingOf(
       [
         sent(-1, delivered(5), { cause: "before" }),
@@ -254,7 +254,7 @@ describe("the timing of a run", () => {
     faults: [during(15, 22, crash), during(0, 5, loss)]
   })
 
-  it("a pinned script has no latency and no network faults, and lasts until its last request has arrived", () => {
+  it("pinning a script's timing replaces latency and network faults with per-message faults and arrival times", () => {
     const fates = [fateOf("lost", 0)]
     const pinned = Timing.pin(script, { arrivals: new Map([[1, 150.5]]), fates, departures: new Map() })
     assert.deepStrictEqual(
@@ -263,7 +263,7 @@ describe("the timing of a run", () => {
     )
   })
 
-  it("stretching moves faults too, and leaves out the delays of timers and those within the noise", () => {
+  it("stretching a script's timing also moves its faults, and drops tiny delays and those of timer messages", () => {
     const fates = [
       fateOf("late", 0, { delay: 2 }),
       fateOf("late", "timer", { delay: 9 }),

@@ -6,7 +6,7 @@ import type { Script } from "../../../src/harness/search/Script.ts"
 import * as Timing from "../../../src/harness/search/Timing.ts"
 import { script } from "./Outcomes.ts"
 
-it("loss is saturated unless its rate is fixed or availability is demanded", () => {
+it("shrinking raises the loss rate to 1, unless the rate is fixed or an availability is required", () => {
   const faults = [{ from: 10, to: 20, fault: Fault.Loss({ share: 0.3 }) }]
   const sharesOf = (one: Script) => one.faults.flatMap(({ fault }) => (fault._tag === "Loss" ? [fault.share] : []))
   const saturated = Edits.saturate(script, faults)
@@ -27,7 +27,7 @@ const fateOf = (fate: MessageFate["fate"], cause: Cause, delay: number, type = "
   delay
 })
 
-it("the fates of a request's messages are removed with it, and those of timers stay", () => {
+it("removing a request removes the faults of its messages, and keeps those of timer messages", () => {
   const fates = [0, 1, "timer"].map((cause) => fateOf("late", cause, 5))
   const kept = Edits.keepRequests({ ...script, fates }, script.requests.slice(1))
   assert.deepStrictEqual(kept.fates, fates.slice(1))
@@ -42,7 +42,7 @@ const stretch = (times: ReadonlyArray<number>, sent: ReadonlyArray<readonly [Mes
   return [result.requests.map(({ at }) => at), result.fates.map(({ delay }) => delay)]
 }
 
-it("stretching keeps the order of all arrivals, leaves a margin between them, and keeps longer gaps", () => {
+it("stretching a script's timing keeps the order of arrivals, widens short gaps, and keeps long ones", () => {
   // Request 0 is passed on, arrives after request 1, and is answered after request 2. Its copy comes long after that.
   const sent = [
     [fateOf("late", 0, 3), 100],
@@ -55,7 +55,7 @@ it("stretching keeps the order of all arrivals, leaves a margin between them, an
   ])
 })
 
-it("stretching makes no delay longer than a second, and none shorter", () => {
+it("stretching a script's timing extends no delay beyond a second, and shortens none", () => {
   const sent = [990, 1500].map((delay, cause) => [fateOf("late", cause, delay), cause] as const)
   assert.deepStrictEqual(stretch([0, 1, 2, 3], sent)[1], [1000, 1500])
 })

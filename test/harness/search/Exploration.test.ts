@@ -47,7 +47,7 @@ const explore = Effect.fnUntraced(function* (runAt: (index: number) => Run, opti
 })
 
 describe("when the budget is spent", () => {
-  it.effect("runs that have shown nothing wrong are stopped, and counted as unfinished", () =>
+  it.effect("when the time budget ends, runs without a suspected failure are stopped and counted as unfinished", () =>
     Effect.gen(function* () {
       const result = yield* explore((index) => [index === 0 ? 1000 : 60_000])
       assert.deepInclude(result, { elapsedMs: 5000, runs: 1, succeeded: 1, unfinished: 2 })
@@ -69,7 +69,7 @@ describe("when the budget is spent", () => {
       run: [60_000, undefined, doubted],
       expected: { elapsedMs: 10_000, inDoubt: [1], unconfirmed: 1 }
     }
-  ] as const)("a run that has gone wrong goes on, and $name", ({ expected, run }) =>
+  ] as const)("a run with a suspected failure continues past the time budget, and $name", ({ expected, run }) =>
     Effect.map(
       explore((index) => (index === 1 ? run : [60_000])),
       (result) => assert.deepInclude<object>(result, expected)
@@ -79,11 +79,13 @@ describe("when the budget is spent", () => {
   it.effect.each([
     [4000, { confirmed: [0], inDoubt: [] }],
     [7000, { confirmed: [], inDoubt: [0] }]
-  ] as const)("a recheck of %i ms may take as long again as the budget: %j", ([ms, expected]) =>
-    Effect.map(
-      explore(() => [4000, doubted], { concurrency: 1, recheck: () => Effect.delay(Effect.succeed(failure), ms) }),
-      (result) => assert.deepInclude<object>(result, expected)
-    )
+  ] as const)(
+    "a recheck of %i ms confirms a failure only if it ends within twice the time budget: %j",
+    ([ms, expected]) =>
+      Effect.map(
+        explore(() => [4000, doubted], { concurrency: 1, recheck: () => Effect.delay(Effect.succeed(failure), ms) }),
+        (result) => assert.deepInclude<object>(result, expected)
+      )
   )
 })
 
@@ -149,7 +151,7 @@ describe("in real time", () => {
     })
 
   it.effect(
-    "the small runs are waited for after a crash, and the smallest run of the most frequent failure is preferred",
+    "after a node crashes, a search waits for its small runs, and prefers the smallest of the commonest failure",
     () =>
       Effect.gen(function* () {
         const result = yield* exploreTwelve({
@@ -161,64 +163,70 @@ describe("in real time", () => {
       })
   )
 
-  it.effect("nothing is waited for after a failure that has hardly any requests", () =>
+  it.effect("a search does not wait for other runs once a run with hardly any requests has failed", () =>
     Effect.gen(function* () {
       const { confirmed, elapsedMs } = yield* exploreTwelve({ 1: [950, sized("node-failed", 0)] })
       assert.deepStrictEqual([confirmed, elapsedMs], [[1], 1000])
     })
   )
 
-  it.effect("a failure in doubt needs no recheck if another run has confirmed it", () =>
+  it.effect("a suspected failure needs no recheck if another run has confirmed it", () =>
     Effect.gen(function* () {
       const result = yield* exploreTwelve({ 1: [1000, sized("lost", 10, doubted)], 2: [2000, failure] })
       assert.deepInclude(result, { confirmed: [2], inDoubt: [1], elapsedMs: 20_000 })
     })
   )
 
-  it.effect("nodes that did not start are neither preferred to a bug, nor end the waiting", () =>
-    Effect.gen(function* () {
-      const unstarted = { ...sized("node-failed", 0), hasRun: false }
-      const result = yield* exploreTwelve({ 1: [1000, failure], 2: [2000, unstarted], 3: [2000, unstarted] })
-      assert.deepInclude(result, { confirmed: [1, 2, 3], elapsedMs: 20_000 })
-    })
+  it.effect(
+    "a run whose nodes did not start ranks below a real failure, and does not end the wait for other runs",
+    () =>
+      Effect.gen(function* () {
+        const unstarted = { ...sized("node-failed", 0), hasRun: false }
+        const result = yield* exploreTwelve({ 1: [1000, failure], 2: [2000, unstarted], 3: [2000, unstarted] })
+        assert.deepInclude(result, { confirmed: [1, 2, 3], elapsedMs: 20_000 })
+      })
   )
 
-  it.effect("one run of each failure in doubt is rechecked, and the search then goes on without forgetting any", () =>
-    Effect.gen(function* () {
-      const rechecked: Array<number> = []
-      const timedOut = sized("unavailable: timeout", 10, doubted)
-      const result = yield* exploreTwelve(
-        { 1: [1000, timedOut], 2: [2000, timedOut], 3: [3000, doubted] },
-        ({ index }) => Effect.sync(() => void rechecked.push(index))
-      )
-      assert.deepStrictEqual(rechecked, [1, 3])
-      assert.deepInclude(result, { inDoubt: [1, 2, 3], unconfirmed: 3, runs: 12, unfinished: 0 })
-    })
+  it.effect(
+    "a search rechecks one run for each kind of suspected failure, and then goes on, keeping all as unconfirmed",
+    () =>
+      Effect.gen(function* () {
+        const rechecked: Array<number> = []
+        const timedOut = sized("unavailable: timeout", 10, doubted)
+        const result = yield* exploreTwelve(
+          { 1: [1000, timedOut], 2: [2000, timedOut], 3: [3000, doubted] },
+          ({ index }) => Effect.sync(() => void rechecked.push(index))
+        )
+        assert.deepStrictEqual(rechecked, [1, 3])
+        assert.deepInclude(result, { inDoubt: [1, 2, 3], unconfirmed: 3, runs: 12, unfinished: 0 })
+      })
   )
 
   it.effect.each([
     { name: "fails", end: failure, expected: { confirmed: [9], inDoubt: [1] } },
     { name: "comes right", end: undefined, expected: { confirmed: [], inDoubt: [1], runs: 12 } }
-  ])("a run that has gone wrong is not stopped for the recheck of another, and $name", ({ end, expected }) =>
+  ])("a run with a suspected failure continues while another run is rechecked, and $name", ({ end, expected }) =>
     Effect.map(
       exploreTwelve({ 1: [1000, sized("timeout", 10, doubted)], 9: [50_000, end, doubted] }, () => Effect.undefined),
       (result) => assert.deepInclude<object>(result, expected)
     )
   )
 
-  it.effect("a run that may only have been late stays in doubt, because a recheck would give it no more time", () =>
-    Effect.gen(function* () {
-      const run = () => Effect.succeed({ ...outcomeOf(doubted), lateness: { _tag: "NotAwaited" } as const })
-      const options = { run, budget: { runs: 1, timeMs: 5000 }, recheck: () => Effect.succeed(failure) }
-      assert.deepInclude(yield* explore(() => [0], options), { confirmed: [], inDoubt: [0], late: 0 })
-    })
+  it.effect(
+    "a failure that slow nodes may explain stays unconfirmed, because a recheck would give them no more time",
+    () =>
+      Effect.gen(function* () {
+        const run = () => Effect.succeed({ ...outcomeOf(doubted), lateness: { _tag: "NotAwaited" } as const })
+        const options = { run, budget: { runs: 1, timeMs: 5000 }, recheck: () => Effect.succeed(failure) }
+        assert.deepInclude(yield* explore(() => [0], options), { confirmed: [], inDoubt: [0], late: 0 })
+      })
   )
 
   it.effect.each([
     [failure, [1, 9]],
     [undefined, [9]]
   ] as const)(
-    "a frequent failure in doubt is preferred to a rare one only if its recheck confirms it (%#)",
+    "a frequent suspected failure is preferred to a rare failure only if a recheck confirms it (%#)",
     ([again, indices]) =>
       Effect.gen(function* () {
         const runs = {

@@ -28,46 +28,50 @@ const assertCleared = ({ failure: found, lateness }: Outcome) => {
 }
 
 describe.each([notAwaited, caughtUp])("a run that is $lateness._tag", (first) => {
-  it.effect("is cleared by one pass in virtual time", () =>
+  it.effect("in virtual time, one passing replay with a longer quiet period rules out a suspected failure", () =>
     Effect.map(settle(first, [pass, failing("unseen", 5)], false), assertCleared)
   )
 
-  it.effect.each([false, true])("stays in doubt after an inconclusive replay (real time: %s)", (isRealTime) =>
-    Effect.map(settle(first, [inconclusive], isRealTime, first), (outcome) => assert.strictEqual(outcome, first))
+  it.effect.each([false, true])(
+    "a suspected failure stays unconfirmed after an inconclusive replay (real time: %s)",
+    (isRealTime) =>
+      Effect.map(settle(first, [inconclusive], isRealTime, first), (outcome) => assert.strictEqual(outcome, first))
   )
 
-  it.effect("fails in real time if only the third replay does", () =>
+  it.effect("in real time, a suspected failure is confirmed even if only the third replay fails", () =>
     Effect.map(settle(first, [pass, inconclusive, failing("unseen", 5)], true, first), (outcome) =>
       assert.deepStrictEqual(outcome, failing("unseen", 5))
     )
   )
 
-  it.effect("is not confirmed by a replay that load may explain", () =>
+  it.effect("a suspected failure is not confirmed by a replay whose failure may be due to machine load", () =>
     Effect.map(settle(first, [failing("unseen", 5, true)], true), (outcome) =>
       assert.deepStrictEqual(outcome, failing("unseen", 5, true))
     )
   )
 })
 
-describe("in real time, passes with a longer quiet period", () => {
-  it.effect("clear nodes that were seen to catch up", () => Effect.map(settle(caughtUp, [], true), assertCleared))
+describe("replays in real time", () => {
+  it.effect("passing replays with a longer quiet period rule out a failure if the nodes were seen to catch up", () =>
+    Effect.map(settle(caughtUp, [], true), assertCleared)
+  )
 
-  it.effect("clear other nodes if the short period fails again", () =>
+  it.effect("nodes count as only slow if they pass with a longer quiet period, and fail again with the short one", () =>
     Effect.map(settle(notAwaited, [], true, notAwaited), assertCleared)
   )
 
-  it.effect("do not clear a race that does not recur", () =>
+  it.effect("a suspected failure stays unconfirmed if replays pass with both the long and the short quiet period", () =>
     Effect.map(settle(notAwaited, [], true), (outcome) => assert.strictEqual(outcome, notAwaited))
   )
 
-  it.effect("do not hide another failure with the short period", () =>
+  it.effect("a different failure with the short quiet period is reported, even if replays with a longer one pass", () =>
     Effect.map(settle(notAwaited, [], true, failing("duplicate", 1)), (outcome) =>
       assert.strictEqual(outcome.failure?.kind, "duplicate")
     )
   )
 })
 
-it.effect("the quiet period grows for as long as a finding becomes rarer than it was itself", () =>
+it.effect("replays keep extending the quiet period while a finding occurs less often than its kind did before", () =>
   Effect.gen(function* () {
     assertCleared(yield* settle(notAwaited, [failing("unseen", 4), failing("lost-write", 9)], false))
     const stalled = [failing("lost-write", 1), failing("unseen", 4), failing("lost-write", 1)]
@@ -75,7 +79,7 @@ it.effect("the quiet period grows for as long as a finding becomes rarer than it
   })
 )
 
-it.effect("nodes that were late on an overloaded machine keep that warning when a replay clears them", () =>
+it.effect("the warning of an overloaded machine is kept when a replay shows that the nodes were only slow", () =>
   Effect.map(settle({ ...caughtUp, overload: "held up" }, [], true), ({ overload }) =>
     assert.strictEqual(overload, "held up")
   )

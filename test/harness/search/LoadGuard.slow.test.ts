@@ -7,7 +7,7 @@ import * as LoadGuard from "../../../src/harness/search/LoadGuard.ts"
 import { failure, outcomeOf, script } from "./Outcomes.ts"
 import { machineOf, timedOut } from "./Machines.ts"
 
-it.live("timeouts that need other runs beside them are doubted, not confirmed, and lower the number of runs", () =>
+it.live("timeouts that occur only in parallel runs stay unconfirmed, and reduce the number of parallel runs", () =>
   Effect.gen(function* () {
     let [running, most] = [0, 0]
     const run = Effect.fnUntraced(function* (_script: unknown, onStarted: () => void) {
@@ -27,7 +27,7 @@ it.live("timeouts that need other runs beside them are doubted, not confirmed, a
   })
 )
 
-it.live("a lost value is doubted if the harness was held up during its run", () =>
+it.live("a lost value is unconfirmed if the tester's event loop was blocked during the run", () =>
   Effect.gen(function* () {
     const block = Effect.sync(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400))
     const run = () => Effect.as(Effect.all([Effect.sleep(10), block, Effect.sleep(100)]), outcomeOf(failure))

@@ -12,17 +12,19 @@ it.effect.each([
   ["crash", [false, true, true]],
   ["availability", [true, true, true]],
   ["inconclusive", [true, true, true]]
-] as const)("a failure of %s is doubted on an idle, a crowded and a stalled machine: %j", ([category, expected]) =>
-  Effect.gen(function* () {
-    const run = () => Effect.succeed(outcomeOf({ ...failure, category }))
-    const doubts = yield* Effect.forEach([machineOf(false), machineOf(true), machineOf(false, 1, 5000)], (machine) =>
-      LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine }).pipe(
-        Effect.flatMap((guard) => guard.trial(script)),
-        Effect.map((outcome) => outcome.failure?.isDoubtful === true)
+] as const)(
+  "whether a %s failure needs confirmation on an idle, a busy and a stalled machine: %j",
+  ([category, expected]) =>
+    Effect.gen(function* () {
+      const run = () => Effect.succeed(outcomeOf({ ...failure, category }))
+      const doubts = yield* Effect.forEach([machineOf(false), machineOf(true), machineOf(false, 1, 5000)], (machine) =>
+        LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine }).pipe(
+          Effect.flatMap((guard) => guard.trial(script)),
+          Effect.map((outcome) => outcome.failure?.isDoubtful === true)
+        )
       )
-    )
-    assert.deepStrictEqual(doubts, [...expected])
-  })
+      assert.deepStrictEqual(doubts, [...expected])
+    })
 )
 
 /** A guard whose runs all pass, and the most that it runs at once when it is given this many. */
@@ -41,7 +43,7 @@ const passingGuard = Effect.fnUntraced(function* (jobs: number, isCrowded: boole
   return { guard, mostAtOnce }
 })
 
-it.live("a crowded machine gets fewer runs if they have many nodes", () =>
+it.live("a busy machine gets fewer parallel runs if each run has many nodes", () =>
   Effect.gen(function* () {
     const cores = availableParallelism()
     const { mostAtOnce } = yield* passingGuard(6 * cores, true)
@@ -66,18 +68,20 @@ it.live.each([
   },
   { name: "a failure of another category", replays: [timedOut], stallMs: 0, isConfirmed: false },
   { name: "final reads that come right", replays: [{ ...failure, isDoubtful: true }], stallMs: 0, isConfirmed: false }
-] as const)("replays that show $name confirm a lost value: $isConfirmed", ({ isConfirmed, replays, stallMs }) =>
-  Effect.gen(function* () {
-    let count = 0
-    const run = () => Effect.sync(() => outcomeOf(replays[count++]))
-    const guard = yield* LoadGuard.make({
-      run,
-      jobs: 1,
-      timeoutMsOf: () => 1000,
-      machine: machineOf(false, 1, stallMs)
+] as const)(
+  "whether a lost value is confirmed by replays that show $name: $isConfirmed",
+  ({ isConfirmed, replays, stallMs }) =>
+    Effect.gen(function* () {
+      let count = 0
+      const run = () => Effect.sync(() => outcomeOf(replays[count++]))
+      const guard = yield* LoadGuard.make({
+        run,
+        jobs: 1,
+        timeoutMsOf: () => 1000,
+        machine: machineOf(false, 1, stallMs)
+      })
+      assert.strictEqual((yield* guard.recheck(script, failure)) !== undefined, isConfirmed)
     })
-    assert.strictEqual((yield* guard.recheck(script, failure)) !== undefined, isConfirmed)
-  })
 )
 
 it.live.each([

@@ -34,7 +34,7 @@ describe("removing", () => {
     assert.strictEqual(idsOf(run(Passes.removeRequests, scriptOf(evenly(20)), has(3, 17)).result), "3 17")
   })
 
-  it("faults and fates are removed down to those that matter", () => {
+  it("shrinking removes the faults and per-message faults that the failure does not need", () => {
     const [faults, fates] = [
       [crash, loss, crash].map((fault) => during(0, 1, fault)),
       [0, 1, 2].map((cause) => fateOf("lost", cause))
@@ -47,7 +47,7 @@ describe("removing", () => {
     })
   })
 
-  it("a rejected candidate gets two more seeds", () => {
+  it("a smaller script that does not fail is tried with two more seeds", () => {
     const pass = Passes.withMoreSeeds(Passes.removeRequests)
     assert.deepStrictEqual(
       candidatesOf(pass, scriptOf([0])).map(({ seed }) => seed),
@@ -59,7 +59,7 @@ describe("removing", () => {
     })
   })
 
-  it("passes that cost many runs are left out for three requests or fewer", () => {
+  it("expensive shrinking passes are skipped for scripts of three requests or fewer", () => {
     const isRun = (count: number) =>
       candidatesOf(Passes.ifManyRequests(Passes.removeRequests), scriptOf(evenly(count))).length > 0
     assert.deepStrictEqual([3, 4].map(isRun), [false, true])
@@ -70,14 +70,17 @@ describe("removing", () => {
     { provenAt: -5, endsMs: [1, 1000] },
     { provenAt: 4000, endsMs: [4001] },
     { provenAt: undefined, endsMs: [] }
-  ])("a workload whose failure is proven at $provenAt ends at one of $endsMs", ({ endsMs, provenAt }) => {
-    assert.deepStrictEqual(
-      durationsOf(candidatesOf(Passes.shortenWorkload, scriptOf(evenly(10)), { provenAt })),
-      endsMs
-    )
-  })
+  ])(
+    "if a failure is proven at $provenAt ms, shrinking tries to end the workload at $endsMs",
+    ({ endsMs, provenAt }) => {
+      assert.deepStrictEqual(
+        durationsOf(candidatesOf(Passes.shortenWorkload, scriptOf(evenly(10)), { provenAt })),
+        endsMs
+      )
+    }
+  )
 
-  it("a workload is halved while it has more than ten requests and faults, and more than a millisecond", () => {
+  it("shrinking halves a workload's duration while it has over ten requests and faults, down to 1 ms", () => {
     const script = scriptOf(evenly(20), { faults: [during(0, 1, crash)] })
     assert.deepStrictEqual(durationsOf(run(Passes.shortenWorkload, script, always).candidates), [2500, 1250, 625])
     assert.deepStrictEqual(
@@ -89,13 +92,13 @@ describe("removing", () => {
     )
   })
 
-  it("the suspects are tried alone, and then with all requests of their keys", () => {
+  it("shrinking tries the requests that a finding names alone, and then with all requests on their keys", () => {
     const script = scriptOf([withKey("a"), withKey("b"), withKey("a"), {}])
     assert.deepStrictEqual(candidatesOf(Passes.keepSuspects, script, { suspects: [2] }).map(idsOf), ["2", "0 2"])
     assert.isEmpty(candidatesOf(Passes.keepSuspects, script))
   })
 
-  it("each request is simplified for as long as that fails", () => {
+  it("shrinking keeps simplifying each request as long as the run still fails", () => {
     const script = scriptOf([3, 2].map((size) => ({ request: { type: "add", size } })))
     const pass = Passes.simplifyRequests(({ size, type }) => (size === 0 ? [] : [{ type, size: Number(size) - 1 }]))
     const generated = { at: 900, node: "n0", client: 0 }
@@ -119,12 +122,12 @@ describe("removing nodes", () => {
     )
   const outline = (script: Script) => `${script.nodes.join()}: ${script.requests.map(({ node }) => node).join()}`
 
-  it("idle nodes go first, with none, one, two and four of them spared, and then each node in turn", () => {
+  it("shrinking first tries to remove all idle nodes, then all but one, two or four, then each node in turn", () => {
     const sizes = candidatesOf(Passes.removeNodes, among(6, "n5")).map(({ nodes }) => nodes.length)
     assert.deepStrictEqual(sizes, [1, 2, 3, 5, 5, 5, 5, 5, 5, 5])
   })
 
-  it("a busy node goes with its requests, or leaves them to another", () => {
+  it("when shrinking removes a node, it tries both to drop its requests and to move them to another node", () => {
     assert.deepStrictEqual(candidatesOf(Passes.removeNodes, among(2, "n0", "n1")).map(outline), [
       "n0: n0",
       "n0: n0,n0",
@@ -138,11 +141,11 @@ describe("removing nodes", () => {
     ])
   })
 
-  it("one node always stays", () => {
+  it("shrinking never removes the last node", () => {
     assert.deepStrictEqual(run(Passes.removeNodes, among(3), always).candidates.map(outline), ["n0: "])
   })
 
-  it("a fault that hits nodes one by one loses those that it does not need, and a partition none", () => {
+  it("shrinking removes needless nodes from a pause or a clock fault, but not from a partition", () => {
     const offset = { _tag: "Offset", offset: 1 } as const
     const [partition, pause] = [
       Fault.Partition({ groups: [["a", "b"], ["c"]] }),
@@ -166,7 +169,7 @@ describe("removing nodes", () => {
 })
 
 describe("faults and fates", () => {
-  it("of each kind of fault, the first that has not ended before the first request is tried alone", () => {
+  it("shrinking tries one fault of each kind alone: the earliest that has not ended before the first request", () => {
     const faults = [
       during(0, 100, crash),
       during(300, 400, loss),
@@ -191,17 +194,20 @@ describe("faults and fates", () => {
     { needed: 4, faultCount: 1, ownFates: 0, isIsolated: false },
     { needed: 4, faultCount: 3, ownFates: 1, isIsolated: true },
     { needed: 5, faultCount: 3, ownFates: 1, isIsolated: false }
-  ])("$needed lost messages replace $faultCount network faults and $ownFates fates: $isIsolated", (given) => {
-    const faults = [during(0, 1, crash), ...Arr.replicate(during(0, 1, loss), given.faultCount)]
-    const script = scriptOf([], { faults, fates: lost.slice(0, given.ownFates) })
-    const { result } = run(Passes.isolateMessages, script, needing(given.needed), { fates: [...lost, ...lost] })
-    assert.deepStrictEqual(
-      result,
-      given.isIsolated ? { ...script, faults: faults.slice(0, 1), fates: lost.slice(0, given.needed) } : script
-    )
-  })
+  ])(
+    "whether $needed lost messages replace $faultCount network faults and $ownFates message faults: $isIsolated",
+    (given) => {
+      const faults = [during(0, 1, crash), ...Arr.replicate(during(0, 1, loss), given.faultCount)]
+      const script = scriptOf([], { faults, fates: lost.slice(0, given.ownFates) })
+      const { result } = run(Passes.isolateMessages, script, needing(given.needed), { fates: [...lost, ...lost] })
+      assert.deepStrictEqual(
+        result,
+        given.isIsolated ? { ...script, faults: faults.slice(0, 1), fates: lost.slice(0, given.needed) } : script
+      )
+    }
+  )
 
-  it("isolating messages gives up early if all are needed, and at once if they do not fail or no network fault is there", () => {
+  it("replacing network faults with single lost messages gives up early if it cannot simplify the script", () => {
     const countOf = (fault: Fault, fails: (script: Script) => boolean) =>
       run(Passes.isolateMessages, scriptOf([], { faults: [during(0, 1, fault)] }), fails, { fates: lost }).candidates
         .length
@@ -226,16 +232,19 @@ describe("pinning the timing", () => {
     { requests: 4, fates: 4, own: 0, result: idsOf(script) },
     { requests: 4, fates: 4, own: 1, result: "0 1 2 3" },
     { requests: 8, fates: 0, own: 0, result: idsOf(script) }
-  ])("if $requests requests and $fates delays are needed in a script with $own fates, $result are left", (given) => {
-    const fails = (one: Script) =>
-      has(...Arr.range(0, given.requests - 1))(one) &&
-      late.slice(0, given.fates).every((fate) => one.fates.includes(fate))
-    const start = { ...script, fates: late.slice(0, given.own) }
-    const { result } = run(Passes.pinTiming, start, fails, { timing, fates: late })
-    assert.deepStrictEqual([idsOf(result), result === start], [given.result, given.result === idsOf(script)])
-  })
+  ])(
+    "pinning the timing keeps requests $result if $requests requests and $fates delays are needed, $own scripted",
+    (given) => {
+      const fails = (one: Script) =>
+        has(...Arr.range(0, given.requests - 1))(one) &&
+        late.slice(0, given.fates).every((fate) => one.fates.includes(fate))
+      const start = { ...script, fates: late.slice(0, given.own) }
+      const { result } = run(Passes.pinTiming, start, fails, { timing, fates: late })
+      assert.deepStrictEqual([idsOf(result), result === start], [given.result, given.result === idsOf(script)])
+    }
+  )
 
-  it("pinning is not tried without latency, ends if the pinned run passes, and takes a hundred more runs at most", () => {
+  it("pinning the timing is skipped without latency, stops if the pinned run passes, and takes up to 101 runs", () => {
     const many = scriptOf(evenly(200), { latency: 50 })
     const counts = [
       candidatesOf(Passes.pinTiming, scriptOf(evenly(8))),
@@ -245,12 +254,12 @@ describe("pinning the timing", () => {
     assert.deepStrictEqual(counts, [0, 1, 101])
   })
 
-  it("what a pass has removed before its runs were spent stays removed", () => {
+  it("a shrinking pass that uses up its runs keeps the progress that it has made", () => {
     const { result } = run(Passes.pinTiming, scriptOf(evenly(200), { latency: 50 }), has(...Arr.range(0, 149)))
     assert.lengthOf(result.requests, 150)
   })
 
-  it("fates that no message had are removed before those that matter", () => {
+  it("after pinning the timing, shrinking first removes the per-message faults that matched no message", () => {
     const { candidates } = run(Passes.pinTiming, script, ({ requests }) => requests.length === 8, {
       timing,
       fates: late.slice(2, 3)
@@ -264,7 +273,7 @@ describe("pinning the timing", () => {
     { count: 4, more: { availability: 0.5 }, lastAt: [3] },
     { count: 200, more: {}, lastAt: [1990, 199] }
   ])(
-    "in real time, $count requests a ms apart with $more are stretched to end at $lastAt",
+    "in real time, shrinking spreads $count requests 1 ms apart so that the last is at $lastAt (settings: $more)",
     ({ count, lastAt, more }) => {
       const candidates = candidatesOf(Passes.stretchTiming, scriptOf(Arr.range(0, count - 1), more))
       assert.deepStrictEqual(
@@ -279,7 +288,7 @@ describe("guessing", () => {
   const guesses = (script: Script, suspects: ReadonlyArray<number>, pinsTiming = false) =>
     candidatesOf(Passes.guessRequests({ addsClients: true, pinsTiming }), script, { suspects })
 
-  it("the guesses begin with the suspects' updates in a short run, and end with all updates", () => {
+  it("shrinking first guesses a short run of the updates that a finding names, and last a run of all updates", () => {
     const script = scriptOf([withKey("a"), withKey("a", "read"), withKey("b"), withKey("a", "read")], {
       faults: [during(0, 50, crash), during(0, 50, loss)]
     })
@@ -293,7 +302,7 @@ describe("guessing", () => {
     )
   })
 
-  it("the updates of their key from up to 1.5 s before the suspects are tried with their timing pinned", () => {
+  it("shrinking tries the suspected requests with the updates of the 1.5 s before, at their recorded times", () => {
     const script = scriptOf([499, 500, 1699, 1700, 2000, { at: 2050, request: { type: "read" } }, 2100, 2101])
     const pinned = (suspects: ReadonlyArray<number>) => [
       ...new Set(
@@ -306,7 +315,7 @@ describe("guessing", () => {
     assert.deepStrictEqual(pinned([5, 6])[0], "5 6")
   })
 
-  it("the densest runs of requests are tried at one instant, first those of each node, and then as they were", () => {
+  it("shrinking tries the densest bursts of requests at one instant, and then at their own times", () => {
     const times = [0, 100, 200, 300, 301, 302, 303, 400, 402, 404, 500, 600, 700]
     const script = scriptOf(
       times.map((at, id) => ({ at, node: id === 4 ? "n1" : "n0" })),
@@ -322,7 +331,7 @@ describe("guessing", () => {
     ])
   })
 
-  it("at most eight runs of single nodes are tried for a size", () => {
+  it("shrinking tries at most eight single-node bursts of requests of each size", () => {
     const nodes = Arr.makeBy(10, (index) => `n${index}`)
     const script = scriptOf(
       Arr.makeBy(30, (id) => ({ node: `n${id % 10}` })),
@@ -334,7 +343,7 @@ describe("guessing", () => {
     )
   })
 
-  it("with seq-kv, three updates of the suspects' key are tried in a short run, with stale reads and under 15 seeds", () => {
+  it("with seq-kv, shrinking tries just three updates of the suspected key, with stale reads and 15 seeds", () => {
     const requests = [
       {},
       withKey("b"),
@@ -353,7 +362,7 @@ describe("guessing", () => {
     ])
   })
 
-  it("stale reads are tried only with seq-kv", () => {
+  it("shrinking tries stale_reads only if the nodes use seq-kv", () => {
     const script = scriptOf(evenly(5))
     assert.deepStrictEqual(candidatesOf(Passes.fixStaleReads, script, { usesSeqKv: true }), [
       { ...script, stale_reads: true }
@@ -365,7 +374,7 @@ describe("guessing", () => {
 describe("polishing", () => {
   const plain = scriptOf([0])
 
-  it("the noise goes first, then the latency, or at least its distribution", () => {
+  it("shrinking first removes timing jitter, then the latency, or else makes the latency constant", () => {
     const script = { ...plain, latency: 50, latency_dist: "uniform" } as const
     assert.deepStrictEqual(candidatesOf(Passes.simplifyTiming, script), [
       { ...script, scatter: 0, timer_lateness: 0 },
@@ -374,7 +383,7 @@ describe("polishing", () => {
     ])
   })
 
-  it("settings that may not matter are removed all at once, then all but stale reads, then only idle clients", () => {
+  it("shrinking tries to remove all optional settings, then all but stale_reads, then only the idle clients", () => {
     const settings = { topology: "line", stale_reads: true, sync_time: 1, node_seeds: [1] } as const
     assert.deepStrictEqual(candidatesOf(Passes.removeSettings, { ...plain, ...settings, concurrency: 4 }), [
       plain,
@@ -383,7 +392,7 @@ describe("polishing", () => {
     ])
   })
 
-  it("the limit on messages is removed, unless the failure is that it was reached", () => {
+  it("shrinking removes the message limit, unless reaching that limit is the failure", () => {
     const candidates = (["safety", "message-limit"] as const).map((category) =>
       candidatesOf(Passes.removeMessageLimit, { ...plain, max_messages: 9 }, { category })
     )
@@ -394,7 +403,7 @@ describe("polishing", () => {
     { leadMs: 1100, tried: [] },
     { leadMs: 6000, tried: [100] },
     { leadMs: 6001, tried: [100, 5000] }
-  ])("an idle start of $leadMs ms is shortened to one of $tried", ({ leadMs, tried }) => {
+  ])("shrinking tries to cut $leadMs ms of idle time before the first request to $tried", ({ leadMs, tried }) => {
     const candidates = candidatesOf(Passes.shortenLead, scriptOf([leadMs, leadMs + 2000], { time_limit: 9000 }))
     assert.deepStrictEqual(
       candidates.map(({ requests }) => requests.map(({ at }) => at)),
@@ -402,7 +411,7 @@ describe("polishing", () => {
     )
   })
 
-  it("gaps are closed all at once and in whole ms, and then each as far as it goes", () => {
+  it("shrinking shortens all gaps between events together, in whole ms, and then each gap on its own", () => {
     const fates = [fateOf("late", 0, { delay: 1.6 }), fateOf("lost", 0)]
     const script = scriptOf([0.2, 11.2, 1012.2], { time_limit: 4012.2, fates })
     const { candidates, result } = run(
@@ -421,7 +430,7 @@ describe("polishing", () => {
     assert.deepStrictEqual([candidates.length, result.fates], [9, [fateOf("late", 0, { delay: 2 }), fateOf("lost", 0)]])
   })
 
-  it("more than twelve gaps are only closed all at once", () => {
+  it("shrinking does not shorten gaps one by one if a script has more than twelve", () => {
     assert.deepStrictEqual(
       [12, 13].map((count) => candidatesOf(Passes.closeGaps, scriptOf(evenly(count))).length > 4),
       [true, false]

@@ -31,7 +31,7 @@ describe("shrinking in real time", () => {
       }).pipe(Random.withSeed(1))
     )
 
-  it.effect("finds two requests among forty within five minutes, and says how often the result repeats", () =>
+  it.effect("real-time shrinking reduces forty requests to two within five minutes, and says how often they fail", () =>
     Effect.gen(function* () {
       const [{ repeats, runs, smallest }, elapsedMs] = yield* shrink((one) => (has(one, 7, 23) ? failure : undefined))
       assert.deepStrictEqual([smallest.script.requests.map(({ id }) => id), repeats], [[7, 23], { failed: 10, of: 10 }])
@@ -40,7 +40,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("stretches a failure that depends on milliseconds, with the fates of its messages", () =>
+  it.effect("real-time shrinking lengthens the message delays of a failure that depends on milliseconds", () =>
     Effect.gen(function* () {
       const copy = { fate: "twice", cause: 20, src: "n0", dest: "n1", type: "pass", delay: 5 } as const
       const start = {
@@ -63,7 +63,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("removes a request that only a late reply makes necessary", () =>
+  it.effect("real-time shrinking removes a request that only a late reply makes necessary", () =>
     Effect.gen(function* () {
       const late = { fate: "late", cause: 0, src: "n0", dest: "n1", type: "pass_ok", delay: 50 } as const
       const faults = [{ from: 0, to: 400, fault: Fault.Reorder({ jitter: 100 }) }]
@@ -80,7 +80,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("pins the delays of messages from timers, if the failure needs one of them", () =>
+  it.effect("real-time shrinking scripts the delay of a timer's message if the failure needs that delay", () =>
     Effect.gen(function* () {
       const late = { fate: "late", cause: "timer", src: "n0", dest: "n1", type: "gossip", delay: 80 } as const
       const start = {
@@ -100,7 +100,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("does not end with a script of many fates when its time is over in the middle of pinning", () =>
+  it.effect("real-time shrinking that runs out of time does not return a half-shrunk list of per-message faults", () =>
     Effect.gen(function* () {
       const fates = failure.script.requests.flatMap((_, id) =>
         ["a", "b", "c"].map((type) => ({ fate: "late", cause: id, src: "n0", dest: "n1", type, delay: 50 }) as const)
@@ -126,7 +126,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("only confirms a failure that has neither requests nor faults", () =>
+  it.effect("real-time shrinking only repeats a failing run that has neither requests nor faults", () =>
     Effect.gen(function* () {
       const start = { ...failure, script: { ...failure.script, nodes: ["n0", "n1"], requests: [] } }
       const [{ repeats, runs }] = yield* shrink(() => start, start)
@@ -134,7 +134,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("limits the time of the confirming runs, and counts those that finished", () =>
+  it.effect("real-time shrinking limits the time of the confirming runs, and counts those that finished", () =>
     Effect.gen(function* () {
       let count = 0
       const [{ repeats }, elapsedMs] = yield* timed(
@@ -151,7 +151,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("goes on after runs that pass or fail for another reason", () =>
+  it.effect("real-time shrinking goes on after runs that pass or fail for another reason", () =>
     Effect.gen(function* () {
       const [{ smallest }] = yield* shrink((one, chance) =>
         chance < 0.15 ? { ...failure, kind: "duplicated" } : chance > 0.3 && has(one, 7) ? failure : undefined
@@ -161,7 +161,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("prefers a script that always fails to a smaller one that sometimes does", () =>
+  it.effect("real-time shrinking prefers a script that always fails to a smaller one that sometimes does", () =>
     Effect.gen(function* () {
       const [{ repeats, smallest }] = yield* shrink((one, chance) =>
         has(one, 0, 1) || (one.requests.length === 1 && chance < 0.4) ? failure : undefined

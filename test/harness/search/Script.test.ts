@@ -37,7 +37,7 @@ describe("a script", () => {
   )
 
   it.effect.each([{ client: 0 }, {}])(
-    "a request of %j reaches its node with the fields that the workload does not know",
+    "a scripted request with %j reaches its node with the fields that the workload does not know",
     (client) =>
       Effect.gen(function* () {
         const script = {
@@ -56,7 +56,7 @@ describe("a script", () => {
       })
   )
 
-  it.live("a put of the map does not name versions from the script that its client has not seen", () =>
+  it.live("a replayed map_put leaves out of `replaces` the versions that its client has not seen", () =>
     Effect.gen(function* () {
       const request = { type: "map_put", key: "a", value: 1, replaces: ["stale"] }
       const { history } = yield* replay("map", {
@@ -74,7 +74,7 @@ describe("a script", () => {
   it.effect.each([
     ["gossip", []],
     ["typo", ["fates"]]
-  ] as const)("a fate for a message of type %s gives the warnings %j", ([type, warnings]) =>
+  ] as const)("a scripted loss gets a warning only if it matches no message: type %s gives %j", ([type, warnings]) =>
     Effect.gen(function* () {
       const { verdict } = yield* replay("broadcast", {
         workload: "broadcast",

@@ -44,26 +44,30 @@ describe("a descent", () => {
     return { runs, accepted: accepted.map(({ script }) => script.requests.length), result: result?.script }
   })
 
-  it.effect.each([1, 3])("no script is run twice, whatever the order of its settings: %i at once", (width) =>
-    Effect.gen(function* () {
-      const reordered = Object.assign({ time_limit: 0 }, four)
-      const { runs } = yield* descent(
-        trying(five, four, reordered, three, four, two, three),
-        { width, confirmations: 0 },
-        () => false
-      )
-      assert.deepStrictEqual(runs, [four, three, two].map(idsOf))
-    })
+  it.effect.each([1, 3])(
+    "shrinking runs no script twice, whatever the order of its settings (%i in parallel)",
+    (width) =>
+      Effect.gen(function* () {
+        const reordered = Object.assign({ time_limit: 0 }, four)
+        const { runs } = yield* descent(
+          trying(five, four, reordered, three, four, two, three),
+          { width, confirmations: 0 },
+          () => false
+        )
+        assert.deepStrictEqual(runs, [four, three, two].map(idsOf))
+      })
   )
 
-  it.effect.each([1, 2, 3])("%i candidates are run at once, and the first in order that fails is accepted", (width) =>
-    Effect.gen(function* () {
-      const untilAccepted: Pass = function* (best) {
-        return (yield four) ?? (yield three) ?? (yield two) ?? best
-      }
-      const { accepted, runs } = yield* descent(untilAccepted, { width, confirmations: 0 }, () => true)
-      assert.deepStrictEqual([runs, accepted], [[four, three, two].slice(0, width).map(idsOf), [5, 4]])
-    })
+  it.effect.each([1, 2, 3])(
+    "shrinking runs %i candidates in parallel, and accepts the first in order that fails",
+    (width) =>
+      Effect.gen(function* () {
+        const untilAccepted: Pass = function* (best) {
+          return (yield four) ?? (yield three) ?? (yield two) ?? best
+        }
+        const { accepted, runs } = yield* descent(untilAccepted, { width, confirmations: 0 }, () => true)
+        assert.deepStrictEqual([runs, accepted], [[four, three, two].slice(0, width).map(idsOf), [5, 4]])
+      })
   )
 
   it.effect.each([
@@ -78,7 +82,7 @@ describe("a descent", () => {
     },
     { edit: "fewer of a few requests", from: [three], candidate: two, repeats: 2, isKept: false },
     { edit: "fewer of a few requests", from: [three], candidate: two, repeats: 3, isKept: true }
-  ])("a candidate with $edit that fails in $repeats of three more runs is kept: $isKept", (given) =>
+  ])("whether shrinking keeps a script with $edit that fails in $repeats of three more runs: $isKept", (given) =>
     Effect.gen(function* () {
       const last = scriptOf([])
       const fails = (script: Script, earlier: number) =>
@@ -122,7 +126,7 @@ const shrink = (
 describe("shrinking in virtual time", () => {
   const script = scriptOf(evenly(8), { nodes: ["n0", "n1"], latency: 50, faults: [crash] })
 
-  it("candidates have a limit on messages and keep their disks, and the result has all that is needless removed", () => {
+  it("shrinking gives candidates a message limit and disks, and strips needless settings from the result", () => {
     const shrunk = shrink(script, hasSecond, { failure: { messageCount: 7 } })
     assert.deepStrictEqual(shrunk.tried[0], { ...script, max_messages: 20_070, allow_inconclusive: true, disks: true })
     const rest = { time_limit: 20, scatter: 0, timer_lateness: 0, allow_inconclusive: true, disks: true }
@@ -133,11 +137,11 @@ describe("shrinking in virtual time", () => {
     { fault: Fault.Leave({ nodes: ["n0"] }), disks: true },
     { fault: Fault.Restore({ nodes: ["n0"], age: 1 }), disks: true },
     { fault: Fault.Pause({ nodes: ["n0"] }), disks: undefined }
-  ])("with a $fault._tag, candidates have the setting disks: $disks", ({ disks, fault }) => {
+  ])("a script with the fault $fault._tag is shrunk with the setting disks: $disks", ({ disks, fault }) => {
     assert.strictEqual(shrink({ ...script, faults: [during(0, 1, fault)] }, () => false).tried[0]?.disks, disks)
   })
 
-  it.each([{ node_count: 2 }, { concurrency: 2 }])("with %j fixed, no node is removed", (fixed) => {
+  it.each([{ node_count: 2 }, { concurrency: 2 }])("shrinking removes no node if the user has fixed %j", (fixed) => {
     assert.lengthOf(shrink(script, hasSecond, { fixed }).script.nodes, 2)
   })
 
@@ -145,16 +149,19 @@ describe("shrinking in virtual time", () => {
     { fixed: {}, isPinned: true },
     { fixed: { latency: 50 }, isPinned: false },
     { fixed: { latency_dist: "constant" }, isPinned: false }
-  ] as const)("with $fixed fixed, the timing is pinned: $isPinned", ({ fixed, isPinned }) => {
-    const timing = { ...failure.timing, fates: [fateOf("late", 0, { delay: 5 })] }
-    const { tried } = shrink(script, (_, run) => run === 1, { fixed, failure: { timing } })
-    assert.strictEqual(
-      tried.some(({ fates }) => fates.length > 0),
-      isPinned
-    )
-  })
+  ] as const)(
+    "whether shrinking tries per-message delays if the user has fixed $fixed: $isPinned",
+    ({ fixed, isPinned }) => {
+      const timing = { ...failure.timing, fates: [fateOf("late", 0, { delay: 5 })] }
+      const { tried } = shrink(script, (_, run) => run === 1, { fixed, failure: { timing } })
+      assert.strictEqual(
+        tried.some(({ fates }) => fates.length > 0),
+        isPinned
+      )
+    }
+  )
 
-  it("a failure that depends on the size of the run loses only its faults", () => {
+  it("shrinking removes only faults if the failure depends on the size of the run", () => {
     const shrunk = shrink(script, () => true, { failure: { category: "inconclusive" } })
     assert.deepStrictEqual(
       [shrunk.ending, shrunk.script],
@@ -162,7 +169,7 @@ describe("shrinking in virtual time", () => {
     )
   })
 
-  it("a run that fails for another reason is rejected, though both are failures of safety", () => {
+  it("in virtual time, shrinking rejects a candidate that fails with another kind of safety failure", () => {
     const shrunk = shrink(script, (one) => hasSecond(one) || { kind: "other" }, { failure: { category: "safety" } })
     assert.strictEqual(idsOf(shrunk.script), "1")
   })
@@ -181,7 +188,7 @@ describe("shrinking in virtual time", () => {
     assert.deepStrictEqual([shrunk.ending, shrunk.script === script], [ending, ending !== "done"])
   })
 
-  it("when its runs are spent, shrinking ends with the latest of the smallest, and runs that once more", () => {
+  it("when its budget is spent, shrinking returns the latest of its smallest scripts, after one more run", () => {
     const progress: Array<number> = []
     const onProgress = ({ smallest }: Shrinker.State) => void progress.push(smallest.script.faults.length)
     const shrunk = shrink(script, hasSecond, { budget: { runs: 3, timeMs: Infinity }, onProgress })
@@ -196,7 +203,7 @@ describe("shrinking in real time", () => {
   const waitsOf = (one: Script | undefined) => [one?.quiet, one?.convergence_timeout, one?.liveness_timeout]
   const isConfirming = ({ convergence_timeout }: Script) => convergence_timeout === 60_000
 
-  it("candidates have whole ms, no simulated noise and short waits, and the result is confirmed ten times with the full ones", () => {
+  it("real-time shrinking uses whole ms, no jitter and short timeouts, but confirms with the full timeouts", () => {
     const shrunk = shrink(script, hasSecond, inRealTime)
     assert.deepStrictEqual([waitsOf(shrunk.tried[0]), waitsOf(shrunk.script)], [[10_000, 3000, 3000], waitsOf(script)])
     assert.deepInclude(shrunk.script, { scatter: 0, timer_lateness: 0 })
@@ -209,7 +216,7 @@ describe("shrinking in real time", () => {
   it.each([
     { waits: { quiet: 1000, convergence_timeout: 60_000, liveness_timeout: 2000 }, shortened: [1000, 9000, 2000] },
     { waits: {}, shortened: [10_000, undefined, undefined] }
-  ])("candidates of a script with $waits wait for $shortened", ({ shortened, waits }) => {
+  ])("real-time shrinking cuts the quiet period and timeouts $waits to $shortened", ({ shortened, waits }) => {
     assert.deepStrictEqual(waitsOf(shrink(scriptOf([0], waits), hasSecond, inRealTime).tried[0]), shortened)
   })
 
@@ -217,19 +224,22 @@ describe("shrinking in real time", () => {
     { found: { category: "safety" }, ids: "" },
     { found: { category: "safety", cause: "exit" }, ids: "1" },
     { found: { category: "convergence" }, ids: "1" }
-  ] as const)("after a failure of safety, another kind with $found leaves the requests '$ids'", ({ found, ids }) => {
-    const shrunk = shrink(script, (one) => hasSecond(one) || { kind: "other", ...found }, {
-      ...inRealTime,
-      failure: { category: "safety" }
-    })
-    assert.strictEqual(idsOf(shrunk.script), ids)
-  })
+  ] as const)(
+    "real-time shrinking of a safety failure keeps the requests '$ids' if other candidates fail with $found",
+    ({ found, ids }) => {
+      const shrunk = shrink(script, (one) => hasSecond(one) || { kind: "other", ...found }, {
+        ...inRealTime,
+        failure: { category: "safety" }
+      })
+      assert.strictEqual(idsOf(shrunk.script), ids)
+    }
+  )
 
   it.each([
     { failed: 3, ids: "1" },
     { failed: 2, ids: "1 2" }
   ])(
-    "a result that fails $failed times in ten, beside a larger one that does nine times, leaves $ids",
+    "shrinking keeps the requests $ids if the smallest script fails $failed of 10 runs, and a larger one 9",
     ({ failed, ids }) => {
       const counts = new Map<string, number>()
       const answer = (one: Script) => {
@@ -241,7 +251,7 @@ describe("shrinking in real time", () => {
     }
   )
 
-  it("a result that never fails again is given up, and so is one for which there is no time", () => {
+  it("shrinking returns the original script if the shrunk one never fails again, or if there is no time", () => {
     const never = shrink(script, (one) => !isConfirming(one), inRealTime)
     const late = shrink(script, () => true, { ...inRealTime, budget: { runs: 1000, timeMs: 0 } })
     assert.deepStrictEqual(
@@ -257,7 +267,7 @@ describe("shrinking in real time", () => {
     { realTimeJobs: 1, width: 1 },
     { realTimeJobs: 5, width: 2 }
   ])(
-    "of $realTimeJobs jobs, three are kept for confirmations, and $width run candidates",
+    "with $realTimeJobs jobs, real-time shrinking runs $width candidates at once, and reserves the other jobs",
     ({ realTimeJobs, width }) => {
       const shrunk = shrink(script, isConfirming, { realTimeJobs, budget: { runs: 1, timeMs: Infinity } })
       assert.deepStrictEqual(

@@ -26,7 +26,7 @@ it("some runs split five nodes into two and three again and again, but only if p
   assert.isEmpty(draw(0, 40, { nemesis: ["loss"] }).flatMap(({ faults }) => faults))
 })
 
-it("each minority is taken from the majority before it, where the leader must be", () => {
+it("each successive partition isolates nodes of the previous majority, where the leader must be", () => {
   const minorities = draw(15, 60).map(({ faults }) =>
     faults.flatMap(({ fault }) => (fault._tag === "Partition" ? fault.groups.slice(0, 1) : []))
   )
@@ -36,12 +36,12 @@ it("each minority is taken from the majority before it, where the leader must be
   assert.deepStrictEqual(new Set(overlaps), new Set([false]))
 })
 
-it("every node has a client, whether the clients are fixed in all or for each node", () => {
+it("every node has a client, whether the user fixes the total number of clients or the number per node", () => {
   assert.isTrue(draw(0, 40, { clientsPerNode: 2 }).every((one) => one.concurrency === 2 * one.node_count))
   assert.isTrue(draw(0, 40, { fixed: { concurrency: 2 } }).every((one) => one.node_count <= 2))
 })
 
-it("every eighth run is that of test with the same flags, and gets no more time than test gives", () => {
+it("every eighth run of a search has the settings of `test`, and gets no extra time to converge", () => {
   const fixed = { rate: 100, time_limit: 20_000 }
   const strict = draw(1, 17, { fixed }).filter(({ convergence_timeout }) => convergence_timeout === undefined)
   assert.lengthOf(strict, 2)
@@ -51,7 +51,7 @@ it("every eighth run is that of test with the same flags, and gets no more time 
   }
 })
 
-it("the first run must keep up with a given rate, and must serve every type of request unless it is too small", () => {
+it("a search's first run gets no extra time at a fixed rate, and may be inconclusive only if it is tiny", () => {
   const first = (fixed: Swarm.Settings) => draw(0, 1, { fixed })[0]
   assert.deepStrictEqual(
     [{}, { rate: 100 }].map((fixed) => first(fixed)?.convergence_timeout),
@@ -64,7 +64,7 @@ it("the first run must keep up with a given rate, and must serve every type of r
   )
 })
 
-it("a fixed duration lowers the rate, so that runs stay as small as they were drawn", () => {
+it("if the user fixes a long duration, a search lowers the rate to keep the number of requests small", () => {
   const requests = draw(1, 80, { fixed: { time_limit: 20_000 } }).map(requestsOf)
   assert.isAtMost(Math.max(...requests.slice(0, 2)), 60)
   assert.isAtMost(Math.max(...requests), 1020)

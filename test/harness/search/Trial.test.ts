@@ -41,7 +41,7 @@ it("a run that passes keeps its warnings", () => {
   assertMentions([...warnings].join(), "warning", "-1")
 })
 
-it("a run that passes keeps an overload, and the faults without an effect even if no nemesis drew them", () => {
+it("a passing run keeps its warnings of overload and of faults without effect, even for scripted faults", () => {
   const faults = [{ from: 0, to: 100, fault: Fault.Loss({ share: 1 }) }]
   const report = new Script()
     .ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [10, 11])
@@ -53,7 +53,7 @@ it("a run that passes keeps an overload, and the faults without an effect even i
   assert.strictEqual(overload, "held up")
 })
 
-it("a node that is ignored for writing to an unknown name is the first note, and is not said to have sent nothing", () => {
+it("if a node is ignored for writing to an unknown name, the evidence says so first, not that it sent nothing", () => {
   const report = reportOf({ silences })
   assertMentions(outcomeOf(report).failure?.evidence[1], "n1", "n9")
   assert.lengthOf(evidenceOf(report, "lost").notes, 1)
@@ -61,14 +61,14 @@ it("a node that is ignored for writing to an unknown name is the first note, and
   assert.isNotEmpty(evidenceOf(reportOf({}), "final-read-failed").notes)
 })
 
-it("a search does not call slow nodes stuck beside a failure whose script does not probe them", () => {
+it("the evidence of another failure does not call nodes stuck, because its script has no liveness probes", () => {
   const hanging = reportOf({}).history.operations.filter(({ node }) => node === "n1")
   const report = reportOf({ recovery: { since: 900, lateMs: undefined, hanging } })
   assert.include(report.verdict.signature ?? [], "stuck")
   assert.notInclude(outcomeOf(report).failure?.evidence.join("\n"), "stuck")
 })
 
-it("a run in which a node is ignored does not fail for the same reason as one in which none is", () => {
+it("two failures of one kind count as different if a node's output was ignored in only one of them", () => {
   const [ignored, heard] = [reportOf({ silences }), reportOf({})].map((report) => outcomeOf(report).failure)
   assert.strictEqual(ignored?.kind, heard?.kind)
   assert.isFalse(ignored && heard && isSame(ignored, heard))
