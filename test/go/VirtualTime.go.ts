@@ -37,13 +37,15 @@ describe("Go in lock-step", () => {
     ["os.Pipe", "os", "for _, pipe := range []func() (*os.File, *os.File, error){os.Pipe} { pipe() }"],
     ["net.Dial", "net", `net.Dial("tcp", "127.0.0.1:0")`],
     ["net.DialTimeout", "net", `net.DialTimeout("tcp", "127.0.0.1:0", 1)`]
-  ] as const)("a call of %s is named, although the program ignores its error", ([name, imported, statement]) =>
-    Effect.map(runEcho(buildStatement(imported, statement)), ({ unsupported }) =>
-      assertMentions(unsupported?.reason, name)
-    )
+  ] as const)(
+    "a call of %s is reported as unsupported in virtual time, even if the program ignores its error",
+    ([name, imported, statement]) =>
+      Effect.map(runEcho(buildStatement(imported, statement)), ({ unsupported }) =>
+        assertMentions(unsupported?.reason, name)
+      )
   )
 
-  it.live("a program that never waits is advised a native build, because plain test refuses WebAssembly", () =>
+  it.live("the error for a Go program that never waits advises a native build, not dropping --virtual-time", () =>
     Effect.gen(function* () {
       const program = buildStatement("os", "for os.Args != nil {}")
       const { failures = [], unsupported } = yield* runEcho(program, { stepTimeoutMs: 2000 })
@@ -54,7 +56,7 @@ describe("Go in lock-step", () => {
     })
   )
 
-  it.live("an HTTP request is named, although the program ignores its error", () =>
+  it.live("an HTTP request is reported as unsupported in virtual time, even if the program ignores its error", () =>
     Effect.map(runEcho(buildStatement("net/http", `http.Get("http://127.0.0.1:0")`)), ({ unsupported }) =>
       assertMentions(unsupported?.reason, "HTTP")
     )

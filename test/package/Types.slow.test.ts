@@ -46,7 +46,7 @@ const version = (side: 0 | 1, ...modules: ReadonlyArray<string>): Declarations =
   }
 })
 
-it("the comparison of types names each break once, and no compatible change", () => {
+it("the comparison of public types reports each breaking change once, and no compatible change", () => {
   assert.sameMembers(
     compare(version(0, "main", "dropped"), version(1, "main")).map((line) => line.split(":")[0]),
     ["dropped", ...changes.flatMap(([, , path]) => (path === undefined ? [] : [`main.${path}`]))]

@@ -24,7 +24,7 @@ describe("the build that tests use", () => {
     live(Effect.map(project(files), (root) => assert.throws(() => assertCurrent(root, executable), message)))
   )
 
-  it.live("a new executable does not make an old library current", () =>
+  it.live("a library build older than its sources is refused, even if the executable is up to date", () =>
     live(
       Effect.map(project({ [library]: 1, "src/a.ts": 2, [executable]: 3 }), (root) => {
         assertCurrent(root, executable)

@@ -99,7 +99,7 @@ describe("invalid options", () => {
 })
 
 describe("the samples", () => {
-  it.live("a copy of dist alone answers, from another working directory", () =>
+  it.live("the executable works from a copy of dist alone, and from another working directory", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem

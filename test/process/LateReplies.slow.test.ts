@@ -12,7 +12,7 @@ const nodes = `${root}/test/harness/drivers/process/nodes`
 const test = (program: string, flags: string) =>
   run("", { args: ["test", "--bin", `${nodes}/${program}`, ...flags.split(" ")] })
 
-it.live("a node that replies after six seconds is silenced, exit code 1", () =>
+it.live("a node that replies after six seconds is ignored from then on, exit code 1", () =>
   live(
     Effect.gen(function* () {
       const { exitCode, stdout } = yield* test("late.cjs", "-w echo --node-count 1 --rate 20 --time-limit 7 -- 6000")

@@ -41,14 +41,16 @@ const untilRead = <E>(bytesRead: Effect.Effect<number, E>, count: number) =>
   )
 
 describe.concurrent("the end of standard input", () => {
-  it.live("no timer keeps the process alive, with values to spread and without an init", () =>
-    live(
-      Effect.gen(function* () {
-        const interval = ["--meeting-ms", "3600000"]
-        for (const input of [[init("n1", "n2", "n3"), broadcast(2, 42)].join("\n"), ""])
-          assert.strictEqual((yield* soon(run(input, { args: interval }))).exitCode, 0)
-      })
-    )
+  it.live(
+    "no timer keeps a node alive after its input ends, whether it has values to spread or never got an init",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const interval = ["--meeting-ms", "3600000"]
+          for (const input of [[init("n1", "n2", "n3"), broadcast(2, 42)].join("\n"), ""])
+            assert.strictEqual((yield* soon(run(input, { args: interval }))).exitCode, 0)
+        })
+      )
   )
 
   it.live("a reader that starts late gets all output", () =>

@@ -29,7 +29,7 @@ describe.concurrent("the end of standard input", () => {
     )
   )
 
-  it.live("the counters are logged in one line", () =>
+  it.live("a node logs its counters in one line when its input ends", () =>
     live(
       Effect.gen(function* () {
         const input = `${init("n1")}\nno JSON\n${request("c1", "n1", { type: "what", msg_id: 2 })}\n`

@@ -60,31 +60,28 @@ describe("the end of standard input", () => {
   // The next meeting is up to an hour away, and anti-entropy is off, so nothing is sent however slow the machine is.
   const rare = ["--profile", "frugal", "--meeting-ms", "3600000", "--repair-interval-ms", "0"]
 
-  it.live(
-    "values that wait for a meeting are flushed to its hosts, or by a host to all nodes, and the node exits at once",
-    () =>
-      live(
-        Effect.gen(function* () {
-          const node = yield* start({ args: rare })
-          yield* node.send(init(...names), broadcast(2, 1), broadcast(3, 2), broadcast(4, 3))
-          const lines = [yield* node.next, yield* node.next, yield* node.next, yield* node.next]
-          assert.deepStrictEqual(typesOf(yield* Effect.forEach(lines, (line) => decode(line))), [
-            "init_ok",
-            "broadcast_ok",
-            "broadcast_ok",
-            "broadcast_ok"
-          ])
-          yield* node.end
-          const { lines: rest } = yield* node.rest
-          const messages = yield* Effect.forEach(rest, (line) => decode(line))
-          // This node hosts one meeting in four.
-          assert.include([1, 3], messages.length)
-          for (const { body } of messages)
-            assert.deepStrictEqual([body["type"], body["messages"]], ["gossip", [1, 2, 3]])
-          assert.strictEqual(new Set(messages.map(({ dest }) => dest)).size, messages.length)
-          assert.strictEqual(yield* node.exitCode, 0)
-        })
-      )
+  it.live("when its input ends, a node sends the values that were waiting for the next gossip round, and exits", () =>
+    live(
+      Effect.gen(function* () {
+        const node = yield* start({ args: rare })
+        yield* node.send(init(...names), broadcast(2, 1), broadcast(3, 2), broadcast(4, 3))
+        const lines = [yield* node.next, yield* node.next, yield* node.next, yield* node.next]
+        assert.deepStrictEqual(typesOf(yield* Effect.forEach(lines, (line) => decode(line))), [
+          "init_ok",
+          "broadcast_ok",
+          "broadcast_ok",
+          "broadcast_ok"
+        ])
+        yield* node.end
+        const { lines: rest } = yield* node.rest
+        const messages = yield* Effect.forEach(rest, (line) => decode(line))
+        // This node hosts one meeting in four.
+        assert.include([1, 3], messages.length)
+        for (const { body } of messages) assert.deepStrictEqual([body["type"], body["messages"]], ["gossip", [1, 2, 3]])
+        assert.strictEqual(new Set(messages.map(({ dest }) => dest)).size, messages.length)
+        assert.strictEqual(yield* node.exitCode, 0)
+      })
+    )
   )
 
   it.live("values that were already sent to peers are not sent again", () =>

@@ -14,7 +14,7 @@ const exitCodeOf = (...args: ReadonlyArray<string>) => Effect.map(run("", { args
 it.live.each([
   "search -w broadcast --nemesis loss --node-count 2 --time-limit 2 --rate 10",
   "test --virtual-time --shrink -w broadcast --nemesis loss --node-count 2 --time-limit 10"
-])("%s shrinks a program's failure to a script that it fails again, and its fixed twin passes", (command) =>
+])("%s shrinks a failure to a script that the buggy program fails and the corrected program passes", (command) =>
   live(
     Effect.gen(function* () {
       const folder = yield* emptyFolder
@@ -92,7 +92,7 @@ it.live("a run that is far from its end when the budget is spent is judged as fa
   )
 )
 
-it.live("every run of a search has a node n0, also the one that is like that of test", () =>
+it.live("every run of a search has a node n0, including the run with the settings of `test`", () =>
   live(
     Effect.gen(function* () {
       const [bin, out] = [`${root}/test/harness/drivers/lockstep/nodes/breaks.cjs`, yield* emptyFolder]
@@ -106,19 +106,21 @@ it.live("every run of a search has a node n0, also the one that is like that of 
 it.live.each([
   { limit: "1000", isCited: true },
   { limit: "20", isCited: false }
-])("a search of short runs cites the challenge for a node that echoes $limit times: $isCited", ({ isCited, limit }) =>
-  live(
-    Effect.gen(function* () {
-      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/echoes-alone.cjs`, yield* emptyFolder]
-      const flags = "-w echo --rate 5 --time-limit 1 --concurrency 1n --runs 1 --jobs 1".split(" ")
-      const { exitCode, stdout } = yield* run("", {
-        args: ["search", "--bin", bin, ...flags, "--out", out, "--", limit]
+])(
+  "whether a search cites the Gossip Glomers challenge for a node that echoes only $limit times: $isCited",
+  ({ isCited, limit }) =>
+    live(
+      Effect.gen(function* () {
+        const [bin, out] = [`${root}/test/harness/drivers/process/nodes/echoes-alone.cjs`, yield* emptyFolder]
+        const flags = "-w echo --rate 5 --time-limit 1 --concurrency 1n --runs 1 --jobs 1".split(" ")
+        const { exitCode, stdout } = yield* run("", {
+          args: ["search", "--bin", bin, ...flags, "--out", out, "--", limit]
+        })
+        assert.strictEqual(exitCode, 1)
+        assertMentions(stdout, "wrong-echo", "3 nodes", "--node-count 1", "--time-limit 10")
+        assert.strictEqual(stdout.includes("challenge"), isCited)
       })
-      assert.strictEqual(exitCode, 1)
-      assertMentions(stdout, "wrong-echo", "3 nodes", "--node-count 1", "--time-limit 10")
-      assert.strictEqual(stdout.includes("challenge"), isCited)
-    })
-  )
+    )
 )
 
 it.live.each([
@@ -150,7 +152,7 @@ const search = Effect.fnUntraced(function* (mode: string) {
 })
 
 describe("search --bin", () => {
-  it.live("a crash shrinks to one with the same exception, which is shown", () =>
+  it.live("a search shrinks a node's crash to a run with the same exception, and shows that exception", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, found, script } = yield* search("crashes")

@@ -57,7 +57,7 @@ describe("search --bin", () => {
   )
 })
 
-it.live("a search in which no request succeeds has no result, however small its runs are fixed", () =>
+it.live("a search in which no request succeeds is inconclusive, exit code 3, even if its runs are tiny", () =>
   live(
     Effect.gen(function* () {
       const refuses = `${root}test/harness/drivers/process/nodes/refuses.cjs`

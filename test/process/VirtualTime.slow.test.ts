@@ -12,7 +12,7 @@ const test = (node: string, flags: string) =>
   live(run("", { args: ["test", "--virtual-time", "--bin", `${nodes}/${node}`, ...flags.split(" ")] }))
 
 describe("test --virtual-time", () => {
-  it.live("an hour of faults takes no hour, and a correct node passes", () =>
+  it.live("a correct node passes an hour of faults in virtual time, without an hour's wait", () =>
     Effect.gen(function* () {
       const flags =
         "-w echo --node-count 2 --time-limit 3600 --rate 0.05 --nemesis partition,clock --nemesis-interval 600"
@@ -44,7 +44,7 @@ describe("test --virtual-time", () => {
     })
   )
 
-  it.live("any other program is refused, with what works", () =>
+  it.live("--virtual-time refuses a shell script, and the error lists the supported runtimes and alternatives", () =>
     Effect.gen(function* () {
       const { exitCode, stderr } = yield* test("process/nodes/shell.sh", "-w echo")
       assertMentions(stderr, "shell.sh", "node", "python3", "--lockstep", "without --virtual-time")

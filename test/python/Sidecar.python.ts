@@ -104,20 +104,22 @@ describe.concurrent("a sidecar for Python", () => {
     )
   )
 
-  it.live("urllib puts a value with its default content type, and reads the 413 for a body that it sends unasked", () =>
-    live(
-      Effect.gen(function* () {
-        const { get, url } = yield* standalone()
-        const script = [
-          "import os, urllib.error, urllib.request as r",
-          "for body in (b'{\"a\": \"b+c\"}', b' ' * 2_000_000):",
-          "    try: print(r.urlopen(r.Request(os.environ['GOSSIP_URL'] + '/v1/keys/k', body, method='PUT')).status)",
-          "    except urllib.error.HTTPError as error: print(error.code)"
-        ]
-        const { next } = yield* python(url, "-c", script.join("\n"))
-        assert.deepStrictEqual([yield* next, yield* next], ["200", "413"])
-        assert.deepStrictEqual((yield* get("/v1/keys/k")).json, { a: "b+c" })
-      })
-    )
+  it.live(
+    "urllib can put a value with its default content type, and gets status 413 for a body that is too large",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { get, url } = yield* standalone()
+          const script = [
+            "import os, urllib.error, urllib.request as r",
+            "for body in (b'{\"a\": \"b+c\"}', b' ' * 2_000_000):",
+            "    try: print(r.urlopen(r.Request(os.environ['GOSSIP_URL'] + '/v1/keys/k', body, method='PUT')).status)",
+            "    except urllib.error.HTTPError as error: print(error.code)"
+          ]
+          const { next } = yield* python(url, "-c", script.join("\n"))
+          assert.deepStrictEqual([yield* next, yield* next], ["200", "413"])
+          assert.deepStrictEqual((yield* get("/v1/keys/k")).json, { a: "b+c" })
+        })
+      )
   )
 })

@@ -14,17 +14,19 @@ it.live.each(seeds(5, 14))("the map keeps its promises in the random run %i", (s
 )
 
 // As `serve --profile` has it. No flag of `simulate` does.
-it.live.each(seeds(1, 4))("the map keeps its promises by meetings among members that change, with seed %i", (seed) =>
-  Effect.gen(function* () {
-    const { scenario } = yield* MapSweep.draw(seed)
-    const nemesis = [...scenario.nemesis, "join", "leave"] as const
-    const node = { profile: "default", settings: {}, peers: "all" } as const
-    const { verdict } = yield* Programs.simulate("map", { ...scenario, nemesis, publish: true }, node)
-    assert.deepStrictEqual(verdict.problems, [])
-  })
+it.live.each(seeds(1, 4))(
+  "the map keeps its promises with gossip rounds while nodes join and leave, with seed %i",
+  (seed) =>
+    Effect.gen(function* () {
+      const { scenario } = yield* MapSweep.draw(seed)
+      const nemesis = [...scenario.nemesis, "join", "leave"] as const
+      const node = { profile: "default", settings: {}, peers: "all" } as const
+      const { verdict } = yield* Programs.simulate("map", { ...scenario, nemesis, publish: true }, node)
+      assert.deepStrictEqual(verdict.problems, [])
+    })
 )
 
-it.live("frequent reads find no fault while the views heal after a partition", () =>
+it.live("the map's reads show no anomaly while the membership lists converge after a partition", () =>
   Effect.gen(function* () {
     const scenario = {
       ...Scenario.defaults,

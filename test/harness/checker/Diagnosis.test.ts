@@ -55,7 +55,7 @@ describe("the findings of a checker", () => {
     assert.deepStrictEqual(proofOf(verdict, "missing"), [1, 900])
   })
 
-  it("a duplicate fails a run only in a final read, and is a warning in another", () => {
+  it("a duplicated value fails a run if it is in a final read, and is only a warning in an earlier read", () => {
     const last = judge(history([broadcast(1, [0, 10]), read([1, 1], 900, { final: true })]))
     assert.deepStrictEqual(last.signature, ["duplicated"])
     const earlier = judge(history([...healthy, read([1, 1], 30)]))
@@ -102,7 +102,7 @@ describe("the findings of a checker", () => {
 })
 
 describe("the findings common to all workloads", () => {
-  it("too low an availability names the first requests that failed, by error and by timeout", () => {
+  it("if availability is too low, the findings show the first failed requests, with errors and timeouts apart", () => {
     const run = history([...healthy, failing(read([], 40), "lock is busy"), read([], 50, { ending: "fail" })])
     assert.deepStrictEqual(judge(run).findings, [])
     const verdict = judge(run, 1)
@@ -111,7 +111,7 @@ describe("the findings common to all workloads", () => {
     assert.deepStrictEqual(proofOf(verdict, "unavailable: timeout"), [50])
   })
 
-  it("a request type that never succeeded has another kind for malformed replies than for timeouts", () => {
+  it("the finding that a request type never succeeded tells malformed replies from timeouts", () => {
     const kindOf = (operation: (typeof healthy)[number]) => judge(history([operation])).findings?.[0]?.kind
     assert.strictEqual(kindOf(read([], 0, { ending: "fail" })), "never-succeeded: read, timeout")
     assert.strictEqual(
@@ -138,7 +138,7 @@ describe("the findings common to all workloads", () => {
     assert.notDeepEqual(signatureOf({ text: "Error: disk full" }), first)
   })
 
-  it("nodes that fail in the same way are one kind, without the reads that the aborted run never made", () => {
+  it("nodes that fail in the same way give one entry in the signature, and their missing final reads give none", () => {
     const failures = [
       { node: "n0", at: 9, text: "did not answer init; flush stdout", hasRun: true },
       { node: "n1", at: 10, text: "did not answer init", hasRun: true }
@@ -157,7 +157,7 @@ describe("the findings common to all workloads", () => {
 })
 
 describe("the signature of a user's workload", () => {
-  it("sentences from one template have one kind, whatever their nodes, numbers, data and lists", () => {
+  it("a custom checker's problems count as one kind if they differ only in nodes, numbers, data and lists", () => {
     const { signature } = judgeOwn({
       problems: [
         'alpha doubled 3 to 7 for c1 and c2, in "a" {"x": 1}',
@@ -168,7 +168,7 @@ describe("the signature of a user's workload", () => {
     assert.deepStrictEqual(signature, ["problem: … doubled … to … for …, in …", "problem: … forgot …"])
   })
 
-  it("anomalies give their names, and the operations that prove them", () => {
+  it("a custom checker's anomaly becomes a finding with its name and the operations that prove it", () => {
     const request = answered({ type: "lock" }, { type: "lock_ok" }, { at: 5 })
     const anomalies = [{ name: "two-holders", text: "#1 got a held lock", requests: [request] }]
     const verdict = judgeOwn({ anomalies }, happened([request]))

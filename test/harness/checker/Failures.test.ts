@@ -57,7 +57,7 @@ describe("requests that did not succeed", () => {
     ])
   })
 
-  it("final reads that failed for the same reason share a sentence", () => {
+  it("final reads that failed for the same reason are reported in one sentence", () => {
     const failed = ["n0", "n1"].map((node) => unanswered({ type: "read" }, "fail", { node, final: true }))
     assertEachMentions(
       Failures.explainFailedFinalReads(["n0", "n1", "n2"], failed),

@@ -25,10 +25,12 @@ describe("faults that have an effect", () => {
 })
 
 describe("faults without effect", () => {
-  it.effect.each(networkFaults)("%s points to --service-faults if the nodes talk only to a service", (kind) =>
-    Effect.map(warningsOf("seq-kv", { nemesis: [kind], latency: 100, latency_dist: "exponential" }), (warnings) =>
-      assertEachMentions(warnings, [kind, "no effect", "seq-kv", "--service-faults"])
-    )
+  it.effect.each(networkFaults)(
+    "the warning that %s had no effect suggests --service-faults if nodes talk only to a service",
+    (kind) =>
+      Effect.map(warningsOf("seq-kv", { nemesis: [kind], latency: 100, latency_dist: "exponential" }), (warnings) =>
+        assertEachMentions(warnings, [kind, "no effect", "seq-kv", "--service-faults"])
+      )
   )
 
   it.effect.each<{ whom: Parameters<typeof talkingTo>[0]; scenario: Partial<Driver.Scenario>; says: string }>([
@@ -41,11 +43,11 @@ describe("faults without effect", () => {
     { whom: "peers", scenario: { nemesis: ["clock"], clock_offset: 0 }, says: "--clock-offset" },
     { whom: "peers", scenario: { nemesis: ["pause"], rate: 0 }, says: "--rate" },
     { whom: "peers", scenario: { nemesis: ["kill"], time_limit: 0 }, says: "--time-limit" }
-  ])("the warning for $scenario.nemesis says $says", ({ says, scenario, whom }) =>
+  ])("the warning that $scenario.nemesis had no effect mentions $says", ({ says, scenario, whom }) =>
     Effect.map(warningsOf(whom, scenario), (warnings) => assertEachMentions(warnings, ["no effect", says]))
   )
 
-  it.effect("only the fault without effect is named, in the report, below the table of runs and on the page", () =>
+  it.effect("the report, the table of runs and the HTML page warn of the one fault that had no effect", () =>
     Effect.gen(function* () {
       const report = yield* Stubs.run(echo, talkingTo("peers"), { nemesis: ["partition", "loss"], loss_rate: 0 })
       assert.deepStrictEqual(

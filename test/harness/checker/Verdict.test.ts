@@ -311,7 +311,7 @@ describe("counting", () => {
     { sent: 9999, expected: 1 },
     { sent: 10_000, expected: 0 }
   ])(
-    "of the messages sent $sent ms after the last broadcast, $expected between nodes count as sent when it was quiet",
+    "a message between nodes $sent ms after the last broadcast adds $expected to the count for the quiet time",
     (late) => {
       const chatter = [
         message("n0", "n1", { type: "gossip" }, 500 + late.sent),
@@ -395,7 +395,7 @@ describe("how many requests must succeed", () => {
     { demanded: 0.75, valid: true },
     { demanded: 0.76, valid: false },
     { demanded: 1, valid: false }
-  ])("a run of which three of four succeed is valid: $valid where $demanded must", ({ demanded, valid }) => {
+  ])("a run with availability 0.75 has valid: $valid if $demanded is required", ({ demanded, valid }) => {
     const verdict = judge(history(operations), demanded)
     assert.strictEqual(verdict.valid, valid)
     assert.strictEqual(verdict.availability, 0.75)

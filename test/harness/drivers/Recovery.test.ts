@@ -152,17 +152,19 @@ describe("liveness", () => {
     }
   ])("$name is not stuck", ({ node }) => Effect.map(failureOf(linKv, node, script), assert.isUndefined))
 
-  it.effect("a counter that still reads but no longer adds is stuck, and its probes do not count in its sum", () =>
-    Effect.gen(function* () {
-      const counter =
-        (hangs: boolean): Node =>
-        () =>
-        ({ type }, reply) =>
-          type === "read" ? reply({ type: "read_ok", value: 0 }) : !hangs && reply({ type: "add_ok" })
-      const reads = scriptOf("g-counter", [{ type: "read" }])
-      assert.strictEqual((yield* failureOf(gCounter, counter(true), reads))?.kind, "stuck")
-      assert.isUndefined(yield* failureOf(gCounter, counter(false), reads))
-    })
+  it.effect(
+    "a counter that answers reads but no additions is stuck, and liveness probes do not change the expected sum",
+    () =>
+      Effect.gen(function* () {
+        const counter =
+          (hangs: boolean): Node =>
+          () =>
+          ({ type }, reply) =>
+            type === "read" ? reply({ type: "read_ok", value: 0 }) : !hangs && reply({ type: "add_ok" })
+        const reads = scriptOf("g-counter", [{ type: "read" }])
+        assert.strictEqual((yield* failureOf(gCounter, counter(true), reads))?.kind, "stuck")
+        assert.isUndefined(yield* failureOf(gCounter, counter(false), reads))
+      })
   )
 
   const adds = scriptOf("g-set", [{ type: "read" }])
@@ -191,21 +193,23 @@ describe("liveness", () => {
     })
   )
 
-  it.effect("an availability that only expected errors spoil says so", () =>
-    Effect.gen(function* () {
-      const { liveness_timeout: _, ...plain } = { ...script, availability: 1 }
-      const problemsOf = (code: number) =>
-        Effect.map(
-          run(linKv, () => (_body, reply) => reply(error(code)), plain),
-          ({ verdict }) => verdict.problems.join()
-        )
-      assert.include(yield* problemsOf(20), "expected errors")
-      assert.notInclude(yield* problemsOf(11), "expected errors")
-    })
+  it.effect(
+    "the verdict says so if availability is too low only because of expected errors, such as a missing key",
+    () =>
+      Effect.gen(function* () {
+        const { liveness_timeout: _, ...plain } = { ...script, availability: 1 }
+        const problemsOf = (code: number) =>
+          Effect.map(
+            run(linKv, () => (_body, reply) => reply(error(code)), plain),
+            ({ verdict }) => verdict.problems.join()
+          )
+        assert.include(yield* problemsOf(20), "expected errors")
+        assert.notInclude(yield* problemsOf(11), "expected errors")
+      })
   )
 })
 
-describe("late is not lost", () => {
+describe("telling slow nodes from lost values", () => {
   /** Serves a set or a counter. n0 passes on one update every `stepMs`, and `drops` one of them. */
   const replica =
     (stepMs: number, drops?: number): Node =>
@@ -246,7 +250,7 @@ describe("late is not lost", () => {
       })
   )
 
-  it.effect("a value that is lost behind a backlog is the only one blamed, in a script that waits as long", () =>
+  it.effect("if slow nodes lose one value, only that value is reported, and the script waits out their backlog", () =>
     Effect.gen(function* () {
       const failure = yield* failureOf(gSet, replica(2000, 25), scriptOf("g-set", elements))
       assert.deepStrictEqual([failure?.count, failure?.suspects], [1, [26]])
@@ -254,7 +258,7 @@ describe("late is not lost", () => {
     })
   )
 
-  it.effect("a stale read is blamed although a second read would be right", () =>
+  it.effect("a stale final read fails the run, although a second read would be right", () =>
     Effect.gen(function* () {
       const stale: Node = (tools) => {
         const handle = replica(1)(tools)
@@ -269,7 +273,7 @@ describe("late is not lost", () => {
     })
   )
 
-  it.effect("a sum that is too high is blamed at once, although the next read would be right", () =>
+  it.effect("a sum that is too high is a safety failure, although the next read would be right", () =>
     Effect.gen(function* () {
       let reads = 0
       const overshooting: Node =
@@ -314,25 +318,28 @@ describe("late is not lost", () => {
     })
   )
 
-  it.effect("a stale read of seq-kv that came right is in doubt until a script with stale_reads has failed", () =>
-    Effect.gen(function* () {
-      const trial = (script: Script) => Effect.map(run(gCounter, onSeqKv(false), script), (report) => outcomeOf(report))
-      const firsts = yield* Effect.forEach(seeds, (seed) =>
-        Effect.map(trial(oneAdd(seed)), (first) => ({ first, seed }))
-      )
-      const late = firsts.filter(({ first }) => first.lateness !== undefined)
-      assert.isNotEmpty(late)
-      for (const { seed } of late) {
-        const meanwhile: Array<boolean | undefined> = []
-        const { failure } = yield* Lateness.runAndSettle(trial, oneAdd(seed), (getPartialOutcome) =>
-          meanwhile.push(getPartialOutcome().failure?.isDoubtful)
+  it.effect(
+    "a stale read of seq-kv that is right when repeated is unconfirmed until a replay with stale_reads fails",
+    () =>
+      Effect.gen(function* () {
+        const trial = (script: Script) =>
+          Effect.map(run(gCounter, onSeqKv(false), script), (report) => outcomeOf(report))
+        const firsts = yield* Effect.forEach(seeds, (seed) =>
+          Effect.map(trial(oneAdd(seed)), (first) => ({ first, seed }))
         )
-        assert.deepStrictEqual([meanwhile, failure?.kind, failure?.script.stale_reads], [[true], "wrong-sum", true])
-      }
-    })
+        const late = firsts.filter(({ first }) => first.lateness !== undefined)
+        assert.isNotEmpty(late)
+        for (const { seed } of late) {
+          const meanwhile: Array<boolean | undefined> = []
+          const { failure } = yield* Lateness.runAndSettle(trial, oneAdd(seed), (getPartialOutcome) =>
+            meanwhile.push(getPartialOutcome().failure?.isDoubtful)
+          )
+          assert.deepStrictEqual([meanwhile, failure?.kind, failure?.script.stale_reads], [[true], "wrong-sum", true])
+        }
+      })
   )
 
-  it.effect("a run in progress has no lost value before its final reads, and one in doubt after them", () =>
+  it.effect("an unfinished run reports a lost value only after its final reads, and then as unconfirmed", () =>
     Effect.gen(function* () {
       const script = scriptOf("g-set", elements)
       const withRead = {
@@ -368,14 +375,16 @@ describe("a run that has not ended", () => {
     ({ type }, reply) =>
       type === "read" && reply({ type: "read_ok", value })
 
-  it.effect("fails if a read shows a value that nobody wrote, but not if its write is in flight", () =>
-    Effect.gen(function* () {
-      assert.deepInclude(yield* failureAt(linKv, reading(2), script, 100), { category: "safety", isDoubtful: false })
-      assert.isUndefined(yield* failureAt(linKv, reading(1), script, 100))
-    })
+  it.effect(
+    "an unfinished run fails if a read shows a value that nobody wrote, but not if the write is in flight",
+    () =>
+      Effect.gen(function* () {
+        assert.deepInclude(yield* failureAt(linKv, reading(2), script, 100), { category: "safety", isDoubtful: false })
+        assert.isUndefined(yield* failureAt(linKv, reading(1), script, 100))
+      })
   )
 
-  it.effect("is in doubt once it falls short of its availability, for which a request in flight does not count", () =>
+  it.effect("an unfinished run has an unconfirmed failure if availability is too low, not counting open requests", () =>
     Effect.gen(function* () {
       const total = { ...script, availability: 1 }
       assert.isUndefined(yield* failureAt(linKv, reading(1), total, 100))
@@ -386,7 +395,7 @@ describe("a run that has not ended", () => {
     })
   )
 
-  it.effect("is in doubt while its probes go unanswered", () =>
+  it.effect("an unfinished run is suspected of being stuck while its liveness probes go unanswered", () =>
     Effect.map(failureAt(linKv, reading(1), script, 65_000), (failure) =>
       assert.deepInclude(failure, { kind: "stuck", isDoubtful: true })
     )
@@ -396,7 +405,7 @@ describe("a run that has not ended", () => {
     [2, "safety"],
     [1, undefined]
   ] as const)(
-    "because it sent too much during a fault is judged as far as it got: a read of %i is %s",
+    "a run that hits the message limit during a fault is still judged: a read of %i gives the failure %s",
     ([value, category]) =>
       Effect.gen(function* () {
         const storming: Node = (tools) => {

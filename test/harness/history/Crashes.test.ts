@@ -65,7 +65,7 @@ describe("a crash in a log", () => {
       "a.rb:1:in `f': no (RuntimeError)",
       "#<Thread:0x1 a.rb:1 run> terminated with exception:\na.rb:1:in `f': no (RuntimeError)\n"
     ]
-  ])("the first uncaught error outlasts any further log of a living process: %s", (summary, log) => {
+  ])("the first uncaught error of a running process is kept, however much it logs afterwards: %s", (summary, log) => {
     const tails = read(log, chatter)
     assert.deepStrictEqual(tails.crashes([]), { n0: summary })
     assert.deepStrictEqual(tails.all()["n0"]?.slice(0, 3), [summary, "…", "got a message"])
@@ -106,12 +106,12 @@ describe("a crash in a log", () => {
       "[AggregateError: all] {, caused by RangeError: inner (at f (a.js:1:1))",
       "[AggregateError: all] {\n  [errors]: [\n    RangeError: inner\n        at f (a.js:1:1)\n  ]\n}\n"
     ]
-  ])("the last error counts only if the process has ended: %s", (summary, log) => {
+  ])("the last error in a log is reported as a crash only if the process has exited: %s", (summary, log) => {
     assert.deepStrictEqual(read(log).crashes(["n0"]), { n0: summary })
     assert.isEmpty(read(log).crashes([]))
   })
 
-  it("a log without an error has no crash, and says only if it is cut", () => {
+  it("a log without an error reports no crash, and begins with an ellipsis only if it was truncated", () => {
     const tails = LogTail.make(["n0", "n1"])
     tails.add("n0", Buffer.from("Errors so far: 0\n"))
     tails.add("n1", Buffer.from(`${chatter}bye\n`))

@@ -60,7 +60,7 @@ const judgeSaved = Effect.fnUntraced(function* (text: string, replacement = "$&"
   return decodeKinds(stdout).findings.map(({ kind }) => kind)
 })
 
-it.live.each(sentences)("judge takes the saved text %j for a node's error", ([text]) =>
+it.live.each(sentences)("judge treats a saved error with the text %j as an error reply from the node", ([text]) =>
   live(Effect.map(judgeSaved(text), (kinds) => assert.include(kinds, "final-read-failed: error")))
 )
 

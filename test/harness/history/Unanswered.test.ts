@@ -38,7 +38,7 @@ describe("the diagnosis of an unanswered request", () => {
       expected: 'wrote echo_ok with in_reply_to "7", which must be 7, the msg_id of the request'
     },
     { reply: { in_reply_to: 7 }, expected: undefined }
-  ])("a node wrote a reply with $reply", ({ reply, expected }) => {
+  ])("the diagnosis of an unanswered request checks in_reply_to in a reply with $reply", ({ reply, expected }) => {
     assert.strictEqual(diagnose(message(2, "n0", "c0", { type: "echo_ok", ...reply })), expected)
   })
 
@@ -47,7 +47,7 @@ describe("the diagnosis of an unanswered request", () => {
     assert.strictEqual(diagnose(swapped), "wrote echo_ok with c0 as its src, which must be the name of the node")
   })
 
-  it("messages from other nodes, to other destinations or before the request are ignored", () => {
+  it("the diagnosis of an unanswered request ignores earlier messages, and those of other senders or receivers", () => {
     const before = message(0, "n0", "c0", { type: "echo_ok" })
     const others = [message(2, "n0", "n1", { type: "note" }), message(3, "n1", "c0", { type: "echo_ok" })]
     assert.isUndefined(Unanswered.explainRequest({ transmissions: [before, request, ...others] }, request))

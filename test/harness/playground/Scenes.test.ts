@@ -22,7 +22,7 @@ const learned = ({ messages, names, types, values }: Recording, value = 0) =>
   })
 
 describe("the scenes of the playground", () => {
-  it.effect("in the first scene, forwarding misses some nodes, and the next meeting reaches them", () =>
+  it.effect("in the first scene, forwarding misses some nodes, and the next gossip round reaches them", () =>
     Effect.gen(function* () {
       const { headline, recording } = yield* runScene(0)
       const all = learned(recording)
@@ -67,27 +67,25 @@ describe("the scenes of the playground", () => {
       })
   )
 
-  it.effect(
-    "in the third scene, the host receives the values and crashes, and later hosts deliver them to all nodes",
-    () =>
-      Effect.gen(function* () {
-        const { headline, recording } = yield* runScene(2)
-        for (const value of recording.values.keys()) {
-          const [, host, ...others] = learned(recording, value)
-          assert.deepInclude(host, { node: "n0" })
-          assert.isBelow(host?.at ?? Infinity, 560)
-          for (const { at } of others) assert.isAbove(at, 1000)
-          assert.include(
-            others.map(({ from }) => from),
-            "n6"
-          )
-        }
-        assertMentions(headline, "n0", "down", "2.4 s", "Every node")
+  it.effect("in the third scene, a round's coordinator crashes with the values, and later rounds deliver them", () =>
+    Effect.gen(function* () {
+      const { headline, recording } = yield* runScene(2)
+      for (const value of recording.values.keys()) {
+        const [, host, ...others] = learned(recording, value)
+        assert.deepInclude(host, { node: "n0" })
+        assert.isBelow(host?.at ?? Infinity, 560)
+        for (const { at } of others) assert.isAbove(at, 1000)
+        assert.include(
+          others.map(({ from }) => from),
+          "n6"
+        )
+      }
+      assertMentions(headline, "n0", "down", "2.4 s", "Every node")
 
-        // The experiment that the scene suggests.
-        const { recording: again } = yield* runScene(2, ["1480 crash n6"])
-        const nodes = learned(again).map(({ at, node }) => (at > 1480 ? node : undefined))
-        assert.includeMembers(nodes, ["n2", "n3", "n4", "n5", "n7"])
-      })
+      // The experiment that the scene suggests.
+      const { recording: again } = yield* runScene(2, ["1480 crash n6"])
+      const nodes = learned(again).map(({ at, node }) => (at > 1480 ? node : undefined))
+      assert.includeMembers(nodes, ["n2", "n3", "n4", "n5", "n7"])
+    })
   )
 })

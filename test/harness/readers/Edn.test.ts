@@ -31,7 +31,7 @@ describe("the EDN reader", () => {
     ["[9007199254740993 -9223372036854775808 12N +7]", "[9007199254740993,-9223372036854775808,12,7]"],
     ["[1267650600228229401496703205393N 1.5 1.0 1.0E3 2.50M]", "[1267650600228229401496703205393,1.5,1.0,1000.0,2.5]"],
     ['{"__proto__" {:a 1}}', '{"__proto__":{"a":1}}']
-  ])("reads %s", (edn, json) => {
+  ])("the EDN reader reads %s", (edn, json) => {
     assert.strictEqual(toJson(edn), json)
   })
 
@@ -44,7 +44,7 @@ describe("the EDN reader", () => {
     ['#uuid "F81D4FAE-7DEC-11D0-A765-00A0C91E6BF6"', '#uuid "f81d4fae-7dec-11d0-a765-00a0c91e6bf6"'],
     ["[+5 +5N +0 +1.5 +5M +5.0 +1e3 +4/2 +9007199254740993]", "[5 5 0 1.5 5 5.0 1000.0 2 9007199254740993]"],
     ["#:a{:b 1 :c/d 2}", "{:a/b 1 :c/d 2}"]
-  ])("reads %s as it reads the equal %s", (a, b) => {
+  ])("the EDN reader reads %s as it reads the equal %s", (a, b) => {
     assert.deepStrictEqual(Result.getOrThrow(Edn.parse(a)), Result.getOrThrow(Edn.parse(b)))
   })
 
@@ -63,12 +63,12 @@ describe("the EDN reader", () => {
     "[#tag]",
     "[#_]",
     ""
-  ])("refuses %j", (edn) => {
+  ])("the EDN reader refuses %j", (edn) => {
     assert.isTrue(Result.isFailure(Edn.parse(edn)))
   })
 
   it.prop(
-    "reads nested strings and integers as they were printed",
+    "the EDN reader reads nested strings and integers as they were printed",
     { value: Schema.Record(Schema.String, Schema.Array(Schema.NullOr(Schema.Union([Schema.String, Schema.Int])))) },
     ({ value }) => {
       assert.strictEqual(JSON.stringify(Result.getOrThrow(Edn.parse(print(value)))), JSON.stringify(value))

@@ -44,7 +44,7 @@ describe("a Jepsen history", () => {
     })
   )
 
-  it.effect("a retired process's successor talks to the same node", () =>
+  it.effect("a Jepsen process that replaces a crashed one is assigned to the same node", () =>
     Effect.gen(function* () {
       const history = [0, 2, 3, 6].map((process) => ok(process, "generate", "nil", `${process}`)).join("")
       const { operations } = yield* read(history, { cluster: { nodes: ["a", "b"], concurrency: 3 } })

@@ -13,7 +13,7 @@ describe("exact numbers", () => {
     ["1e999", "2e999"],
     ["0", "1e-999"],
     ["9007199254740993", '"9007199254740993"']
-  ])("%s and %s differ", (a, b) => {
+  ])("%s and %s are parsed as different values", (a, b) => {
     assert.notStrictEqual(parseJson(a, byValue), parseJson(b, byValue))
   })
 

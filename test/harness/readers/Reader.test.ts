@@ -36,7 +36,7 @@ describe("the history reader", () => {
     { form: "UTF-16 without a byte order mark", contents: utf16(edn) },
     { form: "gzipped UTF-16", contents: gzipSync(utf16(`\uFEFF${edn}`)) },
     { form: "concatenated gzip files", contents: Buffer.concat(maps.map((map) => gzipSync(`\uFEFF${map}\n`))) }
-  ])("reads $form, wherever its chunks end", ({ contents }) =>
+  ])("a history is read from $form, however the input is split into chunks", ({ contents }) =>
     Effect.gen(function* () {
       for (const chunkBytes of [1, 7, 1e6]) {
         const { operations } = yield* read(contents, { chunkBytes })
@@ -68,7 +68,7 @@ describe("the history reader", () => {
       contents: JSON.stringify([...objects, { type: "done", process: 1 }]),
       facts: ["line 1", "operation 5", "type"]
     }
-  ])("locates $what", ({ contents, facts }) =>
+  ])("the error for a history with $what says where the mistake is", ({ contents, facts }) =>
     Effect.map(Effect.flip(read(contents, { chunkBytes: 64 })), (error) => assertMentions(error, ...facts))
   )
 
@@ -78,14 +78,14 @@ describe("the history reader", () => {
     { what: "messages.jsonl", contents: '{"id":0,"src":"c0","dest":"n0","type":"init"}' },
     { what: "a list of numbers", contents: "[1, 2]" },
     { what: "an image", contents: Uint8Array.of(0x89, 0x50, 0x4e, 0x47) }
-  ])("names the forms that it reads when given $what", ({ contents }) =>
+  ])("the error for $what, which is no history, lists the accepted formats", ({ contents }) =>
     Effect.map(Effect.flip(read(contents)), (error) => {
       assertMentions(error, "line 1", "folder", "operations.jsonl", "history.edn", "JSON", "gzipped")
       assert.notInclude(error, "\n")
     })
   )
 
-  it.effect("stops at the first error of an endless input", () =>
+  it.effect("the history reader stops at the first error of an endless input", () =>
     Effect.gen(function* () {
       const endless = Stream.forever(Stream.succeed(new TextEncoder().encode("y\n")))
       assert.strictEqual((yield* Effect.flip(Reader.read(endless))).at?.line, 1)

@@ -58,7 +58,7 @@ describe("a run that breaks the rules of its workload", () => {
     assert.notInclude(text, "crash")
   })
 
-  it("the page counts requests in one way, in its headline and in its figures", () => {
+  it("the HTML report gives the same number of requests in its headline and in its figures", () => {
     const sent = answered({ type: "send", key: "7", msg: 1 }, { type: "send_ok", offset: 0 })
     const polled = answered({ type: "poll", offsets: { 7: 0 } }, { type: "poll_ok", msgs: { 7: [[0, 1]] } }, { at: 50 })
     const html = page(Report.assess(Scenario.defaults, kafka(), happened<KafkaOperation>([sent, polled, crash])))

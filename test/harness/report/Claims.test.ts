@@ -85,7 +85,7 @@ it.each([true, false])("the HTML report mentions final requests only if the run 
   assert.strictEqual(pageOf(report).includes("final request"), final)
 })
 
-it("the headline of a run does not deny a broadcast whose value reached only some nodes", () => {
+it("the headline of a run does not claim that nothing was broadcast if a value reached only some nodes", () => {
   const reads = nodes.map((node) => read([], 20, { node, final: true }))
   const happened = history([broadcast(1, [10, 11], { ending: "info" }), ...reads], { nodes, transmissions: [request] })
   assertMentions(pageData(assess(happened, { ...defaults, allow_inconclusive: true }), "").headline, "every node")

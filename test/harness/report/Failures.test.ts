@@ -65,7 +65,7 @@ describe("a failed run", () => {
     assert.notMatch(failure, control)
   })
 
-  it("a log is cut to its end, and keeps the error above a long stack trace", () => {
+  it("a report shows only the end of a node's log, but keeps the error above a long stack trace", () => {
     const frames = Array.from({ length: 15 }, (_, index) => `    at frame${index}`)
     const log = [...Array.from({ length: 30 }, () => "early"), `${"x".repeat(4000)} the end`, "Error: boom", ...frames]
     const failures = [{ node: "n0", at: 30, text: "exited with code 1", hasRun: true }]
@@ -76,7 +76,7 @@ describe("a failed run", () => {
     }
   })
 
-  it("a user's checker with a sentence for every request has a short report, and its page opens on the first", () => {
+  it("if a custom checker lists 10,000 problems, the report stays short, and the page shows the first", () => {
     const problems = Array.from({ length: 10_000 }, (_, index) => `n0 doubled ${index} to 1`)
     const check = () => ({ valid: false, complete: true, problems, figures: {} })
     const report = Report.assess(Scenario.defaults, { name: "own", check }, new Script().history())

@@ -34,12 +34,12 @@ const slowSet = (add: { type: string }, field: string) =>
 
 const nodes = ["n0", "n1"]
 
-it("a set whose final reads time out has lost nothing", () => {
+it("no value of a set is reported as lost just because the final reads time out", () => {
   const add = { type: "add", element: 7 }
   assertOnlySlow(slowSet(add, "value").report(gSet, { nodes }))
 })
 
-it("a broadcast whose final reads time out has no missing value", () => {
+it("no broadcast value is reported as missing just because the final reads time out", () => {
   const add = { type: "broadcast", message: 7 }
   const history = slowSet(add, "messages").history({ nodes }) as History<Report.BroadcastOperation>
   assertOnlySlow(Report.assessBroadcast(Scenario.defaults, broadcast, history))
@@ -77,7 +77,7 @@ const log = () =>
     .ask("n0", poll(0), polled(0), [12, 13])
     .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: 1 }, [14, 15])
 
-it("a log whose final polls time out has no unseen message, except among Jepsen's anomalies", () => {
+it("if kafka's final polls time out, messages are listed as unseen only among Jepsen's anomalies", () => {
   const report = log().ask("n1", poll(0), undefined, [900, 5900]).report(kafka())
   assertOnlySlow(report)
   assertMentions(textOf(report), "n1", "5,000 ms")
@@ -87,13 +87,13 @@ it("a log whose final polls time out has no unseen message, except among Jepsen'
   )
 })
 
-it("a log whose final polls are answered, but too slowly to reach its end, has no unseen message", () => {
+it("no kafka message is reported as unseen if the final polls are too slow to reach the end of the log", () => {
   const report = log().ask("n1", poll(0), polled(0), [900, 4900]).report(kafka())
   assertOnlySlow(report)
   assertMentions(textOf(report), "4,000 ms", "1 message")
 })
 
-it("a message is unseen if one node says that it has no more, although another times out", () => {
+it("a kafka message is reported as unseen if one node's final poll is empty, even if another times out", () => {
   const script = log().ask("n1", poll(0), undefined, [900, 5900]).ask("n0", poll(1), polled(), [900, 901])
   assert.deepStrictEqual(script.report(kafka()).verdict.signature, ["unseen"])
 })

@@ -23,7 +23,7 @@ const operations = script
   .history()
   .operations.map((one) => (one.f === "crash" && one.ending !== "ok" ? { ...one, reason: left } : one))
 
-it("a client that leaves counts as a request only in Maelstrom's figures", () => {
+it("a client's crash operation counts as a request only in the figures that follow Maelstrom", () => {
   const report = script.report(checker, { operations })
   assert.include(report.verdict, { ops: 3, availability: 1 / 3 })
   assertMentions(account(report).join("\n"), "2 send", "50.0 %", "1 client")
@@ -34,12 +34,12 @@ it("a client that leaves counts as a request only in Maelstrom's figures", () =>
   assert.include(outcomeOf(report), { requestCount: 2, succeededCount: 1 })
 })
 
-it("a client that leaves is drawn if it is evidence for too low an availability", () => {
+it("a client's crash operation appears in the diagram if it is evidence for too low an availability", () => {
   const report = script.report(checker, { operations }, 1)
   assert.lengthOf(record(report, pageData(report, "").evidence).operations, 3)
 })
 
-it("a search does not say that a node gets a request from a client that leaves", () => {
+it("a search describes a crash operation as an act of the client, not as a request to its node", () => {
   const { failure } = outcomeOf(script.report(checker, { operations }, 1))
   const requests = [{ at: 14, node: "n0", request: { type: "crash" } }]
   assertMentions(failure && formatRun({ ...failure, script: { ...failure.script, requests } }).join(), "client", "n0")

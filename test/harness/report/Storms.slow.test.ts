@@ -25,11 +25,11 @@ const countReadings = (storm: (typeof storms)[number], size: number): number => 
 }
 
 describe("judging a storm", () => {
-  it.each(storms)("takes work that is linear in $name", (storm) => {
+  it.each(storms)("judging a history takes work that is linear in $name", (storm) => {
     assert.isBelow(countReadings(storm, 1000) / countReadings(storm, 250), 5)
   })
 
-  it("finds a forgotten value among more copies than a call can have arguments", () => {
+  it("a value lost to amnesia is found among 150,000 copies without overflowing the stack", () => {
     const [copies] = storms
     const fault = Fault.Amnesia({ nodes: ["n0", "n1", "n2"] })
     const history: History = { ...copies.make(150_000), faults: [{ fault, from: 800, to: 850 }] }

@@ -197,7 +197,7 @@ describe("the text report", () => {
     )
   })
 
-  it("the text report names flags of the command only with the option flags", () => {
+  it("the text report suggests command-line flags only if the option `flags` is set", () => {
     const defects = ["a", "b", "c", "d"].map((where) => ({
       node: "n0",
       at: 1,

@@ -109,15 +109,18 @@ describe("the judgement on a counter", () => {
     { value: 12, valid: true },
     { value: 14, valid: true },
     { value: 15, valid: false }
-  ])("a counter of 7 with 2 and 5 in doubt is valid: $valid if a read shows $value", ({ valid, value }) => {
-    const judgement = judge([added(7), inDoubt(2), inDoubt(5)], value, value)
-    assert.strictEqual(judgement.valid, valid)
-    assert.isTrue(judgement.complete)
-    if (valid) return
-    assertMentions(judgement.problems[0], "n0", String(value), "7", "2", "7, 9, 12 or 14")
-  })
+  ])(
+    "a counter of 7 with indeterminate additions of 2 and 5 has valid: $valid if a read shows $value",
+    ({ valid, value }) => {
+      const judgement = judge([added(7), inDoubt(2), inDoubt(5)], value, value)
+      assert.strictEqual(judgement.valid, valid)
+      assert.isTrue(judgement.complete)
+      if (valid) return
+      assertMentions(judgement.problems[0], "n0", String(value), "7", "2", "7, 9, 12 or 14")
+    }
+  )
 
-  it("a counter is valid but not complete if nodes differ in what is in doubt", () => {
+  it("a counter is valid but not complete if only some nodes have applied an indeterminate addition", () => {
     const { complete, problems, valid } = judge([added(7), inDoubt(2)], 7, 9)
     assert.deepStrictEqual([valid, complete], [true, false])
     assertEachMentions(problems, ["n1", "n0", "9", "7"])

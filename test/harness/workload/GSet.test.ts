@@ -54,7 +54,7 @@ describe("g-set", () => {
     })
   )
 
-  it.effect("the workload g-set leaves an addition in doubt that a node refuses", () =>
+  it.effect("the workload g-set treats an addition that a node refuses as indeterminate", () =>
     Effect.gen(function* () {
       const source = gSet.requests(yield* seeded("workload"))
       const context = { client: "c0", node: "n0", final: false, invoked: 0, completed: 1 }

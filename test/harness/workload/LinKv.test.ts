@@ -51,7 +51,7 @@ describe("the clients of lin-kv", () => {
     })
   )
 
-  it.effect("clients of lin-kv move to a new key once twenty have used one", () =>
+  it.effect("clients of lin-kv move to a new key once twenty clients have used the current key", () =>
     Effect.gen(function* () {
       const asked = yield* ask({ nodes: 2, clients: 4 }, 12, (slot, round) => `c${slot} ${round}`)
       assert.deepStrictEqual(

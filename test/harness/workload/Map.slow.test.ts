@@ -39,7 +39,7 @@ describe("the map workload", () => {
     })
   )
 
-  it.live("the final reads wait for a pull that takes minutes, because its pages are small", () =>
+  it.live("the final reads wait for a node that needs minutes to catch up in small pull responses", () =>
     Effect.gen(function* () {
       const faults = [{ from: 9000, to: 10_000, fault: Fault.Amnesia({ nodes: ["n1"] }) }]
       const scenario = { node_count: 2, publish: true, latency: 1000, rate: 200, faults }
@@ -55,16 +55,18 @@ describe("the map workload", () => {
   it.live.each([
     { restart: Fault.Crash, journal: "a map and no set", ready: true },
     { restart: Fault.Amnesia, journal: "nothing", ready: false }
-  ])("a node that replays $journal, and whose only peer dies before the first page, says ready: $ready", (given) =>
-    Effect.gen(function* () {
-      const faults = [
-        { from: 3000, to: 4000, fault: given.restart({ nodes: ["n1"] }) },
-        { from: 5000, to: 6000, fault: Fault.Die({ nodes: ["n0"] }) }
-      ]
-      const { history } = yield* run({ node_count: 2, publish: true, latency: 200, time_limit: 6000, faults })
-      const { reply } = history.operations.findLast(({ f }) => f === "gossip_status") ?? {}
-      assert.deepInclude<unknown>(reply, { nodes: ["n1"], ready: given.ready })
-    })
+  ])(
+    "a node that restarts with $journal on disk reports ready: $ready if its only peer dies before sending data",
+    (given) =>
+      Effect.gen(function* () {
+        const faults = [
+          { from: 3000, to: 4000, fault: given.restart({ nodes: ["n1"] }) },
+          { from: 5000, to: 6000, fault: Fault.Die({ nodes: ["n0"] }) }
+        ]
+        const { history } = yield* run({ node_count: 2, publish: true, latency: 200, time_limit: 6000, faults })
+        const { reply } = history.operations.findLast(({ f }) => f === "gossip_status") ?? {}
+        assert.deepInclude<unknown>(reply, { nodes: ["n1"], ready: given.ready })
+      })
   )
 
   testRandomRuns([3, 4])

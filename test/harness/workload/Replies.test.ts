@@ -58,14 +58,14 @@ describe.each(rows)("the reply to $request.type in $workload", (row) => {
   const type = `${row.request.type}_ok`
   const [typical] = row.accepted
 
-  it.effect("is accepted if Maelstrom accepts it", () =>
+  it.effect("a reply is accepted if Maelstrom accepts it", () =>
     assertAccepts(row, true, [
       ...row.accepted.map((fields) => body(type, fields)),
       ...acceptedExtras.map((extra) => body(type, typical, extra))
     ])
   )
 
-  it.effect("is refused if Maelstrom refuses it, or if it has an integer beyond 2^53 to compute with", () =>
+  it.effect("a reply is refused if Maelstrom refuses it, or if the checker needs an integer beyond 2^53 from it", () =>
     assertAccepts(row, false, [
       ...[...row.refused, ...(row.stricter ?? [])].map((fields) => body(type, fields)),
       ...refusedExtras.map((extra) => body(type, typical, extra)),
@@ -111,22 +111,24 @@ describe("the reply to init", () => {
 describe("errors", () => {
   const updates = rows.filter(({ request }) => !["topology", "read", "list_committed_offsets"].includes(request.type))
 
-  it.effect.each(updates)("only a definite error fails $request.type in $workload; none does if it is add", (row) =>
-    Effect.gen(function* () {
-      for (const code of [1, 10, 11, 12, 14, 20, 21, 22, 30]) {
-        // Maelstrom's clients of sets and counters do not catch errors.
-        const expected = row.request.type === "add" ? "info" : "fail"
-        assert.strictEqual(yield* endingOf(row, body("error", `"code":${code}`, '"more":1')), expected, `${code}`)
-      }
-      for (const fields of ["", ...["0", "13", "1000", "11.0", '"11"', "null"].map((code) => `"code":${code}`)]) {
-        assert.strictEqual(yield* endingOf(row, body("error", fields)), "info", fields)
-      }
-    })
+  it.effect.each(updates)(
+    "$request.type in $workload counts as failed only after a definite error, and an add never does",
+    (row) =>
+      Effect.gen(function* () {
+        for (const code of [1, 10, 11, 12, 14, 20, 21, 22, 30]) {
+          // Maelstrom's clients of sets and counters do not catch errors.
+          const expected = row.request.type === "add" ? "info" : "fail"
+          assert.strictEqual(yield* endingOf(row, body("error", `"code":${code}`, '"more":1')), expected, `${code}`)
+        }
+        for (const fields of ["", ...["0", "13", "1000", "11.0", '"11"', "null"].map((code) => `"code":${code}`)]) {
+          assert.strictEqual(yield* endingOf(row, body("error", fields)), "info", fields)
+        }
+      })
   )
 })
 
 describe("null for an empty list", () => {
-  it.effect("a set that is null while it is empty is valid and totally available", () =>
+  it.effect("a node that reads an empty set as null is valid and fully available", () =>
     Effect.gen(function* () {
       const stub: Stubs.Stub = ({ reply }) => {
         const values: Array<unknown> = []
@@ -203,12 +205,14 @@ describe("late replies", () => {
       history.silences?.length
     ])
 
-  it.effect("a late reply silences a node only where Maelstrom replaces the client", () =>
-    Effect.gen(function* () {
-      assert.deepStrictEqual(yield* silences(broadcast, "read", { messages: [] }), [true, 0])
-      assert.deepStrictEqual(yield* silences(kafka(), "list_committed_offsets", { offsets: {} }), [true, 0])
-      assert.deepStrictEqual(yield* silences(broadcast, "broadcast", {}), [true, 1])
-      assert.deepStrictEqual(yield* silences(gSet, "read", { value: [] }), [true, 1])
-    })
+  it.effect(
+    "a node is ignored after a late reply only if Maelstrom would have replaced the client that timed out",
+    () =>
+      Effect.gen(function* () {
+        assert.deepStrictEqual(yield* silences(broadcast, "read", { messages: [] }), [true, 0])
+        assert.deepStrictEqual(yield* silences(kafka(), "list_committed_offsets", { offsets: {} }), [true, 0])
+        assert.deepStrictEqual(yield* silences(broadcast, "broadcast", {}), [true, 1])
+        assert.deepStrictEqual(yield* silences(gSet, "read", { value: [] }), [true, 1])
+      })
   )
 })

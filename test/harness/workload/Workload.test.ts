@@ -139,16 +139,13 @@ describe("a reply that does not match its schema", () => {
 })
 
 describe("an attempt", () => {
-  it.each([11, 12, 22])(
-    "an addition to a set or a counter is in doubt after error %s, although an update has failed then",
-    (code) => {
-      const error = { type: "error", code, text: "no" }
-      const [attempt, update] = [Workload.attempt(Add, AddOk), Workload.update(Add, AddOk)].map((call) =>
-        call.ask({ type: "add", delta: 1 })?.conclude(context, error)
-      )
-      assert.deepStrictEqual([attempt?.ending, update?.ending], ["info", "fail"])
-    }
-  )
+  it.each([11, 12, 22])("error %s leaves a `Workload.attempt` indeterminate, but fails a `Workload.update`", (code) => {
+    const error = { type: "error", code, text: "no" }
+    const [attempt, update] = [Workload.attempt(Add, AddOk), Workload.update(Add, AddOk)].map((call) =>
+      call.ask({ type: "add", delta: 1 })?.conclude(context, error)
+    )
+    assert.deepStrictEqual([attempt?.ending, update?.ending], ["info", "fail"])
+  })
 })
 
 describe("make", () => {
@@ -267,7 +264,7 @@ describe("a session", () => {
     })
   )
 
-  it.effect("a session makes the same requests as arrivals, at the same times, if they do not depend on replies", () =>
+  it.effect("a session makes the same requests at the same times as `Workload.arrivals` if they ignore replies", () =>
     Effect.gen(function* () {
       const source = Workload.arrivals(workload, yield* seeded("workload"), 10)
       const random = yield* seeded("workload")

@@ -66,19 +66,21 @@ describe("membership on the simulated broker", () => {
     })
   )
 
-  it.effect("a node that says goodbye is gone at once, and one that is killed after its timeout", () =>
-    Effect.gen(function* () {
-      const faults = [
-        { from: 1000, to: 15_000, fault: Fault.Leave({ nodes: ["n1"] }) },
-        { from: 1000, to: 15_000, fault: Fault.Crash({ nodes: ["n2"] }) }
-      ]
-      const { viewOf } = yield* run({ faults })
-      const members = [1500, 3500, 7500, 16_000].map((at) => viewOf("n0", at)?.nodes)
-      assert.deepStrictEqual(members, [["n0", "n2"], ["n0", "n2"], ["n0"], all])
-    })
+  it.effect(
+    "peers drop a node at once if it shuts down gracefully, and after the failure timeout if it is killed",
+    () =>
+      Effect.gen(function* () {
+        const faults = [
+          { from: 1000, to: 15_000, fault: Fault.Leave({ nodes: ["n1"] }) },
+          { from: 1000, to: 15_000, fault: Fault.Crash({ nodes: ["n2"] }) }
+        ]
+        const { viewOf } = yield* run({ faults })
+        const members = [1500, 3500, 7500, 16_000].map((at) => viewOf("n0", at)?.nodes)
+        assert.deepStrictEqual(members, [["n0", "n2"], ["n0", "n2"], ["n0"], all])
+      })
   )
 
-  it.effect("the groups of a split broker lose each other, and keep their connections", () =>
+  it.effect("nodes on different sides of a split broker drop each other as members, but stay connected", () =>
     Effect.gen(function* () {
       const { countsAt, viewOf } = yield* run(during(1000, 12_000, Fault.Split({ groups: [["n0", "n1"], ["n2"]] })))
       assert.containSubset(viewOf("n2", 11_000), { link: { isConnected: true, connects: 1 } })
@@ -88,17 +90,19 @@ describe("membership on the simulated broker", () => {
     })
   )
 
-  it.effect("a node that starts alone in a split is told so, and in a partition has to wait", () =>
-    Effect.gen(function* () {
-      const isDiscovered = Effect.fnUntraced(function* (make: typeof Fault.Split | typeof Fault.Partition) {
-        const cut = { from: 0, to: 12_000, fault: make({ groups: [["n0", "n1"], ["n2"]] }) }
-        const { viewOf } = yield* run({
-          faults: [cut, { from: 500, to: 1000, fault: Fault.Amnesia({ nodes: ["n2"] }) }]
+  it.effect(
+    "a node that starts alone finishes peer discovery early if the broker is split, but not in a partition",
+    () =>
+      Effect.gen(function* () {
+        const isDiscovered = Effect.fnUntraced(function* (make: typeof Fault.Split | typeof Fault.Partition) {
+          const cut = { from: 0, to: 12_000, fault: make({ groups: [["n0", "n1"], ["n2"]] }) }
+          const { viewOf } = yield* run({
+            faults: [cut, { from: 500, to: 1000, fault: Fault.Amnesia({ nodes: ["n2"] }) }]
+          })
+          return viewOf("n2", 3000)?.link?.isDiscovered
         })
-        return viewOf("n2", 3000)?.link?.isDiscovered
+        assert.deepStrictEqual([yield* isDiscovered(Fault.Split), yield* isDiscovered(Fault.Partition)], [true, false])
       })
-      assert.deepStrictEqual([yield* isDiscovered(Fault.Split), yield* isDiscovered(Fault.Partition)], [true, false])
-    })
   )
 })
 
@@ -142,7 +146,7 @@ describe("messages on the simulated broker", () => {
     })
   )
 
-  it.effect("a flapping link breaks whenever a connection has carried its bytes", () =>
+  it.effect("a flapping link breaks each time that a connection has carried the configured number of bytes", () =>
     Effect.gen(function* () {
       const flap = Fault.Flap({ nodes: ["n1"], bytes: 3500, down: 1000 })
       const counts = (yield* run(during(0, 9000, flap), 1000)).countsAt("n1", 1, 9000)
@@ -195,7 +199,7 @@ describe("messages on the simulated broker", () => {
   )
 
   it.effect.each(["hang", "split", "disconnect", "flap", "low-payload"] as const)(
-    "%s is refused without a broker",
+    "the fault %s is refused without a broker",
     (kind) =>
       Effect.gen(function* () {
         const { message } = yield* Effect.flip(run({ publish: false, nemesis: [kind] }))

@@ -127,7 +127,7 @@ describe("Clients", () => {
     ])
   })
 
-  it("a client that timed out is replaced under a new name, and a late reply silences the node", () => {
+  it("a client that timed out is replaced under a new name, and a node that replies to the old name is ignored", () => {
     const { clients, network, requests, run } = make(({ body: { msg_id } }, send) =>
       send({ type: "read_ok", messages: [], in_reply_to: msg_id }, requests.length === 1 ? 5500 : 400)
     )

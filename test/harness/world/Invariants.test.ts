@@ -74,7 +74,7 @@ describe("the invariants of a step", () => {
   it.each([
     { nextId: 5, why: "does not advance although a message was sent" },
     { nextId: 7, why: "skips one" }
-  ])("is a violation if the next id $why", ({ nextId }) => {
+  ])("a violation is reported if the next message id $why", ({ nextId }) => {
     assert.deepStrictEqual(violations([hello(5)], { nextId }), [`the node goes on with msg_id ${nextId} instead of 6`])
   })
 

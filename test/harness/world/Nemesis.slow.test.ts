@@ -16,7 +16,7 @@ import { assertMutual, cutOf, heard, rings } from "./Cuts.ts"
 
 describe("partitions", () => {
   it.effect.each(Array.from({ length: 22 }, (_, index) => index + 4))(
-    "in a ring of %i, every node hears a majority, links are symmetric, and all degrees are about equal",
+    "in a majorities ring of %i, every node hears a majority, links are symmetric, and degrees are about equal",
     (size) =>
       Effect.gen(function* () {
         const nodes = Scenario.nodeIds(size)

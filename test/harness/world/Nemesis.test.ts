@@ -27,7 +27,7 @@ describe("partitions", () => {
     ])
   })
 
-  it("deaf nodes hear each other but none of the others, which hear all nodes", () => {
+  it("in a one-way partition, one group receives only its own messages, and the other group receives all", () => {
     const cut = cutOf(Fault.OneWay({ deaf: ["a", "b"], others: ["c"] }))
     assert.deepStrictEqual(heard(cut, ["a", "b", "c"]), [
       ["a", "b"],
@@ -36,7 +36,7 @@ describe("partitions", () => {
     ])
   })
 
-  it.effect("a ring of five is a cycle in which every node hears its two neighbours", () =>
+  it.effect("a majorities ring of five is a cycle in which every node hears its two neighbours", () =>
     Effect.gen(function* () {
       for (const graph of yield* rings(5)) {
         const cycle = graph.map(([node]) => node)
@@ -48,7 +48,7 @@ describe("partitions", () => {
     })
   )
 
-  it.effect("in a ring of three, every node hears one other, and no link is symmetric", () =>
+  it.effect("in a majorities ring of three, every node hears one other, and no link is symmetric", () =>
     Effect.gen(function* () {
       const nodes = Scenario.nodeIds(3)
       for (const graph of yield* rings(3)) {
@@ -191,7 +191,7 @@ describe("the nemesis", () => {
     Math.max(...periods.map(({ from, to }) => Math.round(to - from)))
 
   it.effect.each(["partition", "one-way", "loss", "duplicate", "reorder", "clock"] as const)(
-    "the fault %s starts with the workload, and once lasts at least half a mean interval",
+    "the fault %s starts with the workload, and its longest period is at least half the mean interval",
     (kind) =>
       Effect.gen(function* () {
         for (const seed of seeds) {
@@ -202,18 +202,20 @@ describe("the nemesis", () => {
       })
   )
 
-  it.effect.each(outages)("the fault %s first has clients at work before and after it, whatever the interval", (kind) =>
-    Effect.gen(function* () {
-      for (const seed of seeds) {
-        for (const meanMs of [until / 10, until, 100 * until]) {
-          const { periods } = yield* scheduled(kind, meanMs, seed)
-          const { from, to } = periods[0] ?? assert.fail("no fault")
-          assert.isAtLeast(from, until / 40)
-          assert.isAtLeast(longestMs(periods), Math.min(meanMs / 2, until / 4))
-          assert.isAtMost(to, until / 2)
+  it.effect.each(outages)(
+    "the first %s fault leaves time for requests before and after it, whatever the interval",
+    (kind) =>
+      Effect.gen(function* () {
+        for (const seed of seeds) {
+          for (const meanMs of [until / 10, until, 100 * until]) {
+            const { periods } = yield* scheduled(kind, meanMs, seed)
+            const { from, to } = periods[0] ?? assert.fail("no fault")
+            assert.isAtLeast(from, until / 40)
+            assert.isAtLeast(longestMs(periods), Math.min(meanMs / 2, until / 4))
+            assert.isAtMost(to, until / 2)
+          }
         }
-      }
-    })
+      })
   )
 
   it.effect("the fault clock targets up to half of the nodes at a time, and eventually each of them", () =>

@@ -34,12 +34,14 @@ describe("scatter", () => {
     })
   )
 
-  it.effect("17 guests of a meeting are as late as under Maelstrom: 10 ms in the median, the last one 15 ms", () =>
-    Effect.gen(function* () {
-      const lateness = yield* bursts(17, 1000)
-      assert.approximately(quantiles(lateness.flat())?.["0.5"] ?? 0, 10, 3)
-      assert.approximately(quantiles(lateness.map((each) => Math.max(...each)))?.["0.5"] ?? 0, 15, 1)
-    })
+  it.effect(
+    "17 simultaneous messages are delayed as under Maelstrom: by 10 ms in the median, and the last by 15 ms",
+    () =>
+      Effect.gen(function* () {
+        const lateness = yield* bursts(17, 1000)
+        assert.approximately(quantiles(lateness.flat())?.["0.5"] ?? 0, 10, 3)
+        assert.approximately(quantiles(lateness.map((each) => Math.max(...each)))?.["0.5"] ?? 0, 15, 1)
+      })
   )
 
   it.effect("the delay is capped at 45 mean time slices, however many messages are sent", () =>
@@ -56,13 +58,15 @@ describe("scatter", () => {
   it.live.each([
     { network: "ideal", changes: false },
     { network: "maelstrom", changes: true }
-  ] as const)("scatter changes a run on the $network network: $changes", ({ changes, network }) =>
-    Effect.gen(function* () {
-      const scenario = { ...Scenario.defaults, network, latency: 10, time_limit: 2000 }
-      const parts = Gossip.layer
-      const { transmissions } = yield* Simulation.run({ scenario, parts })
-      const { transmissions: without } = yield* Simulation.run({ scenario: { ...scenario, scatter: 0 }, parts })
-      assert.strictEqual(JSON.stringify(transmissions) !== JSON.stringify(without), changes)
-    })
+  ] as const)(
+    "whether scatter, the jitter in sending, changes a run on the $network network: $changes",
+    ({ changes, network }) =>
+      Effect.gen(function* () {
+        const scenario = { ...Scenario.defaults, network, latency: 10, time_limit: 2000 }
+        const parts = Gossip.layer
+        const { transmissions } = yield* Simulation.run({ scenario, parts })
+        const { transmissions: without } = yield* Simulation.run({ scenario: { ...scenario, scatter: 0 }, parts })
+        assert.strictEqual(JSON.stringify(transmissions) !== JSON.stringify(without), changes)
+      })
   )
 })

@@ -13,11 +13,11 @@ const take = (pick: SlotPicker.SlotPicker, length: number, isIdle: (slot: number
   Array.from({ length }, () => pick(isIdle))
 
 describe("Jepsen's scheduling, with seed 1", () => {
-  it.effect("the first slot also gets the turn of the nemesis", () =>
+  it.effect("client slots are picked round robin, and the first also gets the nemesis's turn, as in Jepsen", () =>
     Effect.map(jepsen(5, 5), (pick) => assert.strictEqual(take(pick, 12).join(""), "012340012340"))
   )
 
-  it.effect("the turn of a busy slot goes to the next one, which also keeps its own", () =>
+  it.effect("a busy client slot's turn goes to the next slot, which also keeps its own turn", () =>
     Effect.map(jepsen(5, 5), (pick) =>
       assert.deepStrictEqual(
         take(pick, 4, (slot) => slot !== 1),
@@ -26,7 +26,7 @@ describe("Jepsen's scheduling, with seed 1", () => {
     )
   )
 
-  it.effect("the first slot in each of two pools of three gets five of the pool's seven turns", () =>
+  it.effect("with two pools of three client slots, the first slot of each pool gets five of every seven requests", () =>
     Effect.map(jepsen(6, 3), (pick) => {
       const taken = take(pick, 14_000)
       const thousands = [0, 1, 2, 3, 4, 5].map((slot) => Math.round(taken.filter((one) => one === slot).length / 1000))
@@ -34,7 +34,7 @@ describe("Jepsen's scheduling, with seed 1", () => {
     })
   )
 
-  it.effect("the only idle slot is found in any pool, and none beyond the last", () =>
+  it.effect("the only idle client slot is picked in any pool, and a slot beyond the last is never picked", () =>
     Effect.map(jepsen(7, 3), (pick) => {
       assert.deepStrictEqual([...new Set(take(pick, 50, (slot) => slot === 6))], [6])
       assert.isUndefined(pick((slot) => slot > 6))

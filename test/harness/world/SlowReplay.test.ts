@@ -8,7 +8,7 @@ import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 it.each([
   { hasBroker: true, expected: ["crash", "restart with its disk", "heal"] },
   { hasBroker: false, expected: ["crash", "heal", "restart with its disk"] }
-])("a slow replay (broker: $hasBroker) is $expected", ({ expected, hasBroker }) => {
+])("a slow journal replay is simulated as the steps $expected (broker: $hasBroker)", ({ expected, hasBroker }) => {
   const [conditions, time] = [Injector.healthy(), new VirtualTime()]
   const events: Array<string> = []
   const unused = { pause: constVoid, resume: constVoid, leave: constVoid, rollBack: constVoid, setClock: constVoid }

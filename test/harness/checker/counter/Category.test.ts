@@ -44,9 +44,12 @@ it.each([
   { deltas: [1, 2], sums: [-1], category: "safety" },
   { deltas: [3, -2], sums: [3], category: "convergence" },
   { deltas: [1, 2, 3], sums: [0, 1, 2, 3, 7], category: "safety" }
-])("after the additions $deltas, the final reads $sums are a matter of $category", ({ category, deltas, sums }) => {
-  assert.strictEqual(check(historyOf(deltas, sums)).findings?.[0]?.category, category)
-})
+])(
+  "after the additions $deltas, the final reads $sums are classed as a $category failure",
+  ({ category, deltas, sums }) => {
+    assert.strictEqual(check(historyOf(deltas, sums)).findings?.[0]?.category, category)
+  }
+)
 
 it("two final reads of a counter that differ at one node are not described as two nodes, or as its only read", () => {
   const { problems } = check(historyOf([1, 2], [3, 2]))

@@ -14,7 +14,7 @@ describe("the linearizability checker", () => {
     assert.sameDeepMembers(keys, [...(judged.keys ?? [])])
   })
 
-  it("a counterexample has both of two equal cas operations if either alone is linearizable", () => {
+  it("a counterexample includes two equal cas operations if only both together break linearizability", () => {
     const write = (value: number) => answered({ type: "write", key: 0, value }, { type: "write_ok" })
     const cas = answered({ type: "cas", key: 0, from: 0, to: 1 }, { type: "cas_ok" })
     const operations: ReadonlyArray<LinKvOperation> = [

@@ -15,26 +15,26 @@ const n2 = { nodes: ["n2"] }
 const paused = sick(Fault.Pause(n2))
 
 const cases: ReadonlyArray<readonly [string, boolean, ReadonlyArray<ReadinessChange>, History["faults"]]> = [
-  ["the healthy nodes must not all wait for one that is paused", false, waiting, paused],
-  ["the healthy nodes must not all wait for one that is dead", false, waiting, sick(Fault.Die(n2))],
+  ["it is an outage if all healthy nodes are unready while another node is paused", false, waiting, paused],
+  ["it is an outage if all healthy nodes are unready while another node is dead", false, waiting, sick(Fault.Die(n2))],
+  ["it is an outage if the only ready node is a slow one", false, waiting, sick(Fault.Slow({ ...n2, each: 500 }))],
   [
-    "the healthy nodes must not all leave service to a slow one that is only ready",
-    false,
-    waiting,
-    sick(Fault.Slow({ ...n2, each: 500 }))
-  ],
-  [
-    "the healthy nodes must not all leave service to a full one",
+    "it is an outage if the only ready node is at its memory limit",
     false,
     waiting,
     sick(Fault.LowMemory({ ...n2, bytes: 1 }))
   ],
   ["the healthy nodes may all be unready for 10 s", true, [...waiting, ready("n1", 11_000)], paused],
   ["the healthy nodes must not all be unready for 12 s", false, [...waiting, ready("n1", 13_000)], paused],
-  ["one healthy node that is ready is enough", true, waiting, []],
-  ["nodes that have never been ready may wait", true, [unready("n0", 0), unready("n1", 0), ready("n2", 0)], paused],
+  ["there is no outage while one healthy node is ready", true, waiting, []],
   [
-    "nodes that have not been ready since their restart may wait",
+    "it is no outage if the unready nodes have never been ready",
+    true,
+    [unready("n0", 0), unready("n1", 0), ready("n2", 0)],
+    paused
+  ],
+  [
+    "it is no outage if the unready nodes have not been ready since their restart",
     true,
     waiting,
     [...paused, during(800, 900, Fault.Crash({ nodes: ["n0", "n1"] }))]
@@ -47,7 +47,7 @@ const cases: ReadonlyArray<readonly [string, boolean, ReadonlyArray<ReadinessCha
     [...paused, ...sick(Fault.Split({ groups: [["n0"], ["n1", "n2"]] }))]
   ],
   [
-    "nodes that are all full must not all be unready",
+    "it is an outage if no node is ready, even if all are at their memory limit",
     false,
     [...waiting, unready("n2", 1000)],
     sick(Fault.LowMemory({ nodes, bytes: 1 }))

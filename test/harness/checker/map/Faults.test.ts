@@ -41,13 +41,13 @@ describe("keys that go missing", () => {
     ["a key that was only overwritten must not be absent", vanished, [...shown, next, get("n1", 900, [])]],
     ["a list must not lack a key that was only overwritten", vanished, [...shown, next, list("n1", 900, [])]],
     [
-      "a list may name a key instead of showing its value",
+      "a list may report a key as too large instead of showing its value",
       [],
       [...shown, next, withFields(list("n1", 900, []), { too_large: ["k"] })]
     ],
     ["a key may be absent at a node that has never shown it", [], [old, next, get("n1", 900, [])]],
     [
-      "a key may be absent at a process that has never shown it",
+      "a key may be absent at a node that has not shown it since its restart",
       [],
       [...shown, next, get("n1", 900, [])],
       { faults: [during(400, 500, Fault.Crash(n1))] }
@@ -70,12 +70,12 @@ describe("keys that go missing", () => {
       { faults: [during(400, 500, Fault.Amnesia(n0))] }
     ],
     [
-      "a removal that can have seen neither put does not explain a key that is not even held",
+      "a removal does not explain a vanished key if its node cannot have received any put of that key",
       vanished,
       [...shown, next, remove("n2", 400), get("n1", 900, [])]
     ],
     [
-      "without the messages of a run, any earlier removal explains an absence",
+      "if a history has no messages, any earlier removal explains why a key is absent",
       [],
       [...shown, next, remove("n2", 400), get("n1", 900, [])],
       { options: { hasMessages: false } }
@@ -91,7 +91,11 @@ describe("keys that are hidden", () => {
 
   checkCases([
     ["an expiry must not hide a concurrent put", hidden, [lasting, brief, hiddenAt(900)]],
-    ["a list must not lack a put whose rival has expired", ["vanished-key"], [lasting, brief, list("n0", 900, [])]],
+    [
+      "a list must not lack a put because a concurrent put has expired",
+      ["vanished-key"],
+      [lasting, brief, list("n0", 900, [])]
+    ],
     ["a node may hide a put that has expired", [], [brief, get("n1", 900, [], [brief])]],
     [
       "a removal may hide a concurrent put for 10 s",
@@ -99,16 +103,20 @@ describe("keys that are hidden", () => {
       [lasting, remove("n1", 300), hiddenAt(5000), hiddenAt(14_900)]
     ],
     [
-      "a removal must not hide a put for longer",
+      "a removal must not hide a concurrent put for more than 10 s",
       hidden,
       [lasting, remove("n1", 300), hiddenAt(5000), hiddenAt(15_500)]
     ],
     [
-      "a further removal may hide a put again",
+      "a second removal may hide a concurrent put for another 10 s",
       [],
       [lasting, remove("n1", 300), remove("n2", 300), hiddenAt(5000), hiddenAt(15_500)]
     ],
-    ["the mask of a node's own removal begins with it", hidden, [remove("n0", 50), lasting, hiddenAt(10_500)]]
+    [
+      "at the node that made a removal, the 10 s in which it may hide a put count from that removal",
+      hidden,
+      [remove("n0", 50), lasting, hiddenAt(10_500)]
+    ]
   ])
 })
 
@@ -118,13 +126,13 @@ describe("watchers", () => {
 
   checkCases([
     [
-      "a watcher must not be told that an overwritten key went",
+      "a watcher must not be told that a key was removed if it was only overwritten",
       vanished,
       [old, next, watch("n1", 900, ["a", "b"], old, "remove", next)]
     ],
     ["a watcher may be told of a removal", [], [old, remove("n0", 200), watch("n1", 900, ["a", "b"], old, "remove")]],
     [
-      "a watcher may be told of an expiry, but not for a later put that lasts",
+      "a watcher must not be told that a put without a TTL has expired, even if an earlier put had a TTL",
       vanished,
       [
         put("n0", 50, 3, { ttl_ms: 10 }),
@@ -165,19 +173,24 @@ describe("announcements when the broker is in trouble", () => {
   const reconnected = onBroker(during(500, 5000, Fault.Disconnect(n1)))
 
   checkCases([
-    ["an announcement must outlast a broker that hangs", vanished, dropped, trouble(Fault.Hang(all))],
-    ["an announcement must outlast a broker that dies", vanished, dropped, trouble(Fault.Disconnect(all))],
-    ["an announcement must outlast the reader's link", vanished, dropped, trouble(Fault.Disconnect(n1))],
-    ["an announcement may end with its owner's link", [], dropped, trouble(Fault.Disconnect(n0))],
-    ["an announcement may end in a split", [], dropped, trouble(Fault.Split(isolateN1))],
+    ["an announcement must not vanish while the broker hangs", vanished, dropped, trouble(Fault.Hang(all))],
+    ["an announcement must not vanish while the broker is down", vanished, dropped, trouble(Fault.Disconnect(all))],
     [
-      "a watcher must not be told that an announcement went while the broker hung",
+      "an announcement must not vanish at a node that loses its own connection",
+      vanished,
+      dropped,
+      trouble(Fault.Disconnect(n1))
+    ],
+    ["an announcement may vanish if its owner loses its connection", [], dropped, trouble(Fault.Disconnect(n0))],
+    ["an announcement may vanish while the broker is split", [], dropped, trouble(Fault.Split(isolateN1))],
+    [
+      "a watcher must not be told that an announcement was removed while the broker hung",
       vanished,
       [web, watch("n1", 1500, ["a", "b"], web), stale(watch("n1", 9000, ["b", "c"], "remove"))],
       trouble(Fault.Hang(all))
     ],
     [
-      "a node that cannot listen may keep the announcement of a dead process",
+      "a node whose broker hangs may keep the announcement of a dead process",
       [],
       [web, stale(get("n1", 15_000, [web]))],
       onBroker(during(2000, 20_000, Fault.Hang(all)), during(3000, 20_000, Fault.Crash(n0)))
@@ -189,7 +202,7 @@ describe("announcements when the broker is in trouble", () => {
       reconnected
     ],
     [
-      "an announcement may be missing while the views heal",
+      "an announcement may be missing while the membership lists converge after a split",
       [],
       [web, get("n1", 16_000, [])],
       onBroker(during(0, 9000, Fault.Split(isolateN1)))
@@ -201,18 +214,23 @@ describe("announcements when the broker is in trouble", () => {
       onBroker(during(0, 9000, Fault.Split(isolateN1)))
     ],
     [
-      "an announcement may come late by the jitter, also if no other message shows that",
+      "an announcement may be late by a reorder fault's jitter, even if no recorded message was that late",
       [],
       [announce("n0", 20_000, 1), get("n1", 20_500, [])],
       onBroker(during(19_000, 21_000, Fault.Reorder({ jitter: 800 })))
     ],
     [
-      "under loss, the announcement of a node that shuts down may last through its drain and a timeout",
+      "under loss, an announcement may stay until its owner has shut down and the failure timeout has passed",
       [],
       [web, stale(get("n1", 13_000, [web]))],
       drainingUntil(8000)
     ],
-    ["it must not last longer", ["ghost"], [web, stale(get("n1", 13_000, [web]))], drainingUntil(5000)],
+    [
+      "under loss, an announcement must be gone once its owner has shut down and the timeout has passed",
+      ["ghost"],
+      [web, stale(get("n1", 13_000, [web]))],
+      drainingUntil(5000)
+    ],
     ["a node that is catching up may lack an announcement", [], [web, stale(get("n1", 5300, []))], reconnected]
   ])
 })
@@ -224,35 +242,50 @@ describe("the field current", () => {
 
   checkCases([
     [
-      "a node without a connection is not current",
+      "a node without a connection must not report that it is current",
       claim,
       [get("n1", 2500, [])],
       onBroker(from2s(Fault.Disconnect(n1)))
     ],
     [
-      "a node may not have noticed yet that its broker hangs",
+      "a node may still report that it is current shortly after its broker begins to hang",
       [],
       [get("n1", 6500, [])],
       onBroker(from2s(Fault.Hang(all)))
     ],
     [
-      "a node whose broker has hung for long is not current",
+      "a node whose broker has hung for long must not report that it is current",
       claim,
       [list("n1", 8500, [])],
       onBroker(from2s(Fault.Hang(all)))
     ],
-    ["a node may not have noticed yet that it is alone", [], [get("n1", 7000, [])], split],
-    ["a node that has lost all its peers is not current", claim, [watch("n1", 8500, ["a", "a"])], split],
-    ["a node that has lost all its peers may answer if it says so", [], [stale(get("n1", 8500, []))], split],
+    [
+      "a node may still report that it is current shortly after it is cut off from all peers",
+      [],
+      [get("n1", 7000, [])],
+      split
+    ],
+    [
+      "a node that has lost all its peers must not report that it is current",
+      claim,
+      [watch("n1", 8500, ["a", "a"])],
+      split
+    ],
+    [
+      "a node that has lost all its peers may answer reads with current: false",
+      [],
+      [stale(get("n1", 8500, []))],
+      split
+    ],
     ["a node that still has a peer may be current", [], [get("n0", 8500, [])], split],
     [
-      "the last survivor is not current",
+      "a node whose peers are all crashed or paused must not report that it is current",
       claim,
       [get("n1", 12_000, [])],
       onBroker(from2s(Fault.Crash(n0)), during(5000, 20_000, Fault.Pause({ nodes: ["n2"] })))
     ],
     [
-      "a node whose peers have said goodbye may be current",
+      "a node whose peers have all shut down gracefully may report that it is current",
       [],
       [get("n1", 12_000, [])],
       onBroker(from2s(Fault.Leave({ nodes: ["n0", "n2"] })))

@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import { anomalies, get, gossip, nodes, put } from "./Histories.ts"
 
-it("the checker takes 60,000 operations on one key", () => {
+it("the map checker finds a lost put among 60,000 operations on one key", () => {
   const rounds = Array.from({ length: 30_000 }, (_, index) => {
     const [node = "", next = ""] = [nodes[index % 3], nodes[(index + 1) % 3]]
     const written = put(node, 10 * index, index)

@@ -40,8 +40,12 @@ describe("puts that vanish", () => {
   const lost = ["lost-put"]
 
   checkCases([
-    ["a put that vanishes by itself is lost", lost, vanished],
-    ["a put that a node holds but masks is not lost", [], [first, elsewhere, get("n0", 900, [], [first])]],
+    ["a put that vanishes without a removal or an overwrite is reported as lost", lost, vanished],
+    [
+      "a put is not lost if its node still stores it, but hides it after a concurrent removal",
+      [],
+      [first, elsewhere, get("n0", 900, [], [first])]
+    ],
     ["a put need not have reached another node", [], [first, get("n1", 900, [])]],
     [
       "a put that another node has shown and dropped is lost",
@@ -59,19 +63,19 @@ describe("puts that vanish", () => {
       { messages: [gossip("n0", "n2", 200), gossip("n2", "n1", 200)] }
     ],
     [
-      "messages in the wrong order cannot have carried a put to a removal",
+      "a put is lost if the messages that could have carried it to a removing node were sent in the wrong order",
       lost,
       [...vanished, elsewhere],
       { messages: [gossip("n2", "n1", 200), gossip("n0", "n2", 300)] }
     ],
     [
-      "a put is lost if a concurrent one beyond a partition has destroyed it",
+      "a put is lost if it is replaced by a concurrent put from the other side of a partition",
       lost,
       [first, put("n1", 500, 2), get("n0", 900, [put("n1", 500, 2)])],
       { messages: [gossip("n0", "n1", 50), gossip("n0", "n1", 200, true), gossip("n0", "n1", 600)] }
     ],
     [
-      "a removal that names a version explains why it is gone, without any message",
+      "a removal that names a put's version explains why the put is gone, even if no message carried it",
       [],
       [...vanished, remove("n1", 500, { replaces: [versionOf(first)] })]
     ],
@@ -87,14 +91,14 @@ describe("puts that vanish", () => {
       [put("n1", 100, 1), inDoubt, get("n1", 2900, [])],
       { messages: [request(inDoubt, 50), gossip("n1", "n0", 1500)] }
     ],
-    ["a put that timed out need never show", [], [ending(first, "info"), get("n0", 2000, [])]],
+    ["a put that timed out need never become visible", [], [ending(first, "info"), get("n0", 2000, [])]],
     [
-      "a put that timed out must stay once it has shown",
+      "a put that timed out must not vanish once a read has shown it",
       lost,
       [ending(first, "info"), get("n0", 2000, [first]), get("n0", 2100, [])]
     ],
     ["a crash does not excuse a lost put", lost, vanished, { faults: [during(300, 400, Fault.Crash(n0))] }],
-    ["leaving does not excuse a lost put", lost, vanished, { faults: [during(300, 400, Fault.Leave(n0))] }],
+    ["a graceful shutdown does not excuse a lost put", lost, vanished, { faults: [during(300, 400, Fault.Leave(n0))] }],
     ["amnesia excuses a lost put", [], vanished, { faults: [during(300, 400, Fault.Amnesia(n0))] }],
     ["a new node need not have a put", [], vanished, { faults: [during(50, 400, Fault.Join(n0))] }],
     [
@@ -137,9 +141,13 @@ describe("puts that return", () => {
 
   checkCases([
     ["a put that shows again at the node that has removed it is resurrected", back, returned],
-    ["a list shows a resurrection too", back, [first, remove("n0", 200), list("n0", 900, [first])]],
     [
-      "a put that stays as a conflict of its replacement is resurrected",
+      "a removed put that appears again in a list is reported as resurrected",
+      back,
+      [first, remove("n0", 200), list("n0", 900, [first])]
+    ],
+    [
+      "an overwritten put that is shown as a conflict of the new value is reported as resurrected",
       back,
       [first, put("n0", 200, 2), get("n0", 900, [put("n0", 200, 2), first])]
     ],
@@ -185,36 +193,57 @@ describe("times to live", () => {
   const crash = { faults: [during(2000, 4000, Fault.Crash(n0))] }
 
   checkCases([
-    ["a put may be gone when its time is over", [], [brief, get("n0", 3000, [[brief, 3000]]), get("n0", 6000, [])]],
-    ["a put that is gone before its time is over has expired early", early, [brief, get("n0", 5900, [])]],
-    ["a countdown that is ahead will expire early", early, [brief, get("n1", 3000, [[brief, 2900]])]],
+    ["a put may be gone once its TTL has passed", [], [brief, get("n0", 3000, [[brief, 3000]]), get("n0", 6000, [])]],
     [
-      "a put without a time to live has no countdown",
+      "a put that is gone before its TTL has passed is reported as an early expiry",
+      early,
+      [brief, get("n0", 5900, [])]
+    ],
+    [
+      "a remaining TTL that is too short is reported as an early expiry",
+      early,
+      [brief, get("n1", 3000, [[brief, 2900]])]
+    ],
+    [
+      "a remaining TTL on a put that was made without a TTL is reported as an early expiry",
       early,
       [put("n0", 0, 1), get("n0", 10, [[put("n0", 0, 1), 9000]])]
     ],
-    ["a countdown may be behind when it first shows at a node", [], [brief, get("n1", 7000, [[brief, 2000]])]],
     [
-      "a countdown that falls behind at a running node expires late",
+      "a put's remaining TTL may be too long when another node first shows it",
+      [],
+      [brief, get("n1", 7000, [[brief, 2000]])]
+    ],
+    [
+      "a TTL that runs down too slowly at a running node is reported as a late expiry",
       late,
       [brief, get("n1", 2000, [[brief, 4000]]), get("n1", 3000, [[brief, 3500]])]
     ],
-    ["a put that shows without a countdown after its time expires late", late, [brief, get("n0", 6100, [brief])]],
     [
-      "a restart puts a countdown off by the downtime and a checkpoint",
+      "a put that is shown without a TTL after it should have expired is reported as a late expiry",
+      late,
+      [brief, get("n0", 6100, [brief])]
+    ],
+    [
+      "a restart may delay an expiry by the downtime plus one checkpoint interval",
       [],
       [brief, get("n0", 5000, [[brief, 4000]])],
       crash
     ],
-    ["a restart that renews a countdown expires late", late, [brief, get("n0", 5000, [[brief, 4900]])], crash],
     [
-      "a crash in a pause puts a countdown off by the pause too",
+      "a TTL that starts over at a restart is reported as a late expiry",
+      late,
+      [brief, get("n0", 5000, [[brief, 4900]])],
+      crash
+    ],
+    [
+      "if a node crashes while paused, the pause may delay an expiry too",
       [],
       [brief, get("n0", 5000, [[brief, 4900]])],
       { faults: [during(3000, 4000, Fault.Crash(n0)), during(1100, 3500, Fault.Pause(n0))] }
     ],
     [
-      "a backup takes a countdown back to its time",
+      "restoring a backup may reset a remaining TTL to what it was at the time of the backup",
       [],
       [brief, get("n0", 9000, [[brief, 4000]])],
       { faults: [during(8000, 8500, Fault.Restore({ ...n0, age: 6500 }))] }
@@ -228,20 +257,28 @@ describe("masks", () => {
 
   checkCases([
     [
-      "a node that uncovers a replaced put right after a removal has gone back",
+      "showing an overwritten put again right after a removal is reported as went-back",
       ["went-back"],
       [...written, get("n1", 500, [old])]
     ],
-    ["a node may hold a replaced put if it masks it", [], [...written, get("n1", 500, [], [old])]],
-    ["a node may show a replaced put once its mask is over", [], [...written, get("n1", 3400, [old])]],
     [
-      "a restarted node has no masks",
+      "a node may store an overwritten put as long as it hides it from reads",
+      [],
+      [...written, get("n1", 500, [], [old])]
+    ],
+    [
+      "a node may show an overwritten put once the period in which a removal hides it is over",
+      [],
+      [...written, get("n1", 3400, [old])]
+    ],
+    [
+      "a restarted node need not go on hiding an overwritten put after a removal",
       [],
       [...written, get("n1", 500, [old])],
       { faults: [during(400, 450, Fault.Crash(n1))] }
     ],
     [
-      "a node may uncover a concurrent put",
+      "a node may show a concurrent put as soon as the winning put is removed",
       [],
       [put("n2", 100, 1), latest, remove("n0", 400), get("n1", 350, [latest, old]), get("n1", 500, [old])]
     ]
@@ -254,7 +291,7 @@ describe("announcements", () => {
   const [ghost, stale, missing] = [["ghost"], ["stale-announcement"], ["missing-announcement"]]
 
   checkCases([
-    ["an announcement may be on its way", [], [web, get("n1", 1100, [])]],
+    ["an announcement may be missing at another node just after it was made", [], [web, get("n1", 1100, [])]],
     ["an announcement that a reachable node lacks is missing", missing, [web, get("n1", 1500, [])]],
     ["a list that covers an announced key must show it", missing, [web, list("n1", 1500, [])]],
     ["a list of another prefix need not show an announced key", [], [web, list("n1", 1500, [], { prefix: "j" })]],
@@ -265,7 +302,7 @@ describe("announcements", () => {
       { faults: [during(0, 9000, isolateN0)] }
     ],
     [
-      "an announcement may be missing until a heartbeat has come",
+      "after a partition, an announcement may be missing until the next heartbeat",
       [],
       [web, get("n1", 9900, [])],
       { faults: [during(0, 9000, isolateN0)] }
@@ -293,21 +330,26 @@ describe("announcements", () => {
       [],
       [web, ending(withdraw("n0", 2000), "info"), get("n1", 8000, [])]
     ],
-    ["an announcement may outlive its process by the timeout", [], [web, get("n1", 6000, [web])], { faults: [killed] }],
     [
-      "an announcement that outlives its process for longer is a ghost",
+      "an announcement may outlive its process by the failure timeout",
+      [],
+      [web, get("n1", 6000, [web])],
+      { faults: [killed] }
+    ],
+    [
+      "an announcement that outlives its process by more than the failure timeout is reported as a ghost",
       ghost,
       [web, get("n1", 7000, [web])],
       { faults: [killed] }
     ],
     [
-      "a partition does not excuse a ghost",
+      "a partition does not excuse showing a dead process's announcement beyond the failure timeout",
       ghost,
       [web, get("n1", 7000, [web])],
       { faults: [killed, during(0, 9000, isolateN0)] }
     ],
     [
-      "a pause of the reader extends a lease",
+      "a node that was paused may show a dead process's announcement for longer",
       [],
       [web, get("n1", 7000, [web])],
       { faults: [killed, during(1500, 6000, Fault.Pause(n1))] }
@@ -324,13 +366,13 @@ describe("announcements", () => {
       [web, withdraw("n0", 2000), get("n1", 2500, [web])]
     ],
     [
-      "a withdrawal may be lost",
+      "an announcement may stay if its withdrawal was sent during a partition",
       [],
       [web, withdraw("n0", 2000), get("n1", 2500, [web])],
       { faults: [during(1900, 2100, isolateN0)] }
     ],
     [
-      "a new process does not withdraw for the old one",
+      "a withdrawal by a restarted node need not remove the announcement of its previous process",
       [],
       [web, withdraw("n0", 4000), get("n1", 4500, [web])],
       { faults: [killed] }
@@ -344,7 +386,7 @@ describe("values that nobody wrote", () => {
 
   checkCases([
     ["a value that was never put is unexpected", unexpected, [get("n0", 200, [first])]],
-    ["a value that is put later is unexpected", unexpected, [first, get("n1", 50, [first])]],
+    ["a value that is read before it is put is reported as unexpected", unexpected, [first, get("n1", 50, [first])]],
     ["the value of a refused put is unexpected", unexpected, [ending(first, "fail"), get("n0", 2000, [first])]],
     [
       "a value that another node has announced is unexpected",

@@ -28,25 +28,55 @@ const onBroker = (...faults: History["faults"]): World => ({ faults, options: { 
 
 const [n0, n1, n2] = [{ nodes: ["n0"] }, { nodes: ["n1"] }, { nodes: ["n2"] }]
 
-describe("the bound of current", () => {
+describe("the staleness bound of a current node", () => {
   const [old, next] = [put("n0", 100, 1), put("n0", 1000, 2)]
   const behind = [old, next, get("n1", 12_000, [old])]
   const throughout = (fault: Fault) => onBroker(during(500, 20_000, fault))
 
   checkCases([
-    ["a current node must not lack a write for more than 10 s", ["stale-current"], behind, onBroker()],
-    ["it must not lack a key for that long either", ["stale-current"], [old, get("n1", 12_000, [])], onBroker()],
-    ["it may for less", [], [old, next, get("n1", 11_000, [old])], onBroker()],
-    ["a node that says that it is not current may", [], [old, next, stale(get("n1", 12_000, [old]))], onBroker()],
-    ["its own backlog is no excuse", ["stale-current"], behind, throughout(Fault.Slow({ ...n1, each: 500 }))],
     [
-      "a link that only sends to it is no excuse",
+      "a node that reports current: true must not lack a write for more than 10 s",
+      ["stale-current"],
+      behind,
+      onBroker()
+    ],
+    [
+      "a node that reports current: true must not lack a new key for more than 10 s",
+      ["stale-current"],
+      [old, get("n1", 12_000, [])],
+      onBroker()
+    ],
+    [
+      "a node that reports current: true may lack a write for up to 10 s",
+      [],
+      [old, next, get("n1", 11_000, [old])],
+      onBroker()
+    ],
+    [
+      "a node that reports current: false may lack a write for more than 10 s",
+      [],
+      [old, next, stale(get("n1", 12_000, [old]))],
+      onBroker()
+    ],
+    [
+      "a node's own backlog does not excuse a stale read with current: true",
+      ["stale-current"],
+      behind,
+      throughout(Fault.Slow({ ...n1, each: 500 }))
+    ],
+    [
+      "a node that can receive but not send must not give a stale read with current: true",
       ["stale-current"],
       behind,
       throughout(Fault.OneWay({ deaf: ["n0", "n2"], others: ["n1"] }))
     ],
-    ["a writer that it does not hear is one", [], behind, throughout(Fault.Stall({ groups: [["n0"], ["n1", "n2"]] }))],
-    ["so is a writer that is paused", [], behind, throughout(Fault.Pause(n0))]
+    [
+      "a node that reports current: true may lack the writes of a peer whose messages are stalled",
+      [],
+      behind,
+      throughout(Fault.Stall({ groups: [["n0"], ["n1", "n2"]] }))
+    ],
+    ["a node that reports current: true may lack the writes of a paused peer", [], behind, throughout(Fault.Pause(n0))]
   ])
 })
 
@@ -62,15 +92,60 @@ describe("a dead peer's announcement", () => {
   const shownAt = (atMs: number) => [announced, stale(get("n1", atMs, [announced]))]
 
   checkCases([
-    ["may show at a node that has hardly run since", [], shownAt(14_000), onBroker(...faults)],
-    ["must go once the times between its pauses add up", ["ghost"], shownAt(24_000), onBroker(...faults)],
-    ["must go under loss too, if every node watches every other", ["ghost"], shownAt(8000), underLoss(4)],
-    ["may stay at a node that has missed the word of the watchers", [], shownAt(8000), underLoss(5)],
-    ["must go there once the views have healed", ["ghost"], shownAt(24_000), underLoss(5)],
-    ["may show for long at a slow node that does not say that it is current", [], shownAt(24_000), slow(n1)],
-    ["may show for 10 s more at one that does", [], [announced, get("n1", 16_000, [announced])], slow(n1)],
-    ["must go then", ["ghost"], [announced, get("n1", 24_000, [announced])], slow(n1)],
-    ["may stay if no peer is faster", [], [announced, get("n1", 24_000, [announced])], slow({ nodes: ["n1", "n2"] })]
+    [
+      "a dead peer's announcement may stay at a node that has mostly been paused since the death",
+      [],
+      shownAt(14_000),
+      onBroker(...faults)
+    ],
+    [
+      "a node that keeps pausing must drop a dead peer's announcement once it has run long enough in total",
+      ["ghost"],
+      shownAt(24_000),
+      onBroker(...faults)
+    ],
+    [
+      "a dead peer's announcement must be dropped despite loss if every node monitors every other",
+      ["ghost"],
+      shownAt(8000),
+      underLoss(4)
+    ],
+    [
+      "under loss, a dead peer's announcement may stay if not every node monitors that peer itself",
+      [],
+      shownAt(8000),
+      underLoss(5)
+    ],
+    [
+      "after loss, a dead peer's announcement must be dropped once the membership lists have converged",
+      ["ghost"],
+      shownAt(24_000),
+      underLoss(5)
+    ],
+    [
+      "a dead peer's announcement may stay for long at a slow node that reports current: false",
+      [],
+      shownAt(24_000),
+      slow(n1)
+    ],
+    [
+      "a dead peer's announcement may stay 10 s longer at a slow node that reports current: true",
+      [],
+      [announced, get("n1", 16_000, [announced])],
+      slow(n1)
+    ],
+    [
+      "a slow node that reports current: true must drop a dead peer's announcement at most 10 s late",
+      ["ghost"],
+      [announced, get("n1", 24_000, [announced])],
+      slow(n1)
+    ],
+    [
+      "a dead peer's announcement may stay at a slow node if all surviving nodes are slow",
+      [],
+      [announced, get("n1", 24_000, [announced])],
+      slow({ nodes: ["n1", "n2"] })
+    ]
   ])
 })
 
@@ -101,11 +176,26 @@ describe("recovery", () => {
       [status("n0", 20_000, { nodes: ["n0"] })],
       onBroker(fault)
     ],
-    ["it must not for longer", ["wrong-members"], [status("n0", 22_000, { nodes: ["n0"] })], onBroker(fault)],
-    ["it must not keep a dead one", ["wrong-members"], [status("n0", 40_000)], onBroker(dies(0))],
-    ["it must be current by then", ["not-current"], [status("n0", 22_000, { current: false })], onBroker(fault)],
     [
-      "it gets three round trips for each peer, and one for each page of all writes",
+      "a node must not lack a member for more than 15 s after the last fault",
+      ["wrong-members"],
+      [status("n0", 22_000, { nodes: ["n0"] })],
+      onBroker(fault)
+    ],
+    [
+      "a node must not list a dead member long after the last fault",
+      ["wrong-members"],
+      [status("n0", 40_000)],
+      onBroker(dies(0))
+    ],
+    [
+      "a node must be current 15 s after the last fault",
+      ["not-current"],
+      [status("n0", 22_000, { current: false })],
+      onBroker(fault)
+    ],
+    [
+      "the time allowed for recovery grows by three round trips for each peer, and one for each page to pull",
       [],
       [put("n0", 100, 1), put("n0", 200, 2), status("n0", 28_500, { current: false })],
       withSlowPulls
@@ -116,62 +206,82 @@ describe("recovery", () => {
       [put("n0", 100, 1), put("n0", 200, 2), status("n0", 29_500, { current: false })],
       withSlowPulls
     ],
-    ["the last node may be isolated if its last peer has died", [], alone({}), onBroker(leaves(0), dies(10_000))],
-    ["it must be ready then", ["not-current"], alone({ ready: false }), onBroker(leaves(0), dies(10_000))],
     [
-      "it must be current if its last peer has said goodbye",
+      "the last node may report current: false if its last peer has died",
+      [],
+      alone({}),
+      onBroker(leaves(0), dies(10_000))
+    ],
+    [
+      "the last node must stay ready if its last peer has died",
+      ["not-current"],
+      alone({ ready: false }),
+      onBroker(leaves(0), dies(10_000))
+    ],
+    [
+      "the last node must be current if its last peer has shut down gracefully",
       ["not-current"],
       alone({}),
       onBroker(dies(0), leaves(10_000))
     ],
     [
-      "a node without its disk may wait for one that has died",
+      "a node that has lost its disk may stay unready if its last peer has died",
       [],
       alone({ ready: false }),
       onBroker(leaves(0), during(9000, 9990, Fault.Amnesia(n0)), dies(10_000))
     ],
     [
-      "one that has restarted with a write in its journal must not",
+      "a node that restarts with a write in its journal must become ready, even if its last peer has died",
       ["not-current"],
       [put("n0", 100, 1), ...alone({ ready: false })],
       onBroker(leaves(0), during(9000, 9990, Fault.Crash(n0)), dies(10_000))
     ],
     [
-      "one whose journal may be empty may wait",
+      "a node that restarts with a possibly empty journal may stay unready if its last peer has died",
       [],
       alone({ ready: false }),
       onBroker(leaves(0), during(9000, 9990, Fault.Crash(n0)), dies(10_000))
     ],
-    ["so may one that has never caught up", [], alone({ ready: false }).slice(1), onBroker(leaves(0), dies(10_000))],
     [
-      "so may one whose map has caught up, because its set may not have",
+      "a node that has never caught up may stay unready if its last peer has died",
+      [],
+      alone({ ready: false }).slice(1),
+      onBroker(leaves(0), dies(10_000))
+    ],
+    [
+      "a node whose map has caught up, but perhaps not its set, may stay unready if its last peer has died",
       [],
       [list("n0", 100, []), ...alone({ ready: false }).slice(1)],
       onBroker(leaves(0), dies(10_000))
     ],
     [
-      "the map must then be current if the last peer has said goodbye",
+      "a map that has caught up once must be current after the last peer has shut down gracefully",
       ["not-current"],
       [list("n0", 100, []), final(stale(list("n0", 40_000, [])))],
       onBroker(dies(0), leaves(10_000))
     ],
     [
-      "a node that is ready waits for nothing, so it must be current then",
+      "a node that is ready must also be current after its last peer has shut down gracefully",
       ["not-current"],
       alone({}).slice(1),
       onBroker(dies(0), leaves(10_000))
     ],
     [
-      "nodes that wait need not be idle",
+      "the limit on idle traffic does not apply to a node that is waiting for its initial sync",
       [],
       idle(30, { nodes: ["n0"], current: false, ready: false }),
       onBroker(leaves(0), dies(10_000))
     ],
     ["an idle node may receive four heartbeats a second", [], idle(21), onBroker()],
-    ["it must not receive more", ["not-idle"], idle(30), onBroker()],
-    ["it may if a round trip takes a second", [], idle(30), withSlowPulls],
+    ["an idle node must not receive more than four heartbeats a second", ["not-idle"], idle(30), onBroker()],
     [
-      "its replicas must be quiet too",
+      "an idle node may receive more than four heartbeats a second if a round trip takes a second",
+      [],
+      idle(30),
+      withSlowPulls
+    ],
+    [
+      "an idle node must not keep receiving gossip messages",
       ["not-idle"],
       idle(0),
       { ...onBroker(), messages: Arr.makeBy(25, (index) => gossip("n1", "n0", 31_000 + 200 * index)) }

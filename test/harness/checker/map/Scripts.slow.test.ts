@@ -42,7 +42,7 @@ const loadEdited = async (name: string, edits: ReadonlyArray<Scripts.Edit>): Pro
 }
 
 for (const { kind, name, settings, withoutRule } of Scripts.cases) {
-  it.live(`without its rule, the script ${name} fails as ${kind}`, () =>
+  it.live(`the script ${name} fails as ${kind} if the rule that it guards is removed from the source`, () =>
     Effect.gen(function* () {
       const { replay } = yield* Effect.promise(() => loadEdited(name, withoutRule))
       const { signature = [] } = yield* replay(Scripts.read(name), settings)

@@ -28,20 +28,20 @@ const alwaysOutdone: Edit = ["node/runtime/step/Availability.ts", "!hasBetterPee
 export const cases: ReadonlyArray<Case> = [
   {
     name: "broken-catch-up",
-    promise: "a pull that breaks half way makes no overwritten key vanish",
+    promise: "an overwritten key does not vanish if a pull from a peer breaks off half way",
     settings: { message_values: 2 },
     withoutRule: [["node/gossip/data/Transfer.ts", "baseline.removals?.isRemoval(item) === true", "false"]],
     kind: "vanished-key"
   },
   {
     name: "frozen-broker",
-    promise: "a broker that freezes ends no announcement",
+    promise: "announcements stay while the broker is frozen",
     withoutRule: [["service/nats/Presence.ts", "yield* connection.flush\n", "\n"]],
     kind: "vanished-announcement"
   },
   {
     name: "expired-rival",
-    promise: "a lasting put shows when a concurrent one has expired",
+    promise: "a put without a TTL is visible after a concurrent put has expired",
     withoutRule: [["service/map/data/Keys.ts", 'cause === "removal" ? removed', "cause !== undefined ? removed"]],
     kind: "vanished-key"
   },
@@ -59,14 +59,14 @@ export const cases: ReadonlyArray<Case> = [
   },
   {
     name: "survivors",
-    promise: "nodes that have had the data do not wait for a peer that dies while they pull from it",
+    promise: "nodes that have finished their initial sync do not wait for a peer that dies during a pull",
     settings: { message_values: 2 },
     withoutRule: [[`${gossip}/CatchUp.ts`, "isFirst && { initialSync: stored }", "{ initialSync: InitialSync.begun }"]],
     kind: "not-current"
   },
   {
     name: "old-crash",
-    promise: "the last node stays current after a goodbye, though another was killed earlier",
+    promise: "the last node stays current after a peer's graceful shutdown, though another peer was killed earlier",
     withoutRule: [[`${membership}/Membership.ts`, "isLast ? HashMap.empty()", "false ? HashMap.empty()"]],
     kind: "not-current"
   },
@@ -93,7 +93,7 @@ export const cases: ReadonlyArray<Case> = [
   },
   {
     name: "outage-after-death",
-    promise: "a member that is silent before and after an outage has been silent throughout",
+    promise: "a broker outage does not reset the time for which a peer has been unresponsive",
     withoutRule: [[`${membership}/FailureDetector.ts`, "if (rounds < misses.silent) return rounds", "return rounds"]],
     kind: "not-current"
   },
@@ -103,7 +103,12 @@ export const cases: ReadonlyArray<Case> = [
     withoutRule: [[`${membership}/Discovery.ts`, "!isFirst ||", ""], alwaysOutdone],
     kind: "unavailable"
   },
-  { name: "all-full", promise: "nodes that are all full stay ready", withoutRule: [alwaysOutdone], kind: "unavailable" }
+  {
+    name: "all-full",
+    promise: "nodes stay ready if all of them are at their memory limit",
+    withoutRule: [alwaysOutdone],
+    kind: "unavailable"
+  }
 ]
 
 /** Replays the text of a script. */

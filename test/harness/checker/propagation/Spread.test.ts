@@ -119,7 +119,7 @@ describe("the healing of a partition", () => {
     ])
   })
 
-  it("the healing of a partition is disturbed by other faults that are active before it is done, and by no others", () => {
+  it("a partition's healing time is marked as disturbed only if another fault is active during the healing", () => {
     const values = spread(1, 500, 600, 2300)
     const disturbed = (other: FaultPeriod) => healing([partition, other], values)[0]?.undisturbed
     assert.isFalse(disturbed(period(loss, 1500, 2100)))
@@ -128,7 +128,7 @@ describe("the healing of a partition", () => {
     assert.isTrue(disturbed(period(pause, 2300, 5000)))
   })
 
-  it("the healing of each partition that splits the cluster is measured, and that of no other fault", () => {
+  it("a healing time is measured only for partitions that really split the cluster", () => {
     const idle = Fault.Partition({ groups: [three] })
     const faults = [period(deafness, 0, 3000), period(loss, 0, 100), period(idle, 0, 500), period(split, 0, 1000)]
     assert.deepStrictEqual(

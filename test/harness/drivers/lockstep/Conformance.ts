@@ -67,12 +67,14 @@ export const waysOfWaiting = (file: string, ways: string, refused: Readonly<Reco
     })
   )
 
-  it.live.each(Object.entries(refused))("%j is named, although the node catches every error", ([way, word]) =>
-    Effect.gen(function* () {
-      const { failures = [], unsupported } = yield* runEcho(file, { args: [way], stepTimeoutMs: 4000 })
-      assertMentions(unsupported?.reason, word)
-      assert.deepInclude(failures[0], { node: "n0", hasRun: false })
-    })
+  it.live.each(Object.entries(refused))(
+    "%j is reported as unsupported in virtual time, even if the node catches every error",
+    ([way, word]) =>
+      Effect.gen(function* () {
+        const { failures = [], unsupported } = yield* runEcho(file, { args: [way], stepTimeoutMs: 4000 })
+        assertMentions(unsupported?.reason, word)
+        assert.deepInclude(failures[0], { node: "n0", hasRun: false })
+      })
   )
 }
 
@@ -124,7 +126,7 @@ export const conformance = (name: string, file: () => string) => {
   it.live.each([
     { mode: "spins", stepTimeoutMs: 500, symptom: "real time" },
     { mode: "polls", stepTimeoutMs: 120_000, symptom: "virtual time" }
-  ])(`${name}: a node that $mode without waiting is named`, ({ mode, stepTimeoutMs, symptom }) =>
+  ])(`${name}: a node that $mode is reported as never waiting`, ({ mode, stepTimeoutMs, symptom }) =>
     Effect.gen(function* () {
       const { failures = [] } = yield* runEcho(file(), { args: [mode], stepTimeoutMs })
       assert.deepInclude(failures[0], { node: "n0", hasRun: false })

@@ -11,7 +11,9 @@ describe("the kind of a program", () => {
     ["\u007FELF\0", "Unsupported"],
     ["#!/usr/bin/env ruby\n", "Unsupported"],
     ["print(1)\n", "Unsupported"]
-  ])("a file that begins with %j is %s", (head, kind) => assert.strictEqual(detect("/a/b", [], head)._tag, kind))
+  ])("a program whose file begins with %j is detected as %s", (head, kind) =>
+    assert.strictEqual(detect("/a/b", [], head)._tag, kind)
+  )
 
   it.each([
     ["-m echo_node", "Python"],
@@ -19,12 +21,12 @@ describe("the kind of a program", () => {
     ["-c pass", "Python"],
     ["-X dev -I -m node", "Unsupported"],
     ["-Im node", "Unsupported"]
-  ])("python3 %s is %s, also behind the script of a version manager", (args, kind) => {
+  ])("python3 %s is detected as %s, even if python3 is a version manager's shell script", (args, kind) => {
     for (const head of ["\u007FELF\0", "#!/bin/sh\n"])
       assert.strictEqual(detect("/a/python3", args.split(" "), head)._tag, kind)
   })
 
-  it("an interpreter is told by its name, and a native program called node is not taken for one", () => {
+  it("an interpreter is recognised by its name, but a user's native program called node is not Node.js", () => {
     assert.strictEqual(detect("/usr/bin/python3", ["/a/node.py"], "\u007FELF\0")._tag, "Python")
     assert.strictEqual(detect("/usr/bin/node", ["/a/node.js"], "\u007FELF\0")._tag, "Node")
     assert.strictEqual(detect("/a/node", [], "\u007FELF\0")._tag, "Unsupported")

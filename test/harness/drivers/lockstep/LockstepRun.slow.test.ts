@@ -48,7 +48,7 @@ describe("a run in lock-step", () => {
     })
   )
 
-  it.live("an import waits for the thread of the module hooks", () =>
+  it.live("an import takes no virtual time, even if module hooks run in another thread", () =>
     Effect.gen(function* () {
       const hooks = `data:text/javascript,import { register } from "node:module"; register("data:text/javascript,")`
       const args = ["--import", hooks, `${nodeFolder}/waits.cjs`, "import"]
@@ -57,21 +57,21 @@ describe("a run in lock-step", () => {
     })
   )
 
-  it.live("a program that ends without loading the shim is not blamed", () =>
+  it.live("a program that exits without loading the virtual-time shim is reported as unsupported", () =>
     Effect.gen(function* () {
       const { unsupported } = yield* runEcho(process.execPath, { args: ["--no-such-option", "node.js"] })
       assertMentions(unsupported?.reason, "code 9", "shim")
     })
   )
 
-  it.live("a node that computes without end is named after the limit on real time, although it reads the clock", () =>
+  it.live("a node that computes for ever is reported at the real-time limit, even if it keeps reading the clock", () =>
     Effect.gen(function* () {
       const { failures = [] } = yield* runEcho(`${nodeFolder}/probe.cjs`, { args: ["hashes"], stepTimeoutMs: 2000 })
       assertMentions(failures[0]?.text, "never waits", "of real time")
     })
   )
 
-  it.live("a program that speaks the protocol needs no shim", () =>
+  it.live("a program that implements the lockstep protocol itself runs in virtual time without a shim", () =>
     Effect.gen(function* () {
       const all = observations(yield* runEcho(`${nodeFolder}/speaks.sh`, { speaksLockstep: true, rate: 1 }))
       assert.isAbove(all.length, 1)

@@ -46,7 +46,7 @@ describe("a node that is restored from a backup", () => {
     })
   )
 
-  it.effect("a backup from before a wipe or another restore has what the disk had then", () =>
+  it.effect("a backup has what the disk held at its time, even if the disk was wiped or restored since", () =>
     Effect.gen(function* () {
       const script = ["2000 wipe n0", "2500 heal n0", "5000 restore n0 3500", "5500 heal n0", "9000 restore n0 4500"]
       assert.sameMembers(finalValues(yield* play([...writes, ...script.slice(0, 4)], alone), "n0"), [1, 3])
@@ -54,7 +54,7 @@ describe("a node that is restored from a backup", () => {
     })
   )
 
-  it.effect("a restored node gets the rest from its peers, and the recording shows what it lacked", () =>
+  it.effect("a restored node gets newer values from its peers, and the recording shows that it had lacked them", () =>
     Effect.gen(function* () {
       const result = yield* play([...writes, "9000 restore n0 3000", "9500 heal n0"])
       assert.sameMembers(finalValues(result, "n0"), [1, 2, 3])
@@ -87,7 +87,7 @@ describe("nodes that leave and join", () => {
     })
   )
 
-  it.effect("a node that joins is silent and is sent nothing until then, and catches up", () =>
+  it.effect("a node that joins late neither sends nor gets messages before it joins, and then catches up", () =>
     Effect.gen(function* () {
       const result = yield* play(["1000 broadcast n0 1", "5000 join n2"])
       assert.isEmpty(sentBy(result.history, "n2", 600, 5000))
@@ -109,18 +109,20 @@ describe("nodes that leave and join", () => {
 })
 
 describe("these faults at random", () => {
-  it.effect.each(["join", "leave"] as const)("%s is refused where init fixes the members", (kind) =>
-    Effect.gen(function* () {
-      const scenario = { ...idle, publish: false }
-      const random = yield* Effect.flip(Simulation.run({ scenario: { ...scenario, nemesis: [kind] }, parts }))
-      const scripted = yield* Effect.flip(play([`1000 ${kind} n0`], scenario))
-      const run = yield* Run.start({ scenario, parts, workload: broadcast, disks: true })
-      const manual = yield* Effect.flip(run.inflict((kind === "join" ? Fault.Join : Fault.Leave)({ nodes: ["n0"] })))
-      for (const { message } of [random, scripted, manual]) assertMentions(message, kind, "--publish")
-    })
+  it.effect.each(["join", "leave"] as const)(
+    "the fault %s is refused without --publish, where membership is fixed",
+    (kind) =>
+      Effect.gen(function* () {
+        const scenario = { ...idle, publish: false }
+        const random = yield* Effect.flip(Simulation.run({ scenario: { ...scenario, nemesis: [kind] }, parts }))
+        const scripted = yield* Effect.flip(play([`1000 ${kind} n0`], scenario))
+        const run = yield* Run.start({ scenario, parts, workload: broadcast, disks: true })
+        const manual = yield* Effect.flip(run.inflict((kind === "join" ? Fault.Join : Fault.Leave)({ nodes: ["n0"] })))
+        for (const { message } of [random, scripted, manual]) assertMentions(message, kind, "--publish")
+      })
   )
 
-  it.effect("restore is refused where nodes have no disks", () =>
+  it.effect("the fault restore is refused if nodes have no disks", () =>
     Effect.gen(function* () {
       const random = yield* Effect.flip(
         Simulation.run({ scenario: { ...idle, nemesis: ["restore"] }, parts, disks: false })

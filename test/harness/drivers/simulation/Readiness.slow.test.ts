@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Programs from "../../../../src/harness/programs/Programs.ts"
 
-it.live.each([0, 2000])("a workload on a broker meets synced nodes, at a latency of %i ms", (latency) =>
+it.live.each([0, 2000])("on a broker, no request fails because of the initial sync, at a latency of %i ms", (latency) =>
   Effect.gen(function* () {
     const faults = { nemesis: ["partition"], availability: 1 } as const
     const scenario = { ...Scenario.defaults, ...faults, latency, request_timeout: 10_000, seed: 1, publish: true }

@@ -24,7 +24,7 @@ const behind = Component.layer({
   health: (readiness) => ({ notCurrent: readiness.reason, readiness, undelivered: 0, isDraining: false })
 })
 
-it.live("a node that enters and leaves service with one and the same reason is recorded each time", () =>
+it.live("the history records each change of a node's readiness, even if the reason stays the same", () =>
   Effect.gen(function* () {
     const scenario: Scenario.Scenario = { ...Scenario.defaults, node_count: 1, time_limit: 1000, publish: true }
     const { history } = yield* Simulation.simulate({ scenario, parts: behind })

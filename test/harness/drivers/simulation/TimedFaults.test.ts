@@ -33,7 +33,7 @@ describe("timed faults", () => {
     })
   )
 
-  it.live("a node that is paused beyond the request timeout is not silenced for its late replies", () =>
+  it.live("a node that is paused beyond the request timeout is not ignored afterwards for replying late", () =>
     Effect.gen(function* () {
       const pause = { from: 2000, to: 9000, fault: Fault.Pause({ nodes: ["n2"] }) }
       const history = yield* run([pause], { network: "maelstrom" })
@@ -161,7 +161,7 @@ describe("faults that overlap", () => {
     })
   )
 
-  it("the latest loss applies, and the earlier one applies again when it ends", () => {
+  it("if loss faults overlap, the latest rate applies, and the earlier rate returns when that fault ends", () => {
     const faults = [
       { from: 0, to: 30, fault: Fault.Loss({ share: 0.1 }) },
       { from: 10, to: 20, fault: Fault.Loss({ share: 0.9 }) },

@@ -30,7 +30,7 @@ describe("TestCluster with gossip", () => {
       return yield* sent
     }).pipe(Effect.provide(TestCluster.layer(Gossip.layer, { nodes: 5, seed, latency: 10 })))
 
-  it.effect("one seed gives one run, and another seed another", () =>
+  it.effect("a test cluster sends the same messages with the same seed, and others with another seed", () =>
     Effect.gen(function* () {
       const runs: Array<ReadonlyArray<Envelope>> = []
       for (const seed of [1, 1, 2]) {

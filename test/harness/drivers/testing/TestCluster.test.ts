@@ -241,7 +241,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("a message in flight is dropped", () =>
+  it.effect("a new drop rule also drops a matching message that is already in flight", () =>
     Effect.gen(function* () {
       const { ask, drop, inFlight } = yield* TestCluster
       yield* ask("n0", write(1))
@@ -331,7 +331,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("a name that is not in the cluster is a defect, and its text lists the names that are", () =>
+  it.effect("using a node name that is not in the cluster is a defect whose message lists the valid names", () =>
     Effect.gen(function* () {
       const { ask, partition } = yield* TestCluster
       for (const effect of [Effect.asVoid(ask("n9", { type: "read" })), Effect.asVoid(partition([["n9"]]))]) {
@@ -350,7 +350,7 @@ describe("TestCluster", () => {
       assert.strictEqual((yield* ask("n0", write(1)))["type"], "write_ok")
     })
 
-    it.effect("a test cluster fails a test that has not taken its defects, and shows the first", () =>
+    it.effect("a test fails with the first defect of its nodes unless it has fetched them with `defects`", () =>
       Effect.gen(function* () {
         const exit = yield* Effect.exit(Effect.provide(writing, cluster))
         if (exit._tag === "Success") return assert.fail("the defects were not noticed")
@@ -661,7 +661,7 @@ describe("TestCluster with handlers and services", () => {
     })
   )
 
-  it.effect("two parts for one message are an error when the cluster starts", () =>
+  it.effect("a cluster fails to start if two parts handle the same message type", () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(
         Layer.build(TestCluster.layer(Layer.merge(slow, Layer.fresh(slow)), { nodes: 2, seed: 1 }))

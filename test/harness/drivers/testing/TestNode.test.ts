@@ -47,7 +47,7 @@ const output = Effect.fnUntraced(
 )
 
 describe("TestNode", () => {
-  it.effect("one seed gives one output, to the byte", () =>
+  it.effect("a test node gives the same output for the same seed, byte for byte", () =>
     Effect.gen(function* () {
       for (const seed of [0, 1, "seed"]) assert.strictEqual(yield* output(seed), yield* output(seed))
     })

@@ -21,7 +21,7 @@ const attributed = (script: Script) => {
 const [add, ok] = [{ type: "add" }, { type: "add_ok" }]
 
 describe("attribution", () => {
-  it("two requests that interleave at one node each get their own calls", () => {
+  it("calls to a service are attributed to the right request if two requests interleave at one node", () => {
     const script = new Script()
       .ask("n0", add, ok, [0, 70])
       .ask("n0", add, ok, [1, 45])
@@ -37,7 +37,7 @@ describe("attribution", () => {
     ])
   })
 
-  it("a call goes to the waiting request with its key", () => {
+  it("a call to a service is attributed to the pending request that has the same key", () => {
     const script = new Script()
       .ask("n0", { type: "add", key: "a" }, ok, [0, 70])
       .ask("n0", { type: "add", key: "b" }, ok, [1, 70])
@@ -54,7 +54,7 @@ describe("attribution", () => {
     assert.deepStrictEqual(attributed(script), [["pass", "write", "write_ok", "pass_ok"]])
   })
 
-  it("messages to all peers after the reply, and a later retransmission, belong to the update; a timer's do not", () => {
+  it("gossip after a reply, and its retransmission, is attributed to the request, but a heartbeat is not", () => {
     const script = new Script()
       .ask("n0", add, ok, [0, 1])
       .send("n0", "n1", { type: "tell", msg_id: 1 }, 2, lost(2))
@@ -64,7 +64,7 @@ describe("attribution", () => {
     assert.deepStrictEqual(attributed(script), [["tell", "tell", "tell"]])
   })
 
-  it.effect("in a simulation with pauses, each request of a proxy gets exactly the call that repeats it", () =>
+  it.effect("in a simulation with pauses, each call that a proxy forwards is attributed to the right request", () =>
     Effect.gen(function* () {
       const scenario = {
         ...Scenario.defaults,

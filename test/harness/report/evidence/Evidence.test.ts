@@ -26,7 +26,7 @@ const endingWith = (script: Script, ...values: ReadonlyArray<Value>) =>
 describe("the evidence for a set", () => {
   const adding = () => new Script().ask("n0", { type: "add", element: 7 }, addOk, [10, 11])
 
-  it("a value is followed in any field, to the message that was dropped and never sent again", () => {
+  it("the evidence traces a lost value, in any field, to the message that was dropped and never resent", () => {
     const script = adding()
       .send("n0", "n1", { type: "share", batch: { items: [7] } }, 20)
       .send("n0", "n2", { type: "share", batch: { items: [7] } }, 20, lost(20))
@@ -45,7 +45,7 @@ describe("the evidence for a set", () => {
     assert.notInclude(steps.join(), "ping")
   })
 
-  it("a protocol that hides its values is not accused of never sending one", () => {
+  it("the evidence does not claim that a value was never sent if values cannot be seen in the messages", () => {
     const script = adding().send("n0", "n1", { type: "share", bitmap: "gA==" }, 20)
     assertEachMentions(evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost").notes, ["do not show", "7"])
   })
@@ -225,7 +225,7 @@ describe("the evidence for requests that did not succeed", () => {
   const generate = { type: "generate" }
   const succeeding = () => new Script().ask("n0", generate, { type: "generate_ok", id: 1 }, [1, 2])
 
-  it("an error is shown with its code and text, and a silence as such", () => {
+  it("the evidence shows an error reply's code and text, and says so if a node sent nothing", () => {
     const report = succeeding()
       .ask("n0", generate, { type: "error", code: 11, text: "lock is busy" }, [20, 21])
       .ask("n0", generate, undefined, [40, 540])
@@ -266,7 +266,7 @@ describe("the evidence for requests that did not succeed", () => {
     assertEachMentions(evidenceOf(report, "unresponsive-node").requests, ["n1", "20"])
   })
 
-  it("the message after which a node was no longer read is shown", () => {
+  it("the evidence shows the misaddressed message after which a node's output was ignored", () => {
     const script = succeeding().send("n0", "n7", { type: "share" }, 20, { _tag: "Dropped", at: 20, why: "nobody" })
     const silences = [{ node: "n0", at: 20, dest: "n7", type: "share" }]
     assertMentions(

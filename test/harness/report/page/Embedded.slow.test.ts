@@ -24,7 +24,7 @@ describe("data in a page", () => {
     }
   })
 
-  it("the chunks of a list that is too long have the first texts", () => {
+  it("a list that exceeds the size limit is embedded only in part", () => {
     const some = toChunks(texts, 2_000_000)
     assert.isNotEmpty(some)
     assert.isBelow(some.length, toChunks(texts, Infinity).length)

@@ -112,7 +112,7 @@ describe("the page", () => {
     assert.notInclude(html, 'id="coverage"')
   })
 
-  it("the page of a run says so if fewer requests succeeded than must", () => {
+  it("the page of a run says so if fewer requests succeeded than required", () => {
     const lacking = history([read([], 0, { ending: "fail" })])
     const html = page(pageData(assess(lacking, { ...Scenario.defaults, availability: 0.5 }), ""))
     assert.match(html, /<td>[^<]*\b0 of 1\b[^<]*\b0\.0 %[^<]*50\.0 %/)
@@ -123,7 +123,7 @@ it("the page of a run warns of an overloaded machine", () => {
   assert.include(page(pageData(happened({ overload: "the tester was held up" }), "")), "the tester was held up")
 })
 
-it("an outage of the map keeps its kind in the verdict, and is not explained by --availability", () => {
+it("an outage of the map has the kind unavailable, but its page does not mention --availability", () => {
   const anomalies = [{ name: "unavailable", label: "outage", text: "nobody serves", requests: [] }]
   const check = () => ({ valid: false, complete: true, problems: [], figures: {}, anomalies })
   const report = Report.assess(Scenario.defaults, { name: "map", check }, history([]))

@@ -88,7 +88,7 @@ describe("the recording of a run", () => {
     assert.deepStrictEqual(values, [{ text: key("a"), missing: [], deliveries: [0, 1] }])
   })
 
-  it("without a final read, an earlier one shows that the messages hide how values spread", () => {
+  it("a recording marks the spread as untraceable if a non-final read shows a value that no message delivered", () => {
     const recordRead = (shown: ReadonlyArray<number>) =>
       record(
         happened({

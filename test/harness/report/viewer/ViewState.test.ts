@@ -37,7 +37,7 @@ describe("the viewer's state", () => {
     assert.deepStrictEqual([at(1, 1), at(1, -1), at(2, 1), at(0, -1)], [2, 0, 2, 0])
   })
 
-  it("a selected value comes with the messages that delivered it, and those that were lost with it", () => {
+  it("selecting a value shows the messages that delivered it, and the lost messages that carried it", () => {
     const { scene } = ViewState.selectDot(recording, { speed: 1 }, 1)
     assert.deepStrictEqual(
       scene.messages.map(({ index, role }) => [index, role]),
@@ -49,7 +49,7 @@ describe("the viewer's state", () => {
     )
   })
 
-  it("the moment moves from event to event, the end of a fault among them, and from the last one to the first", () => {
+  it("stepping moves the playhead to the next event or end of a fault, and wraps around after the last", () => {
     let state = ViewState.seek(ViewState.selectDot(recording, { speed: 1 }, 1), 0)
     const moments = Array.from({ length: 6 }, () => (state = ViewState.nextEvent(state)).moment)
     assert.deepStrictEqual(moments, [1_010_000, 1_020_000, 5_000_000, 5_020_000, 5_030_000, 1_010_000])
@@ -66,7 +66,7 @@ describe("the viewer's state", () => {
     assert.isBelow(ViewState.togglePlayback(over).moment, start.moment)
   })
 
-  it("a value stays selected when an earlier one is undone, and the selection resets if it is undone itself", () => {
+  it("a value stays selected if an earlier broadcast is undone, but not if its own broadcast is undone", () => {
     const selected = ViewState.selectDot(recording, { speed: 2 }, 2)
     const [withoutFirst, withoutLast] = [transmissions.slice(2), transmissions.slice(0, 5)].map((all) =>
       record(happened({ transmissions: all }))
@@ -76,7 +76,7 @@ describe("the viewer's state", () => {
     assert.strictEqual(ViewState.carryOver(withoutLast ?? recording, selected, recording).dot, 0)
   })
 
-  it("a range that keys resize stays within the run, and is never empty", () => {
+  it("a time range that is resized with the keyboard stays within the run, and is never empty", () => {
     for (const run of [recording, record(happened({ transmissions: [] }))]) {
       for (const by of [1, -1] as const) {
         let state = ViewState.initial(run)
