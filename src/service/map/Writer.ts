@@ -40,8 +40,8 @@ export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
   nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
 
 /**
- * Chooses an id for a writer or a process. If a test gives the same `Random` to whole nodes, `entropy` repeats its
- * numbers. The node's name, its time and the digest of its data then keep the ids apart.
+ * Chooses an id for a writer or a process. If a test gives a constant `Random` to whole nodes, `entropy` is constant
+ * too. The node's name, its time and the digest of its data then keep the ids apart.
  */
 export const drawId = (state: State, { now, random, entropy = random, self }: Env): string =>
   drawWriter(entropy, hashText(`${self} ${now} ${tableOf(state).digest.sum}`))

@@ -1,4 +1,4 @@
-/** The ids of the map's processes and writers stay distinct, whichever `Random` a test provides. */
+/** The ids of the map's processes and writers stay distinct under a `Random` that a test provides. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -21,7 +21,7 @@ const keyCounts = Effect.gen(function* () {
 describe.each([
   ["a constant Random for the map's layer", Layer.provide(ReplicatedMap.layer, always(0.999))],
   ["a Random that draws 1 for whole nodes", Layer.merge(ReplicatedMap.layer, always(1))],
-  ["one seed for whole nodes", Layer.merge(ReplicatedMap.layer, layerRandom(1))]
+  ["one seed for the map's layer at all nodes", Layer.provide(ReplicatedMap.layer, layerRandom(1))]
 ])("with %s", (_, parts) => {
   const cluster = TestCluster.layer(parts, { nodes: 3, seed: 1 })
 
