@@ -11,17 +11,23 @@ import * as Layer from "effect/Layer"
 import * as Path from "effect/Path"
 import * as Runtime from "effect/Runtime"
 import * as Serve from "../../src/cli/commands/Serve.ts"
-import * as Job from "../../src/cli/runs/Job.ts"
 import * as Main from "../../src/cli/Main.ts"
 import * as Process from "../../src/cli/Process.ts"
+import * as Job from "../../src/cli/runs/Job.ts"
 
 /** Flags of `simulate` for a run that succeeds. */
 export const healthy = "--fanout 100 --rate 30 --time-limit 3 --latency 20"
+
+/** Flags of `simulate` for a very short run. */
+export const brief = "--rate 50 --time-limit 0.5"
 
 /** Flags of `simulate` for a run that some seeds fail. */
 export const lossy =
   "--node-count 7 --rate 20 --time-limit 2.5 --latency 33.3 --nemesis loss,crash --nemesis-interval 0.3 " +
   "--loss-rate 0.85 --latency-dist uniform --topology line --peers topology --network ideal --meeting-ms 0 --repair-interval-ms 0"
+
+/** Flags for nodes that never send a value again, so that one lost message can fail a run. */
+export const neverRetries = "--fanout 10 --meeting-ms 0 --repair-interval-ms 0"
 
 /** A simulator without worker threads: it executes one run after the other. */
 const inProcess = Layer.effect(
@@ -80,3 +86,6 @@ export const simulation = (flags: string): ReadonlyArray<string> => [
 
 /** Runs `simulate` with these flags. Arguments that contain spaces come after them. */
 export const simulate = (flags: string, ...more: ReadonlyArray<string>) => run([...simulation(flags), ...more])
+
+/** Collapses whitespace, so that line wrapping does not matter. */
+export const inOneLine = (text: string) => text.replaceAll(/\s+/g, " ")

@@ -7,9 +7,7 @@ import * as Effect from "effect/Effect"
 import { variables } from "../../src/cli/Environment.ts"
 import { withEnvironment } from "../../src/service/nats/Options.ts"
 import { assertMentions } from "../Mentions.ts"
-import { freePort } from "../nats/Servers.ts"
 import { assertRefused, live, run as execute } from "../process/Executable.ts"
-import { serve } from "../service/http/Sidecar.ts"
 import { run } from "./CommandLine.ts"
 
 describe("settings as people have them", () => {
@@ -20,29 +18,6 @@ describe("settings as people have them", () => {
         const named = helps.flatMap(({ stdout }) => stdout.match(/MAELSTROM_GOSSIP_\w+/g) ?? [])
         assert.isAbove(named.length, 20)
         assert.includeMembers([...variables], named)
-      })
-    )
-  )
-
-  it.live("a number, a choice, a switch and an address do what was meant, and a name is kept with a warning", () =>
-    live(
-      Effect.gen(function* () {
-        const metricsPort = yield* freePort
-        const env = {
-          MAELSTROM_GOSSIP_STANDALONE: "true\r",
-          MAELSTROM_GOSSIP_FANOUT: '"7"',
-          MAELSTROM_GOSSIP_LOG_FORMAT: "'json'\n",
-          MAELSTROM_GOSSIP_HTTP_HOST: '"127.0.0.1"\r',
-          MAELSTROM_GOSSIP_METRICS_PORT: `"${metricsPort}"`,
-          MAELSTROM_GOSSIP_PROFILE: '""',
-          MAELSTROM_GOSSIP_NODE: '"n1"'
-        }
-        const node = yield* serve([], { env })
-        assert.containSubset((yield* node.get("/v1/status")).json, { node: '"n1"', settings: { fanout: 7 } })
-        yield* node.signal("SIGTERM")
-        const warnings = (yield* node.log).split("\n").filter((line) => JSON.parse(line).level === "WARN")
-        assert.lengthOf(warnings, 1)
-        assertMentions(warnings[0], "MAELSTROM_GOSSIP_NODE", "quotes")
       })
     )
   )

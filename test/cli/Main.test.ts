@@ -3,7 +3,6 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as FileSystem from "effect/FileSystem"
 import { assertRefused, live, parseStart } from "../process/Executable.ts"
 import { run } from "./CommandLine.ts"
 
@@ -22,22 +21,6 @@ describe("the help", () => {
           )
         }
         assert.isEmpty(before.filter((line) => line.startsWith("   ") || line.length > 80))
-      })
-    )
-  )
-
-  it.live.each([{ command: "simulate" }, { command: "plan" }])("$command --help has examples that run", ({ command }) =>
-    live(
-      Effect.gen(function* () {
-        const { lines } = yield* run([command, "--help"])
-        const examples = lines.filter((line) => new RegExp(`^ {2}\\S+ ${command} --`).test(line))
-        assert.isNotEmpty(examples)
-        const fs = yield* FileSystem.FileSystem
-        for (const example of examples) {
-          const folder = yield* fs.makeTempDirectoryScoped()
-          const args = example.replace("--out run", `--out ${folder}`).trim().split(" ").slice(1)
-          assert.strictEqual((yield* run([...args, "--time-limit", "4"])).exitCode, 0, example)
-        }
       })
     )
   )

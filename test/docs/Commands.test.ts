@@ -135,25 +135,3 @@ describe("the README", () => {
     )
   )
 })
-
-describe("the page on Gossip Glomers", () => {
-  it.live("each command on the Gossip Glomers page parses, and tries to start the node", () =>
-    live(
-      Effect.gen(function* () {
-        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/GLOMERS.md`))
-        const commands = [...page.matchAll(/^maelstrom-gossip (?<args>test .*--bin \.\/node\.py.*)$/gm)]
-        assert.isNotEmpty(commands)
-        // Each run waits a moment for the failures of further nodes.
-        yield* Effect.forEach(
-          commands,
-          Effect.fnUntraced(function* ({ groups }) {
-            const { exitCode, stdout } = yield* run((groups?.["args"] ?? "").split(" "))
-            assert.strictEqual(exitCode, 3, groups?.["args"])
-            assert.include(stdout, "did not start: there is no such file")
-          }),
-          { concurrency: "unbounded" }
-        )
-      })
-    )
-  )
-})

@@ -1,15 +1,15 @@
-/**
- * `import` into a node: inputs that its heap could not hold, and what a daily job meets.
- */
-import { assert, it } from "@effect/vitest"
+/** `import` into a node, with large inputs and as a daily job, and `import` of many generated lists. */
+import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Stream from "effect/Stream"
 import * as ChildProcess from "effect/process/ChildProcess"
+import * as Random from "effect/Random"
+import * as Stream from "effect/Stream"
 import { assertMentions } from "../../Mentions.ts"
 import { emptyFolder, live, root, run, text as textOf } from "../../process/Executable.ts"
 import { standalone } from "../../service/http/Sidecar.ts"
 import { ask, outputOf } from "./Ask.ts"
+import { addresses, keysOf, read, template } from "./ImportReader.ts"
 
 const env = { NODE_OPTIONS: "--max-old-space-size=64" }
 
@@ -215,3 +215,48 @@ it.live("the refusal of another format names it, and a command whose output is i
     })
   )
 )
+
+describe("a list of addresses", () => {
+  it.effect("a column of remarks never adds a key in silence, and never removes one", () =>
+    Effect.gen(function* () {
+      const entries = [
+        ...addresses,
+        "127.0.0.2",
+        "127.0.0.1,box",
+        "a@b.example",
+        "0.0.0.0 a.example b.example",
+        "192.0.2.4-192.0.2.8",
+        "192.0.2.4 - 192.0.2.8",
+        "192.0.2.0 192.0.2.255 24"
+      ]
+      // These forms take a whole line, so a remark ends them. What is then left out must be reported.
+      const wholeLines = ["a.example b.example", "192.0.2.4 to 192.0.2.8", "Some name:192.0.2.4-192.0.2.8"]
+      const words = [
+        "spam",
+        "7",
+        "- by",
+        "to",
+        "localhost",
+        "c.example",
+        "c@d.example",
+        "https://c.example/",
+        "203.0.113.0/24",
+        "203.0.113.0-203.0.113.77",
+        "net:203.0.113.0-203.0.113.77",
+        "via 203.0.113.200"
+      ]
+      for (let round = 0; round < 400; round++) {
+        const line = yield* Random.choice([...entries, ...wholeLines])
+        const remark = (yield* Random.shuffle(words)).slice(0, yield* Random.nextIntBetween(1, 3)).join(" ")
+        const longer = line + (yield* Random.choice([",", ", ", ";", " | ", "\t"])) + remark
+        const [before, after] = [
+          keysOf(yield* read(`::9\n${line}`, template, [])),
+          yield* read(`::9\n${longer}`, template, [])
+        ]
+        const isSilent = after.length === keysOf(after).length
+        if (isSilent) assert.deepStrictEqual(keysOf(after), before, longer)
+        if (entries.includes(line)) assert.includeMembers(keysOf(after), before, longer)
+      }
+    }).pipe(Random.withSeed(1))
+  )
+})

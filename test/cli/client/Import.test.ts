@@ -6,36 +6,10 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import * as Stream from "effect/Stream"
-import * as Entries from "../../../src/cli/client/import/Entries.ts"
 import { assertMentions } from "../../Mentions.ts"
-
-const passOf = (chunks: ReadonlyArray<Uint8Array>, template?: Entries.Template): Entries.Pass =>
-  Entries.recognise(Stream.fromIterable(chunks), { bytes: 1000, source: "the test's" }, template).pipe(
-    Effect.map(({ pass }) => pass),
-    Stream.unwrap
-  )
-
-/** The keys and the messages of an input, which must be the same whether it comes at once or in pairs of bytes. */
-const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Entries.Template, chunkSizes = [2, 3]) {
-  const bytes = Buffer.from(input)
-  const readIn = (size: number) => {
-    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
-      bytes.subarray(at * size, (at + 1) * size)
-    )
-    return passOf(chunks, template).pipe(
-      Stream.flattenIterable,
-      Stream.map((found) => (found._tag === "Entry" ? found.entry.key : `${found._tag}: ${found.message}`)),
-      Stream.runCollect
-    )
-  }
-  const whole = yield* readIn(bytes.length + 1)
-  for (const size of chunkSizes) assert.deepStrictEqual(yield* readIn(size), whole)
-  return whole
-})
+import { addresses, keysOf, passOf, read, template } from "./ImportReader.ts"
 
 describe("a list of addresses", () => {
-  const template = { prefix: "b/", value: true }
-  const addresses = ["203.0.113.9", "198.51.100.0/24", "2001:db8::1", "2001:db8::/32", "bücher.example"]
   const lines = (format: (address: string) => string, end = "\n") => addresses.map(format).join(end)
   const plain = lines(String)
 
@@ -207,8 +181,6 @@ describe("a list of addresses", () => {
     })
   )
 
-  const keysOf = (found: ReadonlyArray<string>) => found.flatMap((one) => (one.startsWith("b/") ? one.slice(2) : []))
-
   it.effect.each([
     ["one line does not make a hosts file", "192.0.2.1 ssh scanner\n127.0.0.1 a.example", "192.0.2.1 a.example"],
     [
@@ -357,49 +329,6 @@ describe("a list of addresses", () => {
       assert.notInclude(found.join(), "Invalid")
       assert.deepStrictEqual(keysOf(found), ["::7", "::8", ...keys])
     })
-  )
-
-  it.effect("a column of remarks never adds a key in silence, and never removes one", () =>
-    Effect.gen(function* () {
-      const entries = [
-        ...addresses,
-        "127.0.0.2",
-        "127.0.0.1,box",
-        "a@b.example",
-        "0.0.0.0 a.example b.example",
-        "192.0.2.4-192.0.2.8",
-        "192.0.2.4 - 192.0.2.8",
-        "192.0.2.0 192.0.2.255 24"
-      ]
-      // These forms take a whole line, so a remark ends them. What is then left out must be reported.
-      const wholeLines = ["a.example b.example", "192.0.2.4 to 192.0.2.8", "Some name:192.0.2.4-192.0.2.8"]
-      const words = [
-        "spam",
-        "7",
-        "- by",
-        "to",
-        "localhost",
-        "c.example",
-        "c@d.example",
-        "https://c.example/",
-        "203.0.113.0/24",
-        "203.0.113.0-203.0.113.77",
-        "net:203.0.113.0-203.0.113.77",
-        "via 203.0.113.200"
-      ]
-      for (let round = 0; round < 400; round++) {
-        const line = yield* Random.choice([...entries, ...wholeLines])
-        const remark = (yield* Random.shuffle(words)).slice(0, yield* Random.nextIntBetween(1, 3)).join(" ")
-        const longer = line + (yield* Random.choice([",", ", ", ";", " | ", "\t"])) + remark
-        const [before, after] = [
-          keysOf(yield* read(`::9\n${line}`, template, [])),
-          yield* read(`::9\n${longer}`, template, [])
-        ]
-        const isSilent = after.length === keysOf(after).length
-        if (isSilent) assert.deepStrictEqual(keysOf(after), before, longer)
-        if (entries.includes(line)) assert.includeMembers(keysOf(after), before, longer)
-      }
-    }).pipe(Random.withSeed(1))
   )
 
   it.effect("no line of a page of HTML counts, not even one that is an address", () =>

@@ -1,6 +1,4 @@
-/**
- * The client commands with `--url` through proxies, across restarts and with many keys. Each test starts a node.
- */
+/** The client commands with `--url`: unusual data, proxies, restarts and many keys. Each test starts a node. */
 import { createServer, request } from "node:http"
 import { connect, createServer as createTcpServer } from "node:net"
 import * as Tls from "node:tls"
@@ -204,6 +202,69 @@ describe("the commands at a node's HTTP port", () => {
         const script = `${put(String.raw`caf\351`)}; ${put(String.raw`caf\357\277\275`)}`
         const shell = yield* ChildProcess.make("sh", ["-c", script, process.execPath, yield* dist])
         assert.strictEqual(yield* text(shell.stdout), process.platform === "linux" ? "2\n0\n" : "2\n2\n")
+      })
+    )
+  )
+
+  it.live("any key and any text come back unaltered, and only a terminal gets escapes", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        for (const key of ["..", "a//b/", "%2F?#+ é", "1"]) {
+          yield* outputOf(url, ["put", "--text", key, `"${key}"`])
+          assert.strictEqual(yield* outputOf(url, ["get", "--raw", key]), `"${key}"\n`)
+        }
+        assert.strictEqual(yield* outputOf(url, ["list", "--keys", "1"]), "1\n")
+        assert.strictEqual(yield* outputOf(url, ["list", "--count", "--prefix", "%2F?#+"]), "1\n")
+        const [file, content] = [`${yield* emptyFolder}/motd`, "\uFEFF\u001B[2J\u009B\r\nhello\n"]
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, content))
+        yield* outputOf(url, ["put", "motd", "--text", "--file", file])
+        yield* outputOf(url, ["broadcast", "-"], { input: '[\n  "\u009B",\n  1e20\n]\n' })
+        assert.strictEqual(yield* outputOf(url, ["get", "motd", "--raw"]), content)
+        assert.strictEqual(yield* outputOf(url, ["read"]), '["\u009B",100000000000000000000]\n')
+        for (const args of [["get", "motd", "--raw"], ["read"]]) {
+          assert.notMatch(yield* outputOf(url, args, { isTerminal: true }), /[^\P{Cc}\n]/u)
+        }
+      })
+    )
+  )
+
+  it.live("broadcast restores a large float as read prints it, and refuses an id that no float prints as", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const refused = yield* ask(url, ["broadcast", "-"], { input: "1234567890123456789\n" })
+        assert.strictEqual(refused.exitCode, 1)
+        assertMentions(refused.stderr, "line 1", "2^53")
+        const input = '{"size":1234567890123456800}\n'
+        yield* outputOf(url, ["broadcast", "-"], { input })
+        yield* outputOf(url, ["broadcast", "--floats", "-"], { input })
+        yield* outputOf(url, ["broadcast", input])
+        assert.strictEqual(yield* outputOf(url, ["read"]), input)
+      })
+    )
+  )
+
+  it.live("import writes all or nothing, keeps times to live, and leaves out announced keys", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const value = JSON.parse('{"__proto__": 1}')
+        const good = jsonLines(
+          { key: "a", value, ttl_ms: 3_600_000 },
+          { key: "web", value: 1, node: "n" },
+          { key: "z", value: 1, ttl_ms: 0 }
+        )
+        const refused = yield* ask(url, ["import", "-"], {
+          input: `${good}{"key":"b","value":1,"ttl":5}\n{"key":"c","val`
+        })
+        assert.strictEqual(refused.exitCode, 2)
+        assertMentions(refused.stderr, "line 4", "ttl", "line 5")
+        assert.strictEqual(yield* outputOf(url, ["list"]), "")
+        assertMentions(yield* outputOf(url, ["import", "-"], { input: good }), "1")
+        const entry = JSON.parse(yield* outputOf(url, ["list"]))
+        assert.strictEqual(JSON.stringify(entry.value), '{"__proto__":1}')
+        assert.closeTo(entry.ttl_ms, 3_300_000, 300_000)
       })
     )
   )

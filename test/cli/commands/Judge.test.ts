@@ -5,25 +5,12 @@ import { gzipSync } from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Stream from "effect/Stream"
-import * as ChildProcess from "effect/process/ChildProcess"
-import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 import { histories, lines } from "../../harness/checker/Jepsen.ts"
 import { assertMentions } from "../../Mentions.ts"
-import * as Executable from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
 import { event, maelstromHistories, maelstromHistory, ok } from "../../harness/readers/Fixtures.ts"
-
-const { assertRefused, emptyFolder, live } = Executable
-
-/** Runs `judge` on a file with these contents. */
-const judge = Effect.fnUntraced(function* (flags: string, contents: string | Uint8Array) {
-  const fs = yield* FileSystem.FileSystem
-  const file = yield* fs.makeTempFileScoped()
-  yield* fs.writeFile(file, typeof contents === "string" ? new TextEncoder().encode(contents) : contents)
-  const result = yield* run(["judge", ...flags.split(" ").filter(Boolean), file])
-  return { ...result, stderr: result.stderr.replaceAll(file, "FILE") }
-})
+import { assertRefused, emptyFolder, live } from "../../process/Executable.ts"
+import { echo, judge, right } from "./Judging.ts"
 
 /** Makes a folder with these files. */
 const folderWith = Effect.fnUntraced(function* (files: Readonly<Record<string, string>>) {
@@ -52,10 +39,6 @@ const saved = (workload: string, name: string): string => {
   if (found === undefined) throw new Error(`there is no history ${name}`)
   return lines(found)
 }
-
-const echo = (fields: object) =>
-  JSON.stringify({ client: "c1", node: "n1", f: "echo", invoked: 1, completed: 2, ending: "ok", ...fields })
-const right = echo({ request: { echo: "a" }, reply: { echo: "a" } })
 
 describe("judge", () => {
   it.live("judge refers a history of the map to simulate", () =>
@@ -108,26 +91,6 @@ describe("judge", () => {
         assert.strictEqual(both.exitCode, 1)
       })
     )
-  )
-
-  it.live.each(Workloads.names)(
-    "judge agrees with the simulator on the folder of a run of %s, and on its operations",
-    (workload) =>
-      live(
-        Effect.gen(function* () {
-          const fs = yield* FileSystem.FileSystem
-          const out = `${yield* fs.makeTempDirectoryScoped()}/run`
-          const { stdout } = yield* simulate(`-w ${workload} --time-limit 2 --rate 50 --json`, "--out", out)
-          // The register example guarantees only read committed.
-          const models = workload === "txn-rw-register" ? ["--consistency-models", "read-committed"] : []
-          const judged = yield* run(["judge", "-w", workload, ...models, "--json", `${out}/operations.jsonl`])
-          const { figures, valid } = JSON.parse(stdout)
-          assert.deepInclude(JSON.parse(judged.stdout), { valid, ...(figures === undefined ? {} : { figures }) })
-          assert.strictEqual(judged.exitCode, 0)
-          assert.deepStrictEqual(yield* run(["judge", "--json", out]), judged)
-          assert.deepStrictEqual(yield* run(["judge", ...models, "--json", `${out}/operations.jsonl`]), judged)
-        })
-      )
   )
 
   it.live.each([
@@ -399,24 +362,6 @@ describe("judge on folders", () => {
     )
   )
 
-  it.live.each(["echo", "lin-kv"])("the empty history of %s at --rate 0 gets the verdict of test", (workload) =>
-    live(
-      Effect.gen(function* () {
-        const out = `${yield* emptyFolder}/run`
-        const bin = `${Executable.root}/test/harness/drivers/process/nodes/echo.cjs`
-        const flags = `test -w ${workload} --node-count 1 --rate 0 --time-limit 0.1 --json`.split(" ")
-        const tested = yield* run([...flags, "--bin", bin, "--out", out])
-        const { valid } = JSON.parse(tested.lines[0] ?? "")
-        for (const path of [out, `${out}/operations.jsonl`]) {
-          const judged = yield* run(["judge", "--json", path])
-          assert.deepInclude(JSON.parse(judged.stdout), { workload, valid })
-          assert.strictEqual(judged.exitCode, tested.exitCode)
-        }
-        assertRefused(yield* judge("", ""), "FILE", "-w")
-      })
-    )
-  )
-
   it.live.each([
     { what: "no history", files: { "notes.txt": "" }, fact: "history.edn" },
     {
@@ -436,30 +381,6 @@ describe("judge on folders", () => {
       Effect.gen(function* () {
         const folder = yield* folderWith(files)
         assertRefused(yield* run(["judge", folder]), folder, fact)
-      })
-    )
-  )
-})
-
-describe("the executable's judge", () => {
-  it.live("reads standard input, gzipped or not, and names it in errors", () =>
-    live(
-      Effect.gen(function* () {
-        const history = maelstromHistory("lin-kv-54")
-        const zipped = yield* Executable.run(Stream.make(gzipSync(history)), { args: ["judge", "-"] })
-        assertMentions(zipped.stdout, "lin-kv", "nonlinearizable", "NOT VALID")
-        assert.deepStrictEqual(yield* Executable.run(history, { args: ["judge"] }), zipped)
-        assertRefused(yield* Executable.run(`${right}\nnothing`, { args: ["judge"] }), "standard input: line 2")
-      })
-    )
-  )
-
-  it.live("reads a pipe that is given by its path", () =>
-    live(
-      Effect.gen(function* () {
-        const script = 'echo "$1" | "$0" "$2"/maelstrom-gossip.cjs judge /dev/stdin'
-        const shell = yield* ChildProcess.make("sh", ["-c", script, process.execPath, right, yield* Executable.dist])
-        assertMentions(yield* Executable.text(shell.stdout), "echo", "verdict valid")
       })
     )
   )

@@ -4,10 +4,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { live } from "../../process/Executable.ts"
-import { run } from "../CommandLine.ts"
 import { assertMentions } from "../../Mentions.ts"
-
-const plan = (flags: string) => run(["plan", ...flags.split(" ")])
+import { plan, slow } from "./Planning.ts"
 
 /** Asserts that no line is longer than 80 columns. */
 const assertFits = (text: string) =>
@@ -17,7 +15,6 @@ const assertFits = (text: string) =>
   )
 
 const small = "--node-count 5 --rate 50 --latency 20 --time-limit 5"
-const slow = "--node-count 5 --rate 50 --latency 300 --time-limit 5"
 
 describe("plan", () => {
   it.live("plan prints flags, their predicted cost, and the simulated measurements", () =>
@@ -30,17 +27,6 @@ describe("plan", () => {
         assert.match(stdout, /limit +predicted +measured\n/)
         assert.match(stdout, /\nstable, at most ms +300 +\d+ +\d+\n/)
         assertFits(stdout)
-      })
-    )
-  )
-
-  it.live("plan meets the limits of Gossip Glomers' challenge 3d when simulated", () =>
-    live(
-      Effect.gen(function* () {
-        const { exitCode } = yield* plan(
-          "--rate 100 --latency 100 --median-ms 400 --max-ms 600 --time-limit 10 --check"
-        )
-        assert.strictEqual(exitCode, 0)
       })
     )
   )
@@ -70,20 +56,6 @@ describe("plan", () => {
         assertMentions(stderr, "3", "exceed", "700 ms", "700 ms")
         assertFits(stdout)
         assertFits(stderr)
-      })
-    )
-  )
-
-  it.live("with --check, a plan that meets the limits in simulation exits with code 0 despite the forecast", () =>
-    live(
-      Effect.gen(function* () {
-        const flags = `${slow} --latency-dist uniform --median-ms 1000 --max-ms 1000`
-        const predicted = yield* plan(flags)
-        assert.strictEqual(predicted.exitCode, 1)
-        const { exitCode, stderr, stdout } = yield* plan(`${flags} --check`)
-        assert.strictEqual(stderr, "")
-        assert.strictEqual(exitCode, 0)
-        assertMentions(stdout, "nearest", "forecast", "simulation is within")
       })
     )
   )

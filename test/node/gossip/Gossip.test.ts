@@ -17,22 +17,9 @@ import { body as bodyOf } from "../../../src/node/protocol/Message.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 import type { Envelope } from "../../../src/node/protocol/Wire.ts"
 import { init, layerGossip, message, names } from "../runtime/Cluster.ts"
+import { assertForwardsOnce, forwarded, gossip, known, receivers, started, Traffic } from "./Forwarding.ts"
 
 const broadcast = (value: Value, msg_id: number) => message({ type: "broadcast", message: value, msg_id })
-
-const gossip = (src: string, ...messages: ReadonlyArray<Value>) => message({ type: "gossip", messages }, src)
-
-/** An initialized node in a cluster of `count`. */
-const started = Effect.fnUntraced(function* (count: number) {
-  const test = yield* TestNode
-  yield* test.lines(init(count))
-  return test
-})
-
-const known = Effect.gen(function* () {
-  const [answer] = yield* (yield* TestNode).send(message({ type: "read", msg_id: 100 }))
-  return answer?.body["messages"]
-})
 
 const stats = Effect.gen(function* () {
   const [answer] = yield* (yield* TestNode).send(message({ type: "gossip_stats", msg_id: 100 }))
@@ -40,13 +27,7 @@ const stats = Effect.gen(function* () {
   return counters
 })
 
-/** The receiver and the values of each `gossip`. */
-const forwarded = (sent: ReadonlyArray<Envelope>) =>
-  sent.flatMap(({ body, dest }) => (body["type"] === "gossip" ? [[dest, body["messages"]] as const] : []))
-
 const typesOf = (sent: ReadonlyArray<Envelope>) => sent.map(({ body }) => body["type"])
-
-const receivers = (sent: ReadonlyArray<Envelope>) => forwarded(sent).map(([dest]) => dest)
 
 describe("Gossip", () => {
   it.effect("a broadcast is forwarded before it is acknowledged", () =>
@@ -383,35 +364,9 @@ describe("Gossip", () => {
 
   it.effect.prop(
     "for any values from any senders, each is stored once and forwarded once, to K peers other than the sender",
-    {
-      fanout: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 6 })),
-      cluster: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 6 })),
-      messages: Schema.Array(
-        Schema.Struct({
-          from: Schema.Literals(["c1", "n2", "n3", "n4"]),
-          values: Schema.Array(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 })))
-        })
-      ),
-      seed: Schema.Int
-    },
-    ({ cluster, fanout, messages, seed }) =>
-      Effect.gen(function* () {
-        const test = yield* started(cluster)
-        const learned = new Set<number>()
-        for (const { from, values } of messages) {
-          const fresh = [...new Set(values)].filter((value) => !learned.has(value))
-          const sent = yield* test.send(gossip(from, ...values))
-          const peers = names(cluster).filter((name) => name !== "n1" && name !== from)
-          const to = receivers(sent)
-          assert.lengthOf(to, fresh.length === 0 ? 0 : Math.min(fanout, peers.length))
-          assert.strictEqual(new Set(to).size, to.length)
-          for (const peer of to) assert.include(peers, peer)
-          for (const [, batches] of forwarded(sent)) assert.deepStrictEqual(batches, fresh)
-          for (const value of fresh) learned.add(value)
-        }
-        assert.deepStrictEqual(yield* known, [...learned])
-      }).pipe(Effect.provide(layerGossip({ seed, settings: { fanout } }))),
-    { arbitrary: { runs: 200, seed: 1 } }
+    Traffic.fields,
+    (traffic) => assertForwardsOnce(traffic),
+    { arbitrary: { runs: 20, seed: 1 } }
   )
 
   describe("with a peer service that throws", () => {

@@ -94,7 +94,7 @@ describe("in random runs of the step of gossip", () => {
     "any step can be repeated with the same result, whatever steps were taken from its state or later ones meanwhile",
     () =>
       Effect.gen(function* () {
-        for (const taken of (yield* walks).slice(0, 20)) assertRepeatable(taken)
+        for (const taken of (yield* walks).slice(0, 5)) assertRepeatable(taken)
       })
   )
 

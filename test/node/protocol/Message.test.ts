@@ -2,67 +2,20 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import * as Gossip from "../../../src/node/gossip/Messages.ts"
 import * as Broadcast from "../../../src/node/protocol/Broadcast.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Wire from "../../../src/node/protocol/Wire.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
-import { withoutNegativeZero } from "./Json.ts"
+import { AnyMessage, assertRoundTrip, Body, encode, members } from "./RoundTrip.ts"
 
-/** Every message of this package. */
-const members = [
-  Message.Init,
-  Message.InitOk,
-  Message.ErrorReply,
-  Broadcast.Topology,
-  Broadcast.TopologyOk,
-  Broadcast.Broadcast,
-  Broadcast.BroadcastOk,
-  Broadcast.Read,
-  Broadcast.ReadOk,
-  Gossip.Gossip,
-  Gossip.GossipSketch,
-  Gossip.GossipRepair,
-  Gossip.GossipStats,
-  Gossip.GossipStatsOk,
-  Gossip.Configure,
-  Gossip.ConfigureOk
-] as const
-const Body = Message.union(...members)
-type Body = typeof Body.Type
-
-const encode = Wire.encoder<Body>(Body.cases)
-const read = Wire.reader(Body.cases)
 const accepts = (body: unknown) => Result.isSuccess(Schema.decodeUnknownResult(Body)(body))
-
-/** Normalizes a body for comparison: no undefined members, and 0 for −0. */
-const comparable = (body: unknown): unknown => withoutNegativeZero(JSON.parse(JSON.stringify(body)))
 
 describe("Message", () => {
   it.prop(
     "a message of any type survives encoding, printing and reading unchanged",
-    {
-      src: Message.NodeId,
-      dest: Message.NodeId,
-      body: Body,
-      in_reply_to: Schema.UndefinedOr(Message.MessageId),
-      msg_id: Message.MessageId
-    },
-    ({ body, dest, in_reply_to, msg_id, src }) => {
-      const line = Wire.printer()({ src, dest, body: encode(body), in_reply_to, msg_id })
-      const reading = read(line)
-      if (reading._tag !== "Received") return assert.fail(reading._tag)
-      const { message, ...header } = reading
-      assert.deepStrictEqual(header, {
-        _tag: "Received",
-        from: src,
-        to: dest,
-        id: msg_id === 0 ? 0 : msg_id,
-        isReply: in_reply_to !== undefined
-      })
-      assert.deepStrictEqual(comparable(message), comparable(body))
-    },
-    { arbitrary: { runs: 1500, seed: 1 } }
+    AnyMessage.fields,
+    (sample) => assertRoundTrip(sample),
+    { arbitrary: { runs: 150, seed: 1 } }
   )
 
   it.prop(

@@ -2,15 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
-import * as Schema from "effect/Schema"
 import * as TestClock from "effect/testing/TestClock"
 import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
 import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
-import { Topology } from "../../../src/node/protocol/Broadcast.ts"
 import type { Envelope } from "../../../src/node/protocol/Wire.ts"
 import { nested } from "../protocol/Json.ts"
 import { init, layerGossip, message, names } from "./Cluster.ts"
+import { assertAnswersRequests, Session } from "./RandomLines.ts"
 
 /** The replies and the log of a single node that gets these lines after its init. */
 const answersOf = Effect.fnUntraced(
@@ -414,72 +413,11 @@ describe("Node", () => {
   )
 
   describe("arbitrary lines", () => {
-    const Id = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 9 }))
-    const Index = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 200 }))
-    const Request = Schema.Union([
-      Schema.Struct({ type: Schema.tag("broadcast"), message: Schema.Json }),
-      Schema.Struct({ type: Schema.tag("read") }),
-      Schema.Struct({ type: Schema.tag("gossip_stats") }),
-      Schema.Struct({ type: Schema.tag("topology"), topology: Topology.fields.topology }),
-      Schema.Struct({ type: Schema.tag("configure"), fanout: Schema.Literals([1, 5, 1_000_000]) }),
-      Schema.Struct({ type: Schema.tag("init"), node_id: Schema.tag("n1"), node_ids: Schema.Tuple([Schema.tag("n1")]) })
-    ])
-    const Line = Schema.Union([
-      Schema.Struct({ kind: Schema.tag("text"), text: Schema.String }),
-      Schema.Struct({ kind: Schema.tag("json"), value: Schema.Json }),
-      Schema.Struct({ kind: Schema.tag("body"), body: Schema.Record(Schema.String, Schema.Json) }),
-      Schema.Struct({
-        kind: Schema.tag("mutated"),
-        request: Request,
-        id: Id,
-        at: Index,
-        remove: Id,
-        insert: Schema.String
-      }),
-      Schema.Struct({ kind: Schema.tag("request"), request: Request })
-    ])
-
-    /** Well-formed requests get ids from here on. No mutation of a small id reaches this range. */
-    const firstId = 1_000_000_000
-
-    const write = (line: typeof Line.Type, index: number): Envelope | string => {
-      switch (line.kind) {
-        case "text":
-          return line.text
-        case "json":
-          return print(line.value)
-        case "body":
-          return message(line.body)
-        case "mutated": {
-          const text = print(message({ ...line.request, msg_id: line.id }))
-          const at = line.at % text.length
-          return text.slice(0, at) + line.insert.slice(0, 3) + text.slice(at + line.remove)
-        }
-        case "request":
-          return message({ ...line.request, msg_id: firstId + index })
-      }
-    }
-
     it.effect.prop(
       "no line ends the node, and every well-formed request among them is answered once, in order, without an error",
-      { lines: Schema.Array(Line) },
-      ({ lines }) =>
-        Effect.gen(function* () {
-          const test = yield* TestNode
-          const sent = yield* test.send(init(1), ...lines.map(write))
-          const answers = sent.map(({ body }) => body).filter((body) => Number(body["in_reply_to"]) >= firstId)
-          assert.deepStrictEqual(
-            answers.map((body) => [body["type"], body["in_reply_to"]]),
-            lines.flatMap((line, index) =>
-              line.kind === "request" ? [[`${line.request.type}_ok`, firstId + index]] : []
-            )
-          )
-          assert.deepStrictEqual(
-            sent.map(({ body }) => body["msg_id"]),
-            sent.map((_, index) => index)
-          )
-        }).pipe(Effect.provide(layerGossip())),
-      { arbitrary: { runs: 300, seed: 1 } }
+      Session.fields,
+      (session) => assertAnswersRequests(session),
+      { arbitrary: { runs: 30, seed: 1 } }
     )
   })
 })

@@ -1,28 +1,15 @@
 /**
  * Keys and values over HTTP, at the real executable.
  */
-import { assert, layer } from "@effect/vitest"
-import * as Context from "effect/Context"
+import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
-import * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import * as FetchHttpClient from "effect/http/FetchHttpClient"
 import * as HttpApiClient from "effect/http-api/HttpApiClient"
-import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as Stream from "effect/Stream"
 import { api } from "../../../src/service/http/Api.ts"
-import { assertProblem, bare, head, type Response, standalone, until } from "./Sidecar.ts"
-
-/** One node for all tests, each with keys of its own. */
-class Node extends Context.Service<Node, Effect.Success<ReturnType<typeof standalone>>>()("test/http/Node") {}
-
-const entriesOf = ({ json }: Response) =>
-  Schema.decodeUnknownSync(Schema.Array(Schema.Struct({ key: Schema.String, value: Schema.Json })))(json["entries"])
-
-const keysOf = (response: Response) => entriesOf(response).map(({ key }) => key)
-
-const shared = layer(Layer.provide(Layer.effect(Node, standalone()), NodeServices.layer), { excludeTestServices: true })
+import { assertProblem, bare, head, until } from "./Sidecar.ts"
+import { entriesOf, keysOf, Node, shared } from "./SharedNode.ts"
 
 shared("the HTTP API of a standalone node", (it) => {
   it.effect("a key is put, read with its version as ETag, and removed", () =>
@@ -78,18 +65,6 @@ shared("the HTTP API of a standalone node", (it) => {
         assert.deepStrictEqual(keysOf(yield* get(`/v1/entries/${encodeURIComponent(key)}`)), [key])
       }
     })
-  )
-
-  it.effect("random keys of awkward characters come back as they were put", () =>
-    Effect.gen(function* () {
-      const { get, put } = yield* Node
-      const parts = [..."/%?#;&=+ .:*$İß", "%2F", "%25", "%2", "25", "🦊"]
-      for (let count = 0; count < 150; count++) {
-        const key = `random${(yield* Random.shuffle([...parts, ...parts])).slice(0, 6).join("")}`
-        yield* put(encodeURIComponent(key), "1")
-        assert.strictEqual(keysOf(yield* get(`/v1/keys?limit=1&prefix=${encodeURIComponent(key)}`))[0], key)
-      }
-    }).pipe(Random.withSeed(1))
   )
 
   it.effect.each([
@@ -254,22 +229,6 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
-  it.effect("pipelined requests take effect in their order, also many, behind a refusal, and after a half-close", () =>
-    Effect.gen(function* () {
-      const { read, socket } = yield* bare((yield* Node).port)
-      const put = (query: string, body: string) =>
-        head(`PUT /v1/keys/order${query}`, `Content-Length: ${body.length}`) + body
-      const get = head("GET /v1/keys/order")
-      const values = Array.from({ length: 700 }, (_, index) => `"v${index}"`)
-      const writes = values.map((value) => put("", value) + get).join("")
-      socket.end(`${put("?ttl=x", "0")}${writes}${head("DELETE /v1/keys/order")}${get}`)
-      const text = yield* read(/"status":404/)
-      assert.deepStrictEqual([...(text.match(/"v\d+"/g) ?? [])], values)
-      const statuses = [...text.matchAll(/HTTP\/1.1 (\d+)/g)].map(([, status]) => Number(status))
-      assert.deepStrictEqual(statuses, [400, ...values.flatMap(() => [200, 200]), 204, 404])
-    })
-  )
-
   it.effect("a write that is pipelined behind an event stream, where no answer gets past, has no effect", () =>
     Effect.gen(function* () {
       const { get, port } = yield* Node
@@ -316,21 +275,6 @@ shared("the HTTP API of a standalone node", (it) => {
       const body = `{"entries":[{"key":"unwritten","value":1},${rest}]}`
       assertProblem(yield* send("POST", "/v1/keys", { body }), 400, "entries", mention)
       assertProblem(yield* get("/v1/keys/unwritten"), 404)
-    })
-  )
-
-  it.effect("pipelined requests wait while their client does not receive the responses before them", () =>
-    Effect.gen(function* () {
-      const { get, port, put } = yield* Node
-      yield* put("slow/large", `"${"x".repeat(900_000)}"`)
-      const { socket, write } = yield* bare(port)
-      // More than the kernel buffers.
-      const reads = head("GET /v1/keys/slow/large").repeat(40)
-      yield* write(`${reads}${head("PUT /v1/keys/slow/last", "Content-Length: 1")}1`)
-      yield* Effect.replicateEffect(get("/healthz"), 50)
-      assertProblem(yield* get("/v1/keys/slow/last"), 404)
-      socket.resume()
-      yield* until(200, get("/v1/keys/slow/last"))
     })
   )
 

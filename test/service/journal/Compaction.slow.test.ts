@@ -22,6 +22,17 @@ describe("compaction on a simulated disk", () => {
 
   it("without fsync for each commit, a journal stays within twice the live data plus 1 MB under overwrites", () =>
     assertStaysSmall(false))
+
+  it.each([
+    { crash: "a power cut", syncsEachCommit: true },
+    { crash: "kill -9", syncsEachCommit: false }
+  ])(
+    "$crash at any operation of a compaction loses nothing promised: fsync for each commit $syncsEachCommit",
+    (options) => assertSurvivesCrashes(options, () => [1])
+  )
+
+  it("under overwrites that never pause, a journal stays within twice the live data plus 1 MB", () =>
+    assertStaysSmall(true))
 })
 
 describe("compaction in a real process", () => {

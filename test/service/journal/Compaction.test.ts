@@ -1,5 +1,5 @@
 /**
- * Compaction on a simulated disk, with a crash at every operation.
+ * Compaction on a simulated disk.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -7,7 +7,6 @@ import * as Exit from "effect/Exit"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import * as Records from "../../../src/service/journal/Records.ts"
-import { assertStaysSmall, assertSurvivesCrashes } from "./Compactions.ts"
 import { commit, intercepting, Machine, open, path } from "./Machine.ts"
 import { bloated, compactionCount, draftPath, foreign, openTable, record, rowsOf, runOn } from "./Rows.ts"
 
@@ -25,17 +24,6 @@ describe("compaction on a simulated disk", () => {
     assert.deepStrictEqual(rowsOf(after), rowsOf(before))
     assert.strictEqual(Math.max(...after.map(({ at }) => at)), 9000)
   })
-
-  it.each([
-    { crash: "a power cut", syncsEachCommit: true },
-    { crash: "kill -9", syncsEachCommit: false }
-  ])(
-    "$crash at any operation of a compaction loses nothing promised: fsync for each commit $syncsEachCommit",
-    (options) => assertSurvivesCrashes(options, () => [1])
-  )
-
-  it("under overwrites that never pause, a journal stays within twice the live data plus 1 MB", () =>
-    assertStaysSmall(true))
 
   it.each([5000, 15_000])(
     "a snapshot of %i rows is iterated in slices of the same size, with other work between them",

@@ -44,21 +44,6 @@ describe.concurrent("a journal in a real folder", () => {
     )
   )
 
-  it.live("an idle node ends when its folder is removed", () =>
-    live(
-      Effect.gen(function* () {
-        const folder = `${yield* emptyFolder}/data`
-        const error = yield* open.pipe(
-          Effect.map(() => Fs.rmSync(folder, { recursive: true })),
-          Effect.andThen(Effect.sleep("30 seconds")),
-          FileJournal.keepIn({ folder }),
-          Effect.flip
-        )
-        assert.include(error.message, "removed")
-      })
-    )
-  )
-
   it.live("folders and files are for their owner alone, and those of an older version become so", () =>
     live(
       Effect.gen(function* () {

@@ -4,8 +4,8 @@
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import * as Records from "../../../src/service/journal/Records.ts"
 import type { Entry } from "../../../src/node/runtime/persistence/Journal.ts"
+import * as Records from "../../../src/service/journal/Records.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import { commit, Machine, open } from "./Machine.ts"
 
@@ -104,3 +104,6 @@ export const assertSurvivesPowerCuts = (syncsEachCommit: boolean, seeds: number)
   }
   assert.isAbove(holes, seeds / 15)
 }
+
+/** The entry that adds one value to the set. */
+export const add = (value: number | string): Entry => ({ set: "gossip", kind: "add", at: 0, values: [value] })

@@ -3,15 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
-import * as Records from "../../../src/service/journal/Records.ts"
-import {
-  assertSurvivesDamage,
-  assertSurvivesPowerCuts,
-  randomBatches,
-  writers,
-  written,
-  writtenByRelease
-} from "./Journals.ts"
+import { assertSurvivesPowerCuts, randomBatches, writers, written, writtenByRelease } from "./Journals.ts"
 import { Machine, path } from "./Machine.ts"
 
 const zeroed = (file: Buffer, from: number, to: number) => Buffer.from(file).fill(0, from, to)
@@ -25,14 +17,6 @@ const refusalOf = (machine: Machine, options = {}): string => {
 }
 
 describe("a damaged journal", () => {
-  it.each(Object.entries(writers))(
-    "a journal with a byte changed, lost or added around a line feed is refused untouched, or opens with all its records: %s",
-    (name, write) =>
-      assertSurvivesDamage(name, write, (file, offset) =>
-        file.subarray(offset - 1, offset + 2).includes(Records.lineFeed)
-      )
-  )
-
   it.each(Object.entries(writers))("a journal with a sector of zeros in its middle is refused: %s", (_, write) => {
     const file = write(randomBatches(1, 30, 100))
     assert.include(refusalOf(new Machine().write(zeroed(file, 1024, 1536))), "is damaged at byte")
@@ -54,21 +38,6 @@ describe("a damaged journal", () => {
 })
 
 describe("a torn journal", () => {
-  it("a journal that ends anywhere opens with its complete records, and the rest is kept in a copy", () => {
-    const batches = randomBatches(1, 3, 20)
-    const file = writtenByRelease(batches, true)
-    for (let size = Records.header.length; size < file.length; size++) {
-      const machine = new Machine().write(file.subarray(0, size))
-      // A record that lacks only its line feed counts as complete.
-      const whole = file.lastIndexOf("\n", size) + 1
-      const count = file.subarray(0, whole).toString().split('"kind"').length - 1
-      assert.deepStrictEqual(Result.getOrThrow(machine.replay()), batches.flat().slice(0, count))
-      assert.deepStrictEqual(machine.read(`${path}.torn.1`), file.subarray(whole, size))
-      assert.lengthOf(Result.getOrThrow(machine.replay()), count)
-      assert.isFalse(machine.exists(`${path}.torn.2`))
-    }
-  })
-
   it.each([
     ["zeros", "\0".repeat(5000)],
     ["stale blocks", "dear diary,\nnothing happened\n"]

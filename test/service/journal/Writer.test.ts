@@ -7,11 +7,9 @@ import * as Exit from "effect/Exit"
 import * as Option from "effect/Option"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
-import type { Entry } from "../../../src/node/runtime/persistence/Journal.ts"
 import { commit, Machine, open, path } from "./Machine.ts"
 import { failure } from "./Quota.ts"
-
-const add = (value: number | string): Entry => ({ set: "gossip", kind: "add", at: 0, values: [value] })
+import { add } from "./Journals.ts"
 
 /** Runs `before` ahead of every fsync of the journal. */
 const onSync = (machine: Machine, before: Effect.Effect<void, PlatformError.PlatformError>) => {
@@ -61,15 +59,6 @@ describe("the journal writer", () => {
     })
     assert.deepStrictEqual(machine.run(process), Exit.succeed(1))
     assert.deepStrictEqual(Result.getOrThrow(machine.replay()), records)
-  })
-
-  it("one step may have more records than a call has arguments, and a record may be longer than a block", () => {
-    const machine = new Machine()
-    const records = [add("x".repeat(1_000_000)), ...Array.from({ length: 200_000 }, (_, index) => add(index))]
-    assert.isTrue(Exit.isSuccess(machine.run(Effect.andThen(open, commit(records)))))
-    const found = Result.getOrThrow(machine.replay())
-    assert.lengthOf(found, records.length)
-    assert.deepStrictEqual([found[0], found.at(-1)], [records[0], records.at(-1)])
   })
 
   it("a record survives a power cut in folders that an earlier process had made, and was killed before it synced", () => {

@@ -2,27 +2,9 @@
  * When a map with a link says that it is current, and that it finds its way back.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Arr from "effect/Array"
 import * as NodeState from "../../../src/node/runtime/step/State.ts"
 import { MapCluster, type Transit } from "./MapCluster.ts"
-
-const stateAt = (cluster: MapCluster, name: string) => cluster.health(name).readiness?.state
-
-/** Nodes that know each other to be ready. */
-const formed = (...names: ReadonlyArray<string>) => {
-  const cluster = new MapCluster(Object.fromEntries(names.map((name) => [name, {}])))
-  cluster.connect()
-  return cluster
-}
-
-const putMany = (cluster: MapCluster, name: string, count: number) =>
-  Arr.makeBy(count, (index) => cluster.put(name, `${name}/${index}`, index))
-
-/** Advances, and asserts that these nodes are current throughout. */
-const assertStayCurrent = (cluster: MapCluster, durationMs: number, ...names: ReadonlyArray<string>) =>
-  cluster.advance(durationMs, () =>
-    names.forEach((name) => assert.strictEqual(stateAt(cluster, name), "current", name))
-  )
+import { assertStayCurrent, formed, putMany, stateAt } from "./FormedCluster.ts"
 
 /** A write of `from` that the others miss, with all that `from` sends for the next seconds. */
 const missedPut = (cluster: MapCluster, from: string, ...missing: ReadonlyArray<string>) => {
@@ -32,14 +14,6 @@ const missedPut = (cluster: MapCluster, from: string, ...missing: ReadonlyArray<
 }
 
 describe("the lease", () => {
-  it.each([2, 12])("%i idle nodes stay current, on about one message for each in two seconds", (count) => {
-    const names = Arr.makeBy(count, (index) => `n${index}`)
-    const cluster = formed(...names)
-    cluster.sent.length = 0
-    assertStayCurrent(cluster, 60_000, ...names)
-    assert.isBelow(cluster.sent.length / count / 60, 0.5 + 1 / count)
-  })
-
   it("nodes stay current while the first one and half of the others die", () => {
     const cluster = formed(..."abcdef")
     cluster.filter = ({ from, to }) => from > "c" && to > "c"
@@ -134,19 +108,6 @@ describe("the lease", () => {
     assertStayCurrent(cluster, 9000, "a")
     cluster.tell("a", ["a", "b"])
     assertStayCurrent(cluster, 20_000, "a", "b")
-  })
-
-  it("a joiner is current as soon as it is ready, however long its transfer took", () => {
-    const cluster = formed("a")
-    putMany(cluster, "a", 600)
-    cluster.advance(100)
-    cluster.add("b")
-    const beganMs = cluster.nowMs
-    for (const name of "ab") cluster.tell(name, ["a", "b"])
-    // Each page takes a fifth of a second.
-    while (stateAt(cluster, "b") === "catching-up") cluster.advance(10, () => (cluster.nowMs += 90))
-    assert.isAbove(cluster.nowMs - beganMs, 5000)
-    assertStayCurrent(cluster, 6000, "b")
   })
 
   it("a node that cannot get a peer's announcement for four seconds is ready but not current", () => {

@@ -3,52 +3,11 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
-import { tableOf } from "../../../src/service/map/State.ts"
-import { MapCluster, type Transit } from "./MapCluster.ts"
-
-const keys = Arr.makeBy(300, (index) => `key/${index}`)
-const isFor =
-  (name: string) =>
-  ({ from, to }: Transit) =>
-    from === name || to === name
-const sizeAt = (cluster: MapCluster, name: string) => tableOf(cluster.node(name).state).size
-const stateAt = (cluster: MapCluster, name: string) => cluster.health(name).readiness?.state
-
-/** `b` has all keys, and has missed what `change` does at `a`. Only a pull can bring that: `c` has acknowledged it. */
-const afterMissing = (change: (cluster: MapCluster) => void, options = {}) => {
-  const cluster = new MapCluster({ a: {}, b: options, c: {} })
-  for (const key of keys) cluster.put("a", key, "old")
-  cluster.advance(2000)
-  cluster.filter = (transit) => !isFor("b")(transit)
-  cluster.connect(["a", "c"])
-  change(cluster)
-  cluster.advance(2000)
-  cluster.filter = () => true
-  return cluster
-}
-
-const overwriteHalf = (cluster: MapCluster) =>
-  keys.forEach((key, index) => index % 2 === 0 && cluster.put("a", key, "new"))
-
-const reconnect = (cluster: MapCluster) => {
-  for (const name of ["a", "c"]) cluster.tell(name, ["a", "b", "c"])
-  cluster.tell("b", ["a", "b", "c"], { connects: 2 })
-}
+import { MapCluster } from "./MapCluster.ts"
+import { stateAt } from "./FormedCluster.ts"
+import { afterMissing, isFor, keys, limit, overwriteHalf, reconnect, sizeAt } from "./MissedWrites.ts"
 
 describe("a pull", () => {
-  it.each([2, 5, 9, 14])("a pull that breaks after %i pages makes no overwritten key vanish", (pages) => {
-    const cluster = afterMissing(overwriteHalf)
-    let left = pages
-    cluster.filter = (transit) =>
-      !isFor("b")(transit) || (transit.type === "gossip_page" && transit.to === "b" ? left-- : left) > 0
-    reconnect(cluster)
-    cluster.advance(20_000, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
-    assert.notDeepEqual(cluster.shown("b"), cluster.shown("a"))
-    cluster.filter = () => true
-    cluster.advance(20_000, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
-    assert.deepStrictEqual(cluster.shown("b"), cluster.shown("a"))
-  })
-
   it("keys that are overwritten during a pull do not vanish, though the puller misses these writes too", () => {
     const cluster = afterMissing(overwriteHalf)
     cluster.filter = ({ to, type }) => {
@@ -90,8 +49,6 @@ it("a node names a key whose value cannot reach it, until that is removed", () =
 })
 
 describe("a node without room", () => {
-  const limit = { maxHeapBytes: 75_000 }
-
   it("a node that has dropped a value is current again by itself once that is removed", () => {
     const cluster = afterMissing(() => undefined, limit)
     cluster.connect()
@@ -103,13 +60,6 @@ describe("a node without room", () => {
     assert.strictEqual(stateAt(cluster, "b"), "current")
   })
 
-  it("two nodes without room do not make each other current", () => {
-    const cluster = new MapCluster({ a: {}, b: limit, c: limit })
-    cluster.put("a", "large", "x".repeat(200_000))
-    cluster.advance(100)
-    cluster.advance(60_000, () => assert.notInclude([stateAt(cluster, "b"), stateAt(cluster, "c")], "current"))
-  })
-
   it("a node without room that loses all its peers answers again, as isolated", () => {
     const cluster = new MapCluster({ a: {}, b: limit })
     cluster.put("a", "large", "x".repeat(200_000))
@@ -119,21 +69,6 @@ describe("a node without room", () => {
     cluster.advance(3000)
     assert.strictEqual(stateAt(cluster, "b"), "isolated")
   })
-
-  it.each(["overwritten", "replaced by other keys"])(
-    "a node at its limit catches up when all keys were %s meanwhile",
-    (how) => {
-      const cluster = afterMissing((changed) => {
-        for (const key of keys) {
-          if (how !== "overwritten") changed.ask("a", { type: "map_remove", key })
-          changed.put("a", how === "overwritten" ? key : `new/${key}`, "newer")
-        }
-      }, limit)
-      reconnect(cluster)
-      cluster.advance(150_000, () => how === "overwritten" && assert.strictEqual(sizeAt(cluster, "b"), keys.length))
-      assert.deepStrictEqual([cluster.shown("b"), stateAt(cluster, "b")], [cluster.shown("a"), "current"])
-    }
-  )
 })
 
 describe("a node without peers", () => {

@@ -1,33 +1,14 @@
 /**
  * What a node exports: its probes, and its metrics as OpenTelemetry's variables say.
  */
-import { createServer, type IncomingHttpHeaders } from "node:http"
 import { connect } from "node:net"
-import { gunzipSync } from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
-import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
-import * as Logger from "effect/Logger"
-import * as Metric from "effect/Metric"
-import * as Queue from "effect/Queue"
 import * as Availability from "../../../src/node/runtime/step/Availability.ts"
 import * as Readiness from "../../../src/node/runtime/transport/Readiness.ts"
 import * as Endpoint from "../../../src/service/metrics/Endpoint.ts"
-import * as OtelConfig from "../../../src/service/metrics/OtelConfig.ts"
-import * as Otlp from "../../../src/service/metrics/Otlp.ts"
 import { freePort } from "../../nats/Servers.ts"
-
-const load = Effect.fnUntraced(function* (env: Record<string, string>) {
-  const warnings: Array<string> = []
-  const config = yield* OtelConfig.load.pipe(
-    Effect.provideService(
-      ConfigProvider.ConfigProvider,
-      ConfigProvider.fromEnv({ env: { OTEL_EXPORTER_OTLP_ENDPOINT: "http://collector/base", ...env } })
-    ),
-    Effect.provide(Logger.layer([Logger.make(({ message }) => warnings.push(String(message)))]))
-  )
-  return { config, warnings }
-})
+import { load } from "./OtelVariables.ts"
 
 describe("OpenTelemetry's variables", () => {
   it.effect.each<Record<string, string>>([
@@ -75,48 +56,6 @@ describe("OpenTelemetry's variables", () => {
       })
       assert.deepInclude(config, { url: "https://other/as/is", headers: { b: "Basic x==" }, timeoutMs: 30_000 })
     })
-  )
-
-  it.live(
-    "a collector gets the service's name, attributes, headers and units, after a request that has timed out",
-    () =>
-      Effect.gen(function* () {
-        const port = yield* freePort
-        const posts = yield* Queue.unbounded<{ headers: IncomingHttpHeaders; body: Buffer }>()
-        // It does not answer the first request.
-        let requests = 0
-        const collector = createServer(async (request, response) => {
-          Queue.offerUnsafe(posts, { headers: request.headers, body: Buffer.concat(await request.toArray()) })
-          if (requests++ > 0) response.end()
-        }).listen(port, "127.0.0.1")
-        yield* Effect.addFinalizer(() => Effect.sync(() => collector.close()))
-        const { config } = yield* load({
-          OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
-          OTEL_EXPORTER_OTLP_PROTOCOL: "HTTP/JSON",
-          OTEL_EXPORTER_OTLP_COMPRESSION: "gzip",
-          OTEL_EXPORTER_OTLP_HEADERS: "x-team=shop",
-          OTEL_EXPORTER_OTLP_TIMEOUT: "1000",
-          OTEL_METRIC_EXPORT_INTERVAL: "10",
-          OTEL_SERVICE_NAME: "blocklist",
-          OTEL_RESOURCE_ATTRIBUTES: "service.name=other,zone=a%2Cb"
-        })
-        const registry: Metric.MetricRegistry = new Map()
-        yield* Effect.forEach(["lag_seconds", "memory_bytes", "values"], (name) =>
-          Metric.update(Metric.gauge(name), 1)
-        ).pipe(Effect.provideService(Metric.MetricRegistry, registry))
-        if (config !== undefined) yield* Otlp.start(config, registry, "a")
-        const { body, headers } = yield* Effect.andThen(Queue.take(posts), Queue.take(posts))
-        assert.deepInclude(headers, { "x-team": "shop", "content-encoding": "gzip" })
-        const [{ resource, scopeMetrics }] = JSON.parse(gunzipSync(body).toString()).resourceMetrics
-        const expected = { "service.name": "blocklist", "service.instance.id": "a", zone: "a,b" }
-        for (const [key, stringValue] of Object.entries(expected)) {
-          assert.deepInclude(resource.attributes, { key, value: { stringValue } })
-        }
-        assert.deepStrictEqual(
-          scopeMetrics[0].metrics.map(({ unit }: { unit: string }) => unit),
-          ["s", "By", ""]
-        )
-      })
   )
 })
 

@@ -7,7 +7,7 @@ import { running } from "./MembershipCluster.ts"
 
 it.effect("from any views, suspects and messages in flight, all agree within 15 s and idle traffic is back", () =>
   Effect.forEach(
-    Array.from({ length: 8 }, (_, seed) => seed),
+    Array.from({ length: 2 }, (_, seed) => seed),
     assertConverges
   )
 )

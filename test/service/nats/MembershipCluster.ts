@@ -8,6 +8,7 @@ import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import type { Description, Message } from "../../../src/service/nats/membership/Messages.ts"
 import type { Change, State, Transition } from "../../../src/service/nats/membership/State.ts"
+import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 
 /** A message to one name, or to all. */
 export interface Outgoing {
@@ -249,3 +250,10 @@ export const running = (count: number, nameOf?: (index: number) => string): Memb
   cluster.advance(6000)
   return cluster
 }
+
+/** The name of the first node of a cluster. */
+export const first = "node-0000"
+
+/** A node's summary of the membership at the cluster's present time. */
+export const summaryAt = (cluster: MembershipCluster, name = first) =>
+  summarize(cluster.node(name).state, cluster.time.now)

@@ -3,35 +3,9 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Stream from "effect/Stream"
-import * as TestClock from "effect/testing/TestClock"
-import * as Watch from "../../../../src/service/client/nats/Watch.ts"
 import { assertEachMentions } from "../../../Mentions.ts"
-import { StubCluster, StubNode } from "./Stub.ts"
-
-/** Starts a watcher. `printed` lets a second pass, and returns what was printed since it last ran. */
-const watch = Effect.fnUntraced(function* ({ client, logger }: StubCluster, node: string | undefined, prefix = "") {
-  const lines: Array<string> = []
-  yield* Watch.changes(client, node, prefix).pipe(
-    Stream.flattenIterable,
-    Stream.runForEach((change) =>
-      Effect.sync(() =>
-        lines.push(change.type === "put" ? `${change.key}=${change.value}` : `${change.type} ${change.key}`)
-      )
-    ),
-    Effect.provide(logger),
-    Effect.forkChild
-  )
-  return { printed: Effect.map(TestClock.adjust("1 second"), () => lines.splice(0)) }
-})
-
-/** Three pages of keys. */
-const keys = Array.from({ length: 2500 }, (_, index) => `k/${1000 + index}`)
-
-/** Makes more changes than a node's log has room for, outside the prefix `k/`. */
-const overflowLog = (node: StubNode) => {
-  for (let count = 0; count < 9000; count++) node.put("noise", count)
-}
+import { StubCluster } from "./Stub.ts"
+import { keys, overflowLog, watch } from "./Watcher.ts"
 
 describe("watch --prefix", () => {
   it.effect("a watcher gets the keys with its prefix, and then their puts, removals and expiries", () =>
@@ -80,38 +54,6 @@ describe("watch --prefix", () => {
     })
   )
 
-  it.effect("a watcher that falls behind the log gets the net changes, removals and expiries included", () =>
-    Effect.gen(function* () {
-      const cluster = new StubCluster()
-      const { a } = cluster.nodes
-      for (const key of keys) a.put(key, 0)
-      a.put("k/ttl", 0, 500)
-      const { printed } = yield* watch(cluster, "a", "k/")
-      yield* printed
-      const removed = ["k/1000", "k/1999", "k/2000", "k/3499"]
-      for (const key of removed) a.remove(key)
-      for (const value of [1, 2]) a.put("k/2222", value)
-      a.nowMs += 1000
-      overflowLog(a)
-      assert.sameMembers(yield* printed, [...removed.map((key) => `remove ${key}`), "k/2222=2", "expire k/ttl"])
-    })
-  )
-
-  it.effect("a change that the log loses during the list is printed after the list", () =>
-    Effect.gen(function* () {
-      const cluster = new StubCluster()
-      const { a } = cluster.nodes
-      for (const key of keys) a.put(key, 0)
-      cluster.intercept = (_, request) => {
-        if (request.type !== "map_list" || request.after !== "k/1999") return
-        a.remove("k/1000")
-        overflowLog(a)
-      }
-      const { printed } = yield* watch(cluster, "a", "k/")
-      assert.deepStrictEqual(yield* printed, [...keys.map((key) => `${key}=0`), "remove k/1000"])
-    })
-  )
-
   it.effect("a watcher whose node dies fails over to another, and prints only the differences", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
@@ -154,26 +96,6 @@ describe("watch --prefix", () => {
       overflowLog(a)
       assert.deepStrictEqual(yield* printed, ["k/small=0"])
       assertEachMentions(cluster.warnings, ["k/large"])
-    })
-  )
-
-  it.effect("a node that restarts empty between two pages is not trusted until it is current", () =>
-    Effect.gen(function* () {
-      const cluster = new StubCluster()
-      const { a } = cluster.nodes
-      for (const key of keys) a.put(key, 0)
-      const { printed } = yield* watch(cluster, "a", "k/")
-      yield* printed
-      const restarted = Object.assign(new StubNode("again"), { isCurrent: false })
-      cluster.intercept = (_, request) => {
-        if (request.type === "map_list" && request.after !== undefined) cluster.nodes.a = restarted
-      }
-      overflowLog(a)
-      assert.isEmpty(yield* printed)
-      a.remove("k/3000")
-      restarted.pull(a)
-      restarted.isCurrent = true
-      assert.deepStrictEqual(yield* printed, ["remove k/3000"])
     })
   )
 })

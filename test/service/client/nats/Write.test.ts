@@ -3,20 +3,14 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
 import type { Puts } from "../../../../src/service/client/Client.ts"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
-import { Abort, Crash, NotSupported, TemporarilyUnavailable } from "../../../../src/node/runtime/parts/CallError.ts"
+import { Abort, Crash, TemporarilyUnavailable } from "../../../../src/node/runtime/parts/CallError.ts"
 import { NatsError, NoResponders, PublishDenied } from "../../../../src/service/nats/NatsError.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { StubCluster } from "./Stub.ts"
-
-/** Starts a write, and lets some time pass. */
-const begin = <A, E>({ logger }: StubCluster, write: Effect.Effect<A, E>) =>
-  Effect.tap(Effect.forkChild(Effect.provide(write, logger)), () => TestClock.adjust("500 millis"))
-
-const finish = <A, E>(fiber: Fiber.Fiber<A, E>) => Effect.andThen(TestClock.adjust("5 seconds"), Fiber.join(fiber))
+import { begin, finish } from "./Writing.ts"
 
 const put = ({ client }: StubCluster, node: string | undefined, value: number) =>
   Write.put(client, node, { key: "k", value, ttlMs: undefined })
@@ -168,30 +162,6 @@ describe("the commands that write a key", () => {
           ["k/a", "k/b", "k/both", "l"].flatMap((key) => node.values(key)),
           [1]
         )
-    })
-  )
-
-  it.effect.each(["this version", "0.4.0"])("a prefix with many keys is removed at a node of %s", (version) =>
-    Effect.gen(function* () {
-      const cluster = new StubCluster()
-      const { a, b } = cluster.nodes
-      const keys = Array.from({ length: 1500 }, (_, index) => `k/${index}`)
-      for (const key of keys) a.put(key, 1)
-      a.ask({ type: "map_announce", key: "k/announced", value: 1 })
-      b.pull(a)
-      let requests = 0
-      cluster.intercept = (dest, { type }) => {
-        requests++
-        const isUnknown = version === "0.4.0" && type === "map_remove_prefix"
-        return isUnknown ? new NotSupported({ dest, request: type, text: "" }) : undefined
-      }
-      const removing = yield* begin(cluster, Write.removePrefix(cluster.client, "a", "k/"))
-      assert.isUndefined(removing.pollUnsafe())
-      b.pull(a)
-      assert.strictEqual(yield* finish(removing), keys.length)
-      assert.isEmpty(keys.flatMap((key) => [...a.values(key), ...b.values(key)]))
-      assert.deepStrictEqual(a.values("k/announced"), [1])
-      if (version !== "0.4.0") assert.isBelow(requests, 50)
     })
   )
 

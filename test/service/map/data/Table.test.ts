@@ -12,6 +12,7 @@ import type { Delta } from "../../../../src/service/map/data/Deltas.ts"
 import { emptyTable, batchSize, Table } from "../../../../src/service/map/data/Table.ts"
 import * as Views from "../../../../src/service/map/data/Views.ts"
 import { allDeltas } from "./Deltas.ts"
+import { held, replay, shown } from "./Tables.ts"
 
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
 
@@ -41,19 +42,6 @@ const deltasOf = ({ count, from, kind, writer }: (typeof Stretches.Type)[number]
 
 const mergeAll = (stretches: typeof Stretches.Type, from = emptyTable) =>
   stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), from).applyPendingRemovals(Infinity)
-
-const held = (table: Table) =>
-  Arr.range(0, 49)
-    .flatMap((key) => Views.heldVersions(table, `k${key}`).map(({ seq, writer }) => `${writer}${seq}`))
-    .toSorted()
-
-const shown = (table: Table, key: string) => Views.lookup(table, key).map(({ value }) => value)
-
-const replay = (...records: ReadonlyArray<ReadonlyArray<unknown>>): Table => {
-  const builder = emptyTable.toBuilder()
-  for (const record of records) builder.add(record, 0)
-  return new Table(builder.build(), 0)
-}
 
 describe("the table of the map", () => {
   it.prop(
@@ -114,17 +102,6 @@ describe("the table of the map", () => {
       [first, second, third].map((table) => held(table).length),
       [1, 1, 0]
     )
-  })
-
-  it("a replay of more overwrites than it sorts at once shows the last value of each key", () => {
-    const writes = Arr.makeBy(60_000, (seq) => ({
-      put: ["a", seq, seq, `k${(7 * seq) % 50}`],
-      value: seq,
-      ...(seq < 50 ? {} : { gone: [["a", seq - 50, seq - 49]] })
-    }))
-    const table = replay(...Arr.chunksOf(writes, 1000))
-    for (const write of writes.slice(-50)) assert.deepStrictEqual(shown(table, String(write.put[3])), [write.value])
-    assert.lengthOf(held(table), 50)
   })
 
   it.prop(

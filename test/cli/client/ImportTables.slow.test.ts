@@ -1,0 +1,81 @@
+/** Tables in `import`: many layouts, advice that is pasted into a shell, and a running node. */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { live } from "../../process/Executable.ts"
+import { standalone } from "../../service/http/Sidecar.ts"
+import { ask, outputOf } from "./Ask.ts"
+import { dryRun, expand, type Flags, paste, table, withTop } from "./DryRun.ts"
+
+describe("the note on columns that differ", () => {
+  it.live.each<readonly [string, string, string, value?: string, flags?: Flags]>([
+    ["a header that is a comment", "#domain,#severity\na.example,x\nb.example,y\nc.example,x", "a.example c.example"],
+    ["an open quote in a comment", '# see,"the wiki\nIP,Do\n@1,x\n@2,y\n@3,x', "@1 @3"],
+    ["no header", "@1;x\n@2;y\n@3;x", "@1 @3"],
+    ["spaces and the shell's characters", "IP|it's $HOME `a`\n@1|x\n@2|y\n@3|x", "@1 @3"],
+    ["commas, quotes and = in a value", 'IP,Why\n@1,"a=""b"", c"\n@2,a\n@3,"a=""b"", c"', "@1 @3", '"a=""b"", c"'],
+    ["a tab or a no-break space beside quotes", 'IP,Why\n@1,\t"a"\n@2,b\n@3,\u00A0"a"', "@1 @3", "a"],
+    ["mostly empty cells", "IP\tExempt\n@1\t\n@2\tx\n@3", "@1 @3", ""],
+    ["a heading twice", "IP,A,a\n@1,z,x\n@2,z,y\n@3,z,x", "@1 @3"],
+    ["= in a heading", "IP,a=b\n@1,x\n@2,y\n@3,x", "@1 @3"],
+    ["a dash before a heading", "IP,-b\n@1,x\n@2,y\n@3,x", "@1 @3"],
+    ["a number as a heading", "IP,3,c\n@1,x,z\n@2,y,z\n@3,x,z", "@1 @3"],
+    ["DShield's three columns", "@0\t@3\t30\tx\n@4\t@7\t30\ty\n@8\t@11\t30\tx", "@0/30 @8/30"],
+    [
+      "the sinks of a hosts file",
+      "0.0.0.0,a.example,x\n::,b.example,y\n0.0.0.0,c.example,x",
+      "a.example c.example",
+      "0.0.0.0"
+    ],
+    ["--column", "Do,IP\nx,@1\ny,@2\nx,@3", "@1 @3", "x", ["--column", "ip"]]
+  ])(
+    "the note's flag, with VALUE filled in, selects rows of a table with %s",
+    ([, input, keys, value = "x", flags = []]) =>
+      Effect.gen(function* () {
+        const advised = paste((yield* dryRun(input, ...flags)).note[0])
+        const chosen = yield* dryRun(input, ...flags, ...advised.map((arg) => arg.replace(/VALUE$/, value)))
+        assert.deepStrictEqual([chosen.exitCode, chosen.keys, chosen.note], [0, keys, []])
+      })
+  )
+})
+
+describe("--column and --where", () => {
+  it.live("a table on standard input reaches a node, and nothing of it does if it is refused at its end", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const args = ["import", "--value", "1", "--column", "IP", "--where", "Blocked=yes", "--skip-invalid", "-"]
+        assert.strictEqual((yield* ask(url, args, { input: expand(`${table}web,@4,"yes`) })).exitCode, 2)
+        assert.strictEqual(yield* outputOf(url, ["list", "--keys"]), "")
+        yield* outputOf(url, args, { input: expand(table) })
+        assert.strictEqual(yield* outputOf(url, ["list", "--keys"]), expand("@1\n@3\n"))
+      })
+    )
+  )
+
+  const utf16 = Buffer.from(`\uFEFF${expand(table).replaceAll(",", "\t").replaceAll("\n", "\r\n")}`, "utf16le")
+
+  it.live.each<readonly [string, Buffer | string]>([
+    ["commas", table],
+    ["semicolons, and Excel's first line", `sep=;\n${table.replaceAll(",", ";")}`],
+    ["bars with spaces around them", table.replaceAll(",", " | ")],
+    ["tabs, in UTF-16", utf16],
+    ["big-endian UTF-16", Buffer.from(utf16).swap16()],
+    ["a byte order mark and CR alone", `\uFEFF${table.replaceAll("\n", "\r")}`],
+    ["a title and empty rows", `${withTop("Review; March | 2026,,,\n,,,\n\n")}\n,,,\n`],
+    ["a title of several cells", withTop("Review, by Ann, final, for ops, signed\nDate,2026-03-01\n")],
+    ["comments with quotes", `${withTop('# Terms: free, "as is" only\n'.repeat(210))}# end, really\n`],
+    ["a quote that one comment opens and another closes", `${table.replace("ops,@2", '# old,"x\nops,@2')} // y"\n`],
+    ["a header that is a comment", table.replace("Owner,IP", '# "Owner",#IP')],
+    ["quotes and # within cells", table.replace("office", '5" disk').replace("web", '"Big" web #2')]
+  ])("a table with %s is read by headings and by numbers", ([, input]) =>
+    Effect.gen(function* () {
+      for (const flags of [
+        ["--column", " #ip ", "--where", "BLOCKED = yes"],
+        ["--column", "2", "--where", "3=YES"]
+      ]) {
+        const { exitCode, keys, stderr } = yield* dryRun(input, ...flags)
+        assert.deepStrictEqual([exitCode, keys], [0, "@1 @3"], stderr)
+      }
+    })
+  )
+})
