@@ -98,7 +98,7 @@ describe.concurrent("availability", () => {
     )
   )
 
-  it.live("neither nodes that reconnect nor a joiner wait for one that is still starting", () =>
+  it.live("a peer that is stuck in its journal replay delays neither reconnecting nodes nor a joining node", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -116,7 +116,7 @@ describe.concurrent("availability", () => {
   )
 
   it.live(
-    "nodes that the same writes have filled with conflicts stay ready, say why, and recover when the keys are written again",
+    "nodes that run out of memory through conflicts stay ready, say why, and recover when the keys are rewritten",
     () =>
       live(
         Effect.gen(function* () {

@@ -12,7 +12,7 @@ import { freePort, node, run, server } from "./Servers.ts"
 
 describe("the manual of backups", () => {
   it.live(
-    "a restored folder belongs to the service's user and undoes no removal, and the recipes bring keys back",
+    "restoring a folder as in BACKUP.md keeps its owner and undoes no removal; the page's recipes restore keys",
     () =>
       live(
         Effect.gen(function* () {

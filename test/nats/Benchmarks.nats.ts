@@ -41,7 +41,7 @@ describe("the benchmarks of the service", () => {
     )
   )
 
-  it.live("the benchmark sites delays what crosses between sites, and cuts one off", () =>
+  it.live("the `sites` benchmark delays the traffic between sites, and cuts one site off", () =>
     live(
       Effect.gen(function* () {
         const rows = yield* tableOf("sites", "--runs 1 --seconds 0.2 --warm-up 10 --cut 1 --only 20ms")

@@ -90,7 +90,7 @@ describe.concurrent("broadcast, read and watch", () => {
     )
   )
 
-  it.live("broadcast reaches a program that has its own handler and no status, once", () =>
+  it.live("the broadcast command sends its value only once to a custom node that does not answer gossip_status", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()

@@ -39,7 +39,7 @@ const untilStatus = (status: number, url: string) =>
   )
 
 it.live(
-  "the manual's container starts as another user, logs JSON, keeps its volume, and stays in service without NATS if it has the data",
+  "the manual's container runs as another user, logs JSON, keeps its volume, and once synced is ready without NATS",
   () =>
     live(
       Effect.gen(function* () {

@@ -34,80 +34,86 @@ const readAll = (port: number) =>
   )
 
 describe.concurrent("the initial sync", () => {
-  it.live("a node with a part of the keys denies none after a restart, until a further node ends its wait", () =>
-    live(
-      Effect.gen(function* () {
-        const [{ url }, data, port] = [yield* server(), yield* emptyFolder, yield* freePort]
-        const [requests, flags] = [yield* mapClient(url), ["--data", data, "--http-port", `${port}`]]
-        const source = yield* node(url, "source")
-        yield* requests.ready("source")
-        for (const key of Arr.range(1, 30)) yield* requests.put("source", `${key}`, large)
-        const first = yield* node(url, "joiner", ...flags, "--max-memory-mb", "1")
-        yield* awaitReason(requests, "joiner", "room")
-        yield* Effect.andThen(source.kill, first.kill)
+  it.live(
+    "a node restarted during its initial sync answers 503, not 404, until an extra node lets the sync finish",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const [{ url }, data, port] = [yield* server(), yield* emptyFolder, yield* freePort]
+          const [requests, flags] = [yield* mapClient(url), ["--data", data, "--http-port", `${port}`]]
+          const source = yield* node(url, "source")
+          yield* requests.ready("source")
+          for (const key of Arr.range(1, 30)) yield* requests.put("source", `${key}`, large)
+          const first = yield* node(url, "joiner", ...flags, "--max-memory-mb", "1")
+          yield* awaitReason(requests, "joiner", "room")
+          yield* Effect.andThen(source.kill, first.kill)
 
-        yield* node(url, "joiner", ...flags)
-        yield* awaitReason(requests, "joiner", "lost", "source")
-        assert.strictEqual((yield* run(url, "put", "own", "1")).exitCode, 0)
-        assert.deepStrictEqual(yield* readAll(port), [200, 503, 503, 503, 503])
-        assert.strictEqual((yield* Effect.flip(requests.get("joiner", "missing")))._tag, "TemporarilyUnavailable")
-        // This is how `put` of 0.3.0 to 0.6.0 asks for versions.
-        const request = { type: "map_get", key: "missing" }
-        const released = Requests.make(requests.connection, cluster, "cli")
-        assert.deepInclude(yield* released.ask("joiner", { request, reply: GetOk }), { versions: [], current: false })
+          yield* node(url, "joiner", ...flags)
+          yield* awaitReason(requests, "joiner", "lost", "source")
+          assert.strictEqual((yield* run(url, "put", "own", "1")).exitCode, 0)
+          assert.deepStrictEqual(yield* readAll(port), [200, 503, 503, 503, 503])
+          assert.strictEqual((yield* Effect.flip(requests.get("joiner", "missing")))._tag, "TemporarilyUnavailable")
+          // This is how `put` of 0.3.0 to 0.6.0 asks for versions.
+          const request = { type: "map_get", key: "missing" }
+          const released = Requests.make(requests.connection, cluster, "cli")
+          assert.deepInclude(yield* released.ask("joiner", { request, reply: GetOk }), { versions: [], current: false })
 
-        yield* node(url, "further")
-        yield* awaitCurrent(requests, "joiner")
-        assert.deepStrictEqual(yield* readAll(port), [200, 404, 200, 200, 200])
-      })
-    )
+          yield* node(url, "further")
+          yield* awaitCurrent(requests, "joiner")
+          assert.deepStrictEqual(yield* readAll(port), [200, 404, 200, 200, 200])
+        })
+      )
   )
 
-  it.live("writes and compactions without NATS do not end it, and once it has ended a restart needs no NATS", () =>
-    live(
-      Effect.gen(function* () {
-        const [nats, data, port] = [yield* server(), yield* emptyFolder, yield* freePort]
-        const start = node(nats.url, "a", "--data", data, "--http-port", `${port}`)
-        yield* nats.kill
-        const first = yield* start
-        // The journal is compacted several times.
-        yield* Effect.repeat(send(port, "/v1/keys/own", { method: "PUT", body: `"${large}"` }), { times: 40 })
-        const second = yield* Effect.andThen(first.kill, start)
-        assert.deepStrictEqual(yield* readAll(port), [200, 503, 503, 503, 503])
+  it.live(
+    "writes and compactions do not finish the initial sync, and after the sync a node restarts without NATS",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const [nats, data, port] = [yield* server(), yield* emptyFolder, yield* freePort]
+          const start = node(nats.url, "a", "--data", data, "--http-port", `${port}`)
+          yield* nats.kill
+          const first = yield* start
+          // The journal is compacted several times.
+          yield* Effect.repeat(send(port, "/v1/keys/own", { method: "PUT", body: `"${large}"` }), { times: 40 })
+          const second = yield* Effect.andThen(first.kill, start)
+          assert.deepStrictEqual(yield* readAll(port), [200, 503, 503, 503, 503])
 
-        yield* nats.start
-        yield* awaitCurrent(yield* mapClient(nats.url), "a")
-        yield* Effect.all([second.kill, nats.kill, start])
-        assert.deepStrictEqual(yield* readAll(port), [200, 404, 200, 200, 200])
-      })
-    )
+          yield* nats.start
+          yield* awaitCurrent(yield* mapClient(nats.url), "a")
+          yield* Effect.all([second.kill, nats.kill, start])
+          assert.deepStrictEqual(yield* readAll(port), [200, 404, 200, 200, 200])
+        })
+      )
   )
 
-  it.live("the manual's way to raise the limit of full nodes without disks loses no write", () =>
-    live(
-      Effect.gen(function* () {
-        const route = yield* partitionableServers
-        const [url] = route.urls
-        const [requests, beyond] = [yield* mapClient(url), yield* mapClient(route.urls[1])]
-        const small = yield* Effect.forEach(route.urls, (own, at) => node(own, `n${at}`, "--max-memory-mb", "1"))
-        yield* requests.ready("n0", "n1")
-        // Each gets writes for which the other has no room.
-        yield* route.stall
-        for (const key of Arr.range(1, 10))
-          yield* Effect.all([requests.put("n0", `a${key}`, large), beyond.put("n1", `b${key}`, large)])
-        yield* route.heal
-        for (const { name } of small) yield* awaitReason(requests, name, "room")
+  it.live(
+    "the manual's procedure to raise the memory limit of diskless nodes that are out of memory loses no write",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const route = yield* partitionableServers
+          const [url] = route.urls
+          const [requests, beyond] = [yield* mapClient(url), yield* mapClient(route.urls[1])]
+          const small = yield* Effect.forEach(route.urls, (own, at) => node(own, `n${at}`, "--max-memory-mb", "1"))
+          yield* requests.ready("n0", "n1")
+          // Each gets writes for which the other has no room.
+          yield* route.stall
+          for (const key of Arr.range(1, 10))
+            yield* Effect.all([requests.put("n0", `a${key}`, large), beyond.put("n1", `b${key}`, large)])
+          yield* route.heal
+          for (const { name } of small) yield* awaitReason(requests, name, "room")
 
-        const larger = yield* node(url, "larger")
-        yield* awaitCurrent(requests, "larger")
-        for (const { exitCode, name, signal } of small) {
-          assert.strictEqual(yield* Effect.andThen(signal("SIGTERM"), exitCode), 130)
-          yield* node(url, name)
-          yield* awaitCurrent(requests, name)
-        }
-        yield* larger.kill
-        for (const { name } of small) assert.lengthOf(Object.keys(yield* requests.contents(name)), 20)
-      })
-    )
+          const larger = yield* node(url, "larger")
+          yield* awaitCurrent(requests, "larger")
+          for (const { exitCode, name, signal } of small) {
+            assert.strictEqual(yield* Effect.andThen(signal("SIGTERM"), exitCode), 130)
+            yield* node(url, name)
+            yield* awaitCurrent(requests, name)
+          }
+          yield* larger.kill
+          for (const { name } of small) assert.lengthOf(Object.keys(yield* requests.contents(name)), 20)
+        })
+      )
   )
 })

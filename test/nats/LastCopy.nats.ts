@@ -31,17 +31,19 @@ const afterRollout = Effect.gen(function* () {
 })
 
 describe.concurrent.each(["runs", "was stopped first"])("if NATS %s", (situation) => {
-  it.live("the last complete copy reports a loss if a joiner cannot take the data", () =>
-    live(
-      Effect.gen(function* () {
-        const { nats, requests, stop } = yield* afterRollout
-        yield* node(nats.url, "joiner", "--max-memory-mb", "1")
-        yield* eventually(requests.status("joiner"), ({ reason }) => assertMentions(reason, "room"))
-        for (const name of ["a", "b"]) yield* requests.joined(name, "a", "b", "joiner")
-        if (situation !== "runs") yield* nats.kill
-        assertMentions((yield* stop).find(({ exitCode }) => exitCode === 1)?.log, "writes may be lost")
-      })
-    )
+  it.live(
+    "the last node with all data exits with 1 and warns of lost writes if a joining node cannot take the data",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { nats, requests, stop } = yield* afterRollout
+          yield* node(nats.url, "joiner", "--max-memory-mb", "1")
+          yield* eventually(requests.status("joiner"), ({ reason }) => assertMentions(reason, "room"))
+          for (const name of ["a", "b"]) yield* requests.joined(name, "a", "b", "joiner")
+          if (situation !== "runs") yield* nats.kill
+          assertMentions((yield* stop).find(({ exitCode }) => exitCode === 1)?.log, "writes may be lost")
+        })
+      )
   )
 
   it.live("a cluster without a joiner stops without an error, and logs how many keys and values it drops", () =>

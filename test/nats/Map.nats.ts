@@ -182,33 +182,35 @@ describe.concurrent("the map on real nodes", () => {
     )
   )
 
-  it.live("announced keys reach a node that joins later, and go with their process: at once if it says goodbye", () =>
-    live(
-      Effect.gen(function* () {
-        const { requests, url } = yield* setUp
-        const [killed, stopped] = yield* Effect.all([node(url, "killed"), node(url, "stopped")])
-        const application = yield* Effect.acquireRelease(
-          Effect.promise(() => join({ servers: url, cluster, node: "app" })),
-          ({ close }) => Effect.promise(close)
-        )
-        yield* requests.ready("app", "killed", "stopped")
-        for (const name of ["killed", "stopped"]) yield* requests.announce(name, `web/${name}`, 1)
-        yield* Effect.promise(() => application.map.announce("web/app", 1))
-        yield* node(url, "late")
-        yield* requests.shows("late", { "web/app": 1, "web/killed": 1, "web/stopped": 1 })
+  it.live(
+    "announced keys reach a later node, and vanish when their owner dies, or at once if it stops gracefully",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { requests, url } = yield* setUp
+          const [killed, stopped] = yield* Effect.all([node(url, "killed"), node(url, "stopped")])
+          const application = yield* Effect.acquireRelease(
+            Effect.promise(() => join({ servers: url, cluster, node: "app" })),
+            ({ close }) => Effect.promise(close)
+          )
+          yield* requests.ready("app", "killed", "stopped")
+          for (const name of ["killed", "stopped"]) yield* requests.announce(name, `web/${name}`, 1)
+          yield* Effect.promise(() => application.map.announce("web/app", 1))
+          yield* node(url, "late")
+          yield* requests.shows("late", { "web/app": 1, "web/killed": 1, "web/stopped": 1 })
 
-        yield* killed.kill
-        // The timeout is 4 s, not counting the time in which a busy machine stalls the node.
-        yield* Effect.timeout(requests.shows("late", { "web/app": 1, "web/stopped": 1 }), "20 seconds")
-        // The goodbye of a node follows its last message, so nothing is waited for but that.
-        yield* terminate(stopped)
-        yield* requests.ready("app", "late")
-        assert.deepStrictEqual(yield* requests.contents("late"), { "web/app": 1 })
-        yield* Effect.promise(application.close)
-        yield* requests.ready("late")
-        assert.isEmpty(yield* requests.contents("late"))
-      })
-    )
+          yield* killed.kill
+          // The timeout is 4 s, not counting the time in which a busy machine stalls the node.
+          yield* Effect.timeout(requests.shows("late", { "web/app": 1, "web/stopped": 1 }), "20 seconds")
+          // The goodbye of a node follows its last message, so nothing is waited for but that.
+          yield* terminate(stopped)
+          yield* requests.ready("app", "late")
+          assert.deepStrictEqual(yield* requests.contents("late"), { "web/app": 1 })
+          yield* Effect.promise(application.close)
+          yield* requests.ready("late")
+          assert.isEmpty(yield* requests.contents("late"))
+        })
+      )
   )
 
   it.live("a node without the map is sent none of its messages, and shares the set with those that have one", () =>

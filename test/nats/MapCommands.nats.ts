@@ -30,7 +30,7 @@ const linesOf = (url: string, command: string, ...args: ReadonlyArray<string>) =
 const parse = (line: string) => JSON.parse(line)
 
 describe.concurrent("put, get, remove, list and watch", () => {
-  it.live("each command sees the one before it at another node, where writes spread only by meetings", () =>
+  it.live("with --fanout 0, each command still sees what the previous command wrote at another node", () =>
     live(
       Effect.gen(function* () {
         const { requests, url } = yield* clusterOf(["a", "b"], "--fanout", "0")
@@ -149,67 +149,74 @@ describe.concurrent("put, get, remove, list and watch", () => {
     )
   )
 
-  it.live("import and remove --prefix work over NATS, and --url prints what NATS does", () =>
-    live(
-      Effect.gen(function* () {
-        const [{ requests, url }, port] = [yield* clusterOf(["a"]), yield* freePort]
-        yield* node(url, "b", "--http-port", `${port}`)
-        yield* requests.ready("a", "b")
-        const entries = Array.from({ length: 1200 }, (_, index) => ({ key: `k/${1000 + index}`, value: [index, 1e20] }))
-        const input = [...entries, { key: "l", value: 1 }].map((entry) => JSON.stringify(entry)).join("\n")
-        const imported = yield* runExecutable(input, {
-          args: ["import", "--nats", url, "--cluster", cluster, "--node", "a", "-"]
+  it.live(
+    "import and remove --prefix work over NATS, and list, get and read print the same over HTTP as over NATS",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const [{ requests, url }, port] = [yield* clusterOf(["a"]), yield* freePort]
+          yield* node(url, "b", "--http-port", `${port}`)
+          yield* requests.ready("a", "b")
+          const entries = Array.from({ length: 1200 }, (_, index) => ({
+            key: `k/${1000 + index}`,
+            value: [index, 1e20]
+          }))
+          const input = [...entries, { key: "l", value: 1 }].map((entry) => JSON.stringify(entry)).join("\n")
+          const imported = yield* runExecutable(input, {
+            args: ["import", "--nats", url, "--cluster", cluster, "--node", "a", "-"]
+          })
+          assertMentions(imported.stdout, "1201")
+          yield* linesOf(url, "broadcast", "--node", "b", '{"a": 1e20}')
+          for (const [command, ...args] of [["list"], ["get", "l", "--conflicts"], ["read"]] as const) {
+            const overHttp = yield* runExecutable("", { args: [command, "--url", `127.0.0.1:${port}`, ...args] })
+            assert.isNotEmpty(overHttp.lines)
+            assert.deepStrictEqual(overHttp.lines, yield* linesOf(url, command, "--node", "b", ...args))
+          }
+          assertMentions((yield* linesOf(url, "remove", "--prefix", "k/"))[0], "1200")
+          for (const name of ["a", "b"]) assert.deepStrictEqual(yield* requests.contents(name), { l: 1 })
         })
-        assertMentions(imported.stdout, "1201")
-        yield* linesOf(url, "broadcast", "--node", "b", '{"a": 1e20}')
-        for (const [command, ...args] of [["list"], ["get", "l", "--conflicts"], ["read"]] as const) {
-          const overHttp = yield* runExecutable("", { args: [command, "--url", `127.0.0.1:${port}`, ...args] })
-          assert.isNotEmpty(overHttp.lines)
-          assert.deepStrictEqual(overHttp.lines, yield* linesOf(url, command, "--node", "b", ...args))
-        }
-        assertMentions((yield* linesOf(url, "remove", "--prefix", "k/"))[0], "1200")
-        for (const name of ["a", "b"]) assert.deepStrictEqual(yield* requests.contents(name), { l: 1 })
-      })
-    )
+      )
   )
 
-  it.live("get --conflicts, list and status say what they leave out, and print no control character of a node", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* clusterOf(["a"])
-        const [real = ""] = yield* linesOf(url, "status", "--json")
-        const name = "x\u001B[2J\u009B"
-        const entry = { key: "k", value: 1, version: "v" }
-        const replies: Record<string, object> = {
-          gossip_status: {
-            ...parse(real),
-            node: name,
-            nodes: [name],
-            ready: true,
-            current: false,
-            reason: "lost\u0007 all"
-          },
-          map_get: { entry, conflicts: [], versions: ["v", "w"], omitted: 1, current: false },
-          map_list: { entries: [entry], too_large: ["big"], cursor: "p-0", current: false }
-        }
-        const stub = yield* Connection.open({ servers: url })
-        stub.subscribe("gossip.stub.*.cli", ({ payload, reply = "" }) => {
-          const { type } = parse(new TextDecoder().decode(payload))
-          stub.publish(reply, JSON.stringify({ type: `${type}_ok`, ...replies[type] }))
+  it.live(
+    "get --conflicts, list and status report incomplete results, and print no control character from a reply",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { url } = yield* clusterOf(["a"])
+          const [real = ""] = yield* linesOf(url, "status", "--json")
+          const name = "x\u001B[2J\u009B"
+          const entry = { key: "k", value: 1, version: "v" }
+          const replies: Record<string, object> = {
+            gossip_status: {
+              ...parse(real),
+              node: name,
+              nodes: [name],
+              ready: true,
+              current: false,
+              reason: "lost\u0007 all"
+            },
+            map_get: { entry, conflicts: [], versions: ["v", "w"], omitted: 1, current: false },
+            map_list: { entries: [entry], too_large: ["big"], cursor: "p-0", current: false }
+          }
+          const stub = yield* Connection.open({ servers: url })
+          stub.subscribe("gossip.stub.*.cli", ({ payload, reply = "" }) => {
+            const { type } = parse(new TextDecoder().decode(payload))
+            stub.publish(reply, JSON.stringify({ type: `${type}_ok`, ...replies[type] }))
+          })
+          yield* stub.flush
+          const ask = (command: string, ...args: ReadonlyArray<string>) =>
+            Effect.tap(run(url, command, "--cluster", "stub", ...args), ({ stderr, stdout }) =>
+              Effect.sync(() => assert.notMatch(stdout + stderr, /[^\P{Cc}\n]/u))
+            )
+          assertMentions((yield* ask("status")).lines.at(-1), "not current", "lost")
+          const [got, listed] = [yield* ask("get", "--conflicts", "k"), yield* ask("list")]
+          assert.deepStrictEqual([got.exitCode, got.lines.length, listed.exitCode, listed.lines.length], [3, 1, 1, 1])
+          assertMentions(got.stderr, "not current", "1 more")
+          assertMentions(listed.stderr, "big")
+          assert.deepInclude(yield* ask("list", "--keys"), { exitCode: 0, stdout: "big\nk\n" })
         })
-        yield* stub.flush
-        const ask = (command: string, ...args: ReadonlyArray<string>) =>
-          Effect.tap(run(url, command, "--cluster", "stub", ...args), ({ stderr, stdout }) =>
-            Effect.sync(() => assert.notMatch(stdout + stderr, /[^\P{Cc}\n]/u))
-          )
-        assertMentions((yield* ask("status")).lines.at(-1), "not current", "lost")
-        const [got, listed] = [yield* ask("get", "--conflicts", "k"), yield* ask("list")]
-        assert.deepStrictEqual([got.exitCode, got.lines.length, listed.exitCode, listed.lines.length], [3, 1, 1, 1])
-        assertMentions(got.stderr, "not current", "1 more")
-        assertMentions(listed.stderr, "big")
-        assert.deepInclude(yield* ask("list", "--keys"), { exitCode: 0, stdout: "big\nk\n" })
-      })
-    )
+      )
   )
 
   it.live("after max_payload was lowered, a larger value is named, holds up no other key, and can be removed", () =>

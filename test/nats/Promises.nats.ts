@@ -70,7 +70,7 @@ describe.concurrent("an application that joins a cluster", () => {
     })
   )
 
-  it.live("writes that no peer has got stay unconfirmed after a restart, until one has them", () =>
+  it.live("writes that reached no peer still count as unconfirmed after a restart, until a peer has them", () =>
     withServer(async (options, data) => {
       await whileDown(async (servers) => {
         const before = await join({ ...options("a"), servers, data })

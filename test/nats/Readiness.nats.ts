@@ -129,7 +129,7 @@ describe.concurrent("readiness and delivery", () => {
     )
   )
 
-  it.live("serve publishes unless it is given a profile or a fanout, and logs who configures it", () =>
+  it.live("serve spreads writes by NATS publish unless given a profile or a fanout, and logs who sends configure", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()

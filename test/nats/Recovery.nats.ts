@@ -40,7 +40,7 @@ describe.concurrent("recovery", () => {
     )
   )
 
-  it.live("peers honour a node's failure timeout, and commands do not wait for the nodes that they have given up", () =>
+  it.live("peers honour a node's --failure-timeout, and commands do not wait for nodes that were declared dead", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -58,26 +58,28 @@ describe.concurrent("recovery", () => {
     )
   )
 
-  it.live("a process that wakes after it was replaced leaves, and so does a newcomer beside its replacement", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* server()
-        const requests = yield* client(url)
-        yield* node(url, "a")
-        const old = yield* node(url, "b")
-        yield* requests.joined("a", "a", "b")
-        yield* old.signal("SIGSTOP")
-        yield* requests.joined("a", "a")
-        const replacement = yield* node(url, "b", "--failure-timeout", "60")
-        yield* requests.joined("a", "a", "b")
-        yield* old.signal("SIGCONT")
-        assert.strictEqual(yield* replacement.while(old.exitCode), 1)
-        assert.strictEqual(yield* replacement.while(Effect.flatMap(node(url, "b"), ({ exitCode }) => exitCode)), 1)
-      })
-    )
+  it.live(
+    "a paused process exits when it wakes to find its name taken, and so does a third process with that name",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { url } = yield* server()
+          const requests = yield* client(url)
+          yield* node(url, "a")
+          const old = yield* node(url, "b")
+          yield* requests.joined("a", "a", "b")
+          yield* old.signal("SIGSTOP")
+          yield* requests.joined("a", "a")
+          const replacement = yield* node(url, "b", "--failure-timeout", "60")
+          yield* requests.joined("a", "a", "b")
+          yield* old.signal("SIGCONT")
+          assert.strictEqual(yield* replacement.while(old.exitCode), 1)
+          assert.strictEqual(yield* replacement.while(Effect.flatMap(node(url, "b"), ({ exitCode }) => exitCode)), 1)
+        })
+      )
   )
 
-  it.live("a pause that outlasts the handshake's timeout fails no start", () =>
+  it.live("a node still starts if it is paused for longer than the timeout of the NATS handshake", () =>
     live(
       Effect.gen(function* () {
         const nats = yield* server()

@@ -240,57 +240,59 @@ describe("servers that a NATS cluster advertises", () => {
     )
   )
 
-  it.live("a connection warns at once if the other server's certificate leaves it no failover, and only then", () =>
-    live(
-      Effect.gen(function* () {
-        const path = yield* certificates
-        const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
-        const routes = yield* Effect.replicateEffect(
-          Effect.map(freePort, (port) => `nats://127.0.0.1:${port}`),
-          3
-        )
-        const member = Effect.fnUntraced(function* (index: number, host: string, certificate: string) {
-          const file = `${folder}/${index}.conf`
-          const tls = tlsBlock((name) => path(name.replace("server", certificate)))
-          yield* fs.writeFileString(file, `${tls}authorization { user: ann, password: secret, timeout: 60 }`)
-          const route = ["--cluster_name", "test", "--cluster", routes[index] ?? "", "--routes", routes.join()]
-          return (yield* serverAt(host, "-c", file, ...route)).url
-        })
-        const open = Effect.fnUntraced(function* (servers: string) {
-          const log: Array<string> = []
-          const connection = yield* Effect.provide(
-            Connection.open({ servers, user: "ann", password: "secret", tls: { ca: path("ca.pem") } }),
-            Logger.layer([Logger.make(({ message }) => log.push(String(message)))])
+  it.live(
+    "a connection warns at once if, and only if, the other NATS server's certificate would prevent a failover",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const path = yield* certificates
+          const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+          const routes = yield* Effect.replicateEffect(
+            Effect.map(freePort, (port) => `nats://127.0.0.1:${port}`),
+            3
           )
-          return { ...connection, log }
-        })
-        /** Waits until a new connection to the first server would find the other in its greeting. */
-        const untilJoined = Effect.fnUntraced(function* (url: string) {
-          const [near, far] = [yield* open(first), yield* open(url)]
-          far.subscribe(url.slice(-5), ({ reply = "" }) => far.publish(reply, ""))
-          yield* Effect.retry(near.request(url.slice(-5), "", "1 second"), pollSchedule)
-        }, Effect.scoped)
+          const member = Effect.fnUntraced(function* (index: number, host: string, certificate: string) {
+            const file = `${folder}/${index}.conf`
+            const tls = tlsBlock((name) => path(name.replace("server", certificate)))
+            yield* fs.writeFileString(file, `${tls}authorization { user: ann, password: secret, timeout: 60 }`)
+            const route = ["--cluster_name", "test", "--cluster", routes[index] ?? "", "--routes", routes.join()]
+            return (yield* serverAt(host, "-c", file, ...route)).url
+          })
+          const open = Effect.fnUntraced(function* (servers: string) {
+            const log: Array<string> = []
+            const connection = yield* Effect.provide(
+              Connection.open({ servers, user: "ann", password: "secret", tls: { ca: path("ca.pem") } }),
+              Logger.layer([Logger.make(({ message }) => log.push(String(message)))])
+            )
+            return { ...connection, log }
+          })
+          /** Waits until a new connection to the first server would find the other in its greeting. */
+          const untilJoined = Effect.fnUntraced(function* (url: string) {
+            const [near, far] = [yield* open(first), yield* open(url)]
+            far.subscribe(url.slice(-5), ({ reply = "" }) => far.publish(reply, ""))
+            yield* Effect.retry(near.request(url.slice(-5), "", "1 second"), pollSchedule)
+          }, Effect.scoped)
 
-        const first = yield* member(0, "127.0.0.1", "server")
-        // It learns of the second server through TLS, and so accepts a certificate for that server's own name.
-        const early = yield* open(first)
-        const second = yield* member(1, "127.0.0.2", "second")
-        yield* untilJoined(second)
-        const listed = yield* open(`${first},${second}`)
-        // By this name, the first server's own address is among the advertised ones, and has a good certificate.
-        for (const url of [first, first.replace("127.0.0.1", "localhost")]) {
-          const { log } = yield* open(url)
+          const first = yield* member(0, "127.0.0.1", "server")
+          // It learns of the second server through TLS, and so accepts a certificate for that server's own name.
+          const early = yield* open(first)
+          const second = yield* member(1, "127.0.0.2", "second")
+          yield* untilJoined(second)
+          const listed = yield* open(`${first},${second}`)
+          // By this name, the first server's own address is among the advertised ones, and has a good certificate.
+          for (const url of [first, first.replace("127.0.0.1", "localhost")]) {
+            const { log } = yield* open(url)
+            yield* eventually(() => log.length > 0)
+            assertMentions(log.join(), "failover", new URL(second).host, "certificate", "NATS_URL")
+          }
+          yield* untilJoined(yield* member(2, "127.0.0.1", "server"))
+          const shared = yield* open(first)
+          // A connection that begins later has warned by then.
+          const { log } = yield* open(second)
           yield* eventually(() => log.length > 0)
-          assertMentions(log.join(), "failover", new URL(second).host, "certificate", "NATS_URL")
-        }
-        yield* untilJoined(yield* member(2, "127.0.0.1", "server"))
-        const shared = yield* open(first)
-        // A connection that begins later has warned by then.
-        const { log } = yield* open(second)
-        yield* eventually(() => log.length > 0)
-        assert.isEmpty([early, listed, shared].flatMap((quiet) => quiet.log))
-      })
-    )
+          assert.isEmpty([early, listed, shared].flatMap((quiet) => quiet.log))
+        })
+      )
   )
 
   it.live.each([
@@ -299,7 +301,7 @@ describe("servers that a NATS cluster advertises", () => {
       "in a second line in the clear",
       (address: string) => listing(address) + infoLine({ connect_urls: [address], x: 1 })
     ]
-  ] as const)("a server that is named %s gets no login with a certificate for its own name", ([, clear]) =>
+  ] as const)("a NATS server advertised %s gets no credentials if its certificate has only its own name", ([, clear]) =>
     live(
       Effect.gen(function* () {
         const path = yield* certificates
@@ -327,7 +329,7 @@ describe("servers that a NATS cluster advertises", () => {
     )
   )
 
-  it.live("a server that is named in the greeting gets the login with a certificate for the configured name", () =>
+  it.live("a NATS server advertised before TLS gets the credentials if its certificate has the configured name", () =>
     live(
       Effect.gen(function* () {
         const path = yield* certificates
@@ -338,7 +340,7 @@ describe("servers that a NATS cluster advertises", () => {
     )
   )
 
-  it.live("a server that is named through TLS gets the login with its own certificate", () =>
+  it.live("a NATS server advertised over TLS gets the credentials if its certificate has its own name", () =>
     live(
       Effect.gen(function* () {
         const path = yield* certificates

@@ -12,48 +12,50 @@ const sidecar = (url: string, name: string, ...args: ReadonlyArray<string>) =>
   serve(["--nats", url, "--cluster", cluster, "--node", name, ...args])
 
 describe.concurrent("sidecars", () => {
-  it.live("two sidecars share their data; the one that joins denies no key, and the last says it is alone", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* server()
-        const a = yield* sidecar(url, "a")
-        yield* until(200, a.get("/readyz"))
-        const { etag } = (yield* a.put("k", "1")).headers
-        const b = yield* sidecar(url, "b")
-        const first = yield* Effect.repeat(b.get("/v1/keys/k"), { while: ({ status }) => status === 503 })
-        assert.deepStrictEqual([first.text, first.headers.etag], ["1", etag])
-        assert.deepStrictEqual((yield* b.get("/v1/members")).json, { node: "b", members: ["a", "b"] })
+  it.live(
+    "two sidecars share data; the joining one gives no false 404, and a lone survivor reports current: false",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { url } = yield* server()
+          const a = yield* sidecar(url, "a")
+          yield* until(200, a.get("/readyz"))
+          const { etag } = (yield* a.put("k", "1")).headers
+          const b = yield* sidecar(url, "b")
+          const first = yield* Effect.repeat(b.get("/v1/keys/k"), { while: ({ status }) => status === 503 })
+          assert.deepStrictEqual([first.text, first.headers.etag], ["1", etag])
+          assert.deepStrictEqual((yield* b.get("/v1/members")).json, { node: "b", members: ["a", "b"] })
 
-        const { next } = yield* b.watch("web/")
-        yield* next
-        const held = yield* a.announce("web/1", "80")
-        assert.include(yield* next, { type: "put", key: "web/1", node: "a" })
-        yield* held.close
-        assert.deepStrictEqual(yield* next, { type: "remove", key: "web/1" })
+          const { next } = yield* b.watch("web/")
+          yield* next
+          const held = yield* a.announce("web/1", "80")
+          assert.include(yield* next, { type: "put", key: "web/1", node: "a" })
+          yield* held.close
+          assert.deepStrictEqual(yield* next, { type: "remove", key: "web/1" })
 
-        yield* b.send("DELETE", "/v1/keys/k")
-        yield* until(404, a.get("/v1/keys/k"))
-        yield* b.send("POST", "/v1/values", { body: "7" })
-        yield* Effect.retry(
-          Effect.filterOrFail(a.get("/v1/values"), ({ text }) => text === '{"values":[7]}'),
-          pollSchedule
-        )
+          yield* b.send("DELETE", "/v1/keys/k")
+          yield* until(404, a.get("/v1/keys/k"))
+          yield* b.send("POST", "/v1/values", { body: "7" })
+          yield* Effect.retry(
+            Effect.filterOrFail(a.get("/v1/values"), ({ text }) => text === '{"values":[7]}'),
+            pollSchedule
+          )
 
-        yield* a.announce("web/2", "80")
-        yield* next
-        yield* a.kill
-        assert.deepStrictEqual(yield* next, { type: "synced", current: false })
-        assert.deepStrictEqual(yield* next, { type: "remove", key: "web/2" })
-        const health = yield* b.get("/v1/health")
-        assert.strictEqual(health.status, 200)
-        assert.include(health.json, { ready: true, current: false })
-        assert.isString(health.json["reason"])
-        assert.strictEqual((yield* b.get("/v1/keys/web/2")).headers["gossip-current"], "false")
+          yield* a.announce("web/2", "80")
+          yield* next
+          yield* a.kill
+          assert.deepStrictEqual(yield* next, { type: "synced", current: false })
+          assert.deepStrictEqual(yield* next, { type: "remove", key: "web/2" })
+          const health = yield* b.get("/v1/health")
+          assert.strictEqual(health.status, 200)
+          assert.include(health.json, { ready: true, current: false })
+          assert.isString(health.json["reason"])
+          assert.strictEqual((yield* b.get("/v1/keys/web/2")).headers["gossip-current"], "false")
 
-        yield* sidecar(url, "a")
-        assert.deepStrictEqual(yield* next, { type: "synced", current: true })
-      })
-    )
+          yield* sidecar(url, "a")
+          assert.deepStrictEqual(yield* next, { type: "synced", current: true })
+        })
+      )
   )
 
   it.live("a sidecar that is restored while NATS is away serves its old keys, but says so and is not ready", () =>
@@ -97,7 +99,7 @@ describe.concurrent("sidecars", () => {
     )
   )
 
-  it.live("a sidecar that cannot catch up denies no key, holds the events of watchers, and takes writes", () =>
+  it.live("a sidecar that cannot catch up answers 503, not 404, sends watchers no events, and accepts writes", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()

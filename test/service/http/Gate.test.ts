@@ -15,17 +15,19 @@ it.effect.each([
   { name: "read", status: 200, isRefused: true },
   { name: "get", status: 404, isRefused: true },
   { name: "get", status: 200, isRefused: false }
-])("a $name with status $status is refused until the initial sync is done: $isRefused", ({ isRefused, name, status }) =>
-  Effect.gen(function* () {
-    for (const isInitialSyncDone of [false, true]) {
-      const assessed = Readiness.catchingUp("behind")
-      const availability = Availability.decide({ ...Availability.current, assessed, isInitialSyncDone })
-      const health = { notCurrent: assessed.reason, undelivered: 0, isDraining: false }
-      const state = yield* Ref.make<State.State>({ ...State.initial, availability, health })
-      const { pass } = yield* Effect.provideService(Gate.make, State.NodeState, state)
-      const answer = pass({ method: "GET", name } as Route, () => Effect.succeed({ status } as Response))
-      const outcome = yield* Effect.match(answer, { onFailure: ({ _tag }) => _tag, onSuccess: (sent) => sent.status })
-      assert.strictEqual(outcome, isRefused && !isInitialSyncDone ? "Unavailable" : status)
-    }
-  }).pipe(Effect.provide(Self.layer))
+])(
+  "during the initial sync, a $name request that would get status $status is refused: $isRefused",
+  ({ isRefused, name, status }) =>
+    Effect.gen(function* () {
+      for (const isInitialSyncDone of [false, true]) {
+        const assessed = Readiness.catchingUp("behind")
+        const availability = Availability.decide({ ...Availability.current, assessed, isInitialSyncDone })
+        const health = { notCurrent: assessed.reason, undelivered: 0, isDraining: false }
+        const state = yield* Ref.make<State.State>({ ...State.initial, availability, health })
+        const { pass } = yield* Effect.provideService(Gate.make, State.NodeState, state)
+        const answer = pass({ method: "GET", name } as Route, () => Effect.succeed({ status } as Response))
+        const outcome = yield* Effect.match(answer, { onFailure: ({ _tag }) => _tag, onSuccess: (sent) => sent.status })
+        assert.strictEqual(outcome, isRefused && !isInitialSyncDone ? "Unavailable" : status)
+      }
+    }).pipe(Effect.provide(Self.layer))
 )

@@ -78,7 +78,7 @@ shared("the HTTP API of a standalone node", (it) => {
     ["refused?ttl=", "ttl:"],
     ["refused?ttl=1s&ttl=1h", "ttl:"],
     ["refused?replaces=1", "replaces:"]
-  ] as const)("a put at a bad target is refused with the reason (%#)", ([target, reason]) =>
+  ] as const)("a PUT with an invalid key or query parameter gets 400 with the reason (%#)", ([target, reason]) =>
     Effect.gen(function* () {
       const { get, put } = yield* Node
       assertProblem(yield* put(target, "1"), 400, reason)
@@ -193,7 +193,7 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
-  it.effect("a long value comes back whole by every way, wherever its characters are cut", () =>
+  it.effect("a long value of multi-byte characters comes back intact from a get, a list and a watch", () =>
     Effect.gen(function* () {
       const { get, put, watch } = yield* Node
       const value = "😀é😀".repeat(60_000)
@@ -300,7 +300,7 @@ shared("the HTTP API of a standalone node", (it) => {
     ["PUT /v1/keys/old HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n1", 200],
     ["PUT /v1/keys/old HTTP/1.1\r\nHost: localhost\r\nExpect: more", 417],
     ["GET /v1/keys/a b HTTP/1.1", 400]
-  ] as const)("%j gets %i, and is told whether the node is current", ([request, status]) =>
+  ] as const)("the request %j gets status %i and the Gossip-Current header", ([request, status]) =>
     Effect.gen(function* () {
       const { read, write } = yield* bare((yield* Node).port)
       yield* write(`${request}\r\n\r\n`)
@@ -308,24 +308,26 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
-  it.effect("a part of a value and a compressed one are refused, and a read of a range gets the whole", () =>
-    Effect.gen(function* () {
-      const { get, put, send } = yield* Node
-      yield* put("part", "1234")
-      for (const [method, target] of [
-        ["PUT", "/v1/keys/part"],
-        ["PUT", "/v1/announcements/part"],
-        ["POST", "/v1/values"]
-      ] as const) {
-        assertProblem(
-          yield* send(method, target, { body: "34", headers: { "content-range": "bytes 2-3/4" } }),
-          400,
-          "Content-Range"
-        )
-        assertProblem(yield* send(method, target, { body: "34", headers: { "content-encoding": "gzip" } }), 415)
-      }
-      assert.include(yield* get("/v1/keys/part", { range: "bytes=0-1" }), { status: 200, text: "1234" })
-    })
+  it.effect(
+    "a write with Content-Range or gzip encoding is refused, and a GET with Range returns the whole value",
+    () =>
+      Effect.gen(function* () {
+        const { get, put, send } = yield* Node
+        yield* put("part", "1234")
+        for (const [method, target] of [
+          ["PUT", "/v1/keys/part"],
+          ["PUT", "/v1/announcements/part"],
+          ["POST", "/v1/values"]
+        ] as const) {
+          assertProblem(
+            yield* send(method, target, { body: "34", headers: { "content-range": "bytes 2-3/4" } }),
+            400,
+            "Content-Range"
+          )
+          assertProblem(yield* send(method, target, { body: "34", headers: { "content-encoding": "gzip" } }), 415)
+        }
+        assert.include(yield* get("/v1/keys/part", { range: "bytes=0-1" }), { status: 200, text: "1234" })
+      })
   )
 
   it.effect("a body that breaks off writes nothing", () =>
@@ -365,28 +367,30 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
-  it.effect("If-Match compares strongly, conditions hold for every read, and those on dates are ignored", () =>
-    Effect.gen(function* () {
-      const { get, put, send } = yield* Node
-      const etag = (yield* put("when", "1")).headers.etag ?? ""
-      const date = "Thu, 01 Jan 1970 00:00:00 GMT"
-      for (const [target, headers, status] of [
-        ["/v1/keys/when", { "if-match": `"x", ${etag}` }, 200],
-        ["/v1/keys/when", { "if-match": `W/${etag}` }, 412],
-        ["/v1/keys/when", { "if-match": '"x"', "if-none-match": etag }, 412],
-        ["/v1/keys/when", { "if-modified-since": date, "if-unmodified-since": date }, 200],
-        ["/v1/keys/when/none", { "if-match": "*" }, 404],
-        ["/v1/keys?limit=1", { "if-match": etag }, 412],
-        ["/v1/keys?limit=1", { "if-match": "*" }, 200],
-        ["/v1/entries/when", { "if-none-match": "*" }, 304]
-      ] as const) {
-        assert.strictEqual((yield* get(target, headers)).status, status, JSON.stringify([target, headers]))
-      }
-      assert.strictEqual(
-        (yield* send("PUT", "/v1/keys/when", { body: "2", headers: { "if-unmodified-since": date } })).status,
-        200
-      )
-    })
+  it.effect(
+    "If-Match uses strong comparison, ETag conditions apply to all reads, and date conditions are ignored",
+    () =>
+      Effect.gen(function* () {
+        const { get, put, send } = yield* Node
+        const etag = (yield* put("when", "1")).headers.etag ?? ""
+        const date = "Thu, 01 Jan 1970 00:00:00 GMT"
+        for (const [target, headers, status] of [
+          ["/v1/keys/when", { "if-match": `"x", ${etag}` }, 200],
+          ["/v1/keys/when", { "if-match": `W/${etag}` }, 412],
+          ["/v1/keys/when", { "if-match": '"x"', "if-none-match": etag }, 412],
+          ["/v1/keys/when", { "if-modified-since": date, "if-unmodified-since": date }, 200],
+          ["/v1/keys/when/none", { "if-match": "*" }, 404],
+          ["/v1/keys?limit=1", { "if-match": etag }, 412],
+          ["/v1/keys?limit=1", { "if-match": "*" }, 200],
+          ["/v1/entries/when", { "if-none-match": "*" }, 304]
+        ] as const) {
+          assert.strictEqual((yield* get(target, headers)).status, status, JSON.stringify([target, headers]))
+        }
+        assert.strictEqual(
+          (yield* send("PUT", "/v1/keys/when", { body: "2", headers: { "if-unmodified-since": date } })).status,
+          200
+        )
+      })
   )
 
   it.effect("pages of keys have each key once, and end at their limit or after a megabyte", () =>

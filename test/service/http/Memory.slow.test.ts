@@ -45,25 +45,27 @@ it.live("all watchers and many readers get a large value, however late they read
   )
 )
 
-it.live("watchers that stall at different times do not each keep an old map, and one that reads stays", () =>
-  live(
-    Effect.gen(function* () {
-      const { kill, log, port, put, watch } = yield* smallNode
-      const { next } = yield* watch("last")
-      yield* next
-      for (let round = 0; round < 12; round++) {
-        for (let key = 0; key < 15; key++) yield* put(`k${key}`, large)
-        yield* clients(port, 2, head("GET /v1/watch"))
-      }
-      yield* put("last", "1")
-      assert.include(yield* next, { key: "last" })
-      yield* kill
-      assert.match(yield* log, /level=WARN.*reset.*GET \/v1\/watch.*--max-memory-mb/)
-    })
-  )
+it.live(
+  "stalled watchers are reset before their old values exhaust the heap, and a watcher that reads stays connected",
+  () =>
+    live(
+      Effect.gen(function* () {
+        const { kill, log, port, put, watch } = yield* smallNode
+        const { next } = yield* watch("last")
+        yield* next
+        for (let round = 0; round < 12; round++) {
+          for (let key = 0; key < 15; key++) yield* put(`k${key}`, large)
+          yield* clients(port, 2, head("GET /v1/watch"))
+        }
+        yield* put("last", "1")
+        assert.include(yield* next, { key: "last" })
+        yield* kill
+        assert.match(yield* log, /level=WARN.*reset.*GET \/v1\/watch.*--max-memory-mb/)
+      })
+    )
 )
 
-it.live("watchers that have heard all keep nothing of the map that they last saw", () =>
+it.live("idle watchers that have received all their events keep no old state of the map in memory", () =>
   live(
     Effect.gen(function* () {
       const { put, watch } = yield* smallNode
@@ -83,7 +85,7 @@ it.live("watchers that have heard all keep nothing of the map that they last saw
   )
 )
 
-it.live("many large bodies at once are all written, whatever they take when they are parsed", () =>
+it.live("100 concurrent large PUTs all succeed on a small heap, even if their bodies grow much when parsed", () =>
   live(
     Effect.gen(function* () {
       const { put } = yield* smallNode

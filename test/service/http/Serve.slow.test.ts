@@ -38,7 +38,7 @@ describe.concurrent("serve --standalone", () => {
     )
   )
 
-  it.live("without --node the name is fixed, and a new journal beside another one is warned of", () =>
+  it.live("without --node, a node is named standalone, and warns if --data has the journal of another name", () =>
     live(
       Effect.gen(function* () {
         const data = yield* emptyFolder
@@ -175,7 +175,7 @@ describe.concurrent("serve --standalone", () => {
     )
   )
 
-  it.live("a removal by prefix says how many keys went, and takes all only if it is told to", () =>
+  it.live("DELETE by prefix returns the number of removed keys, and an empty prefix needs all=true", () =>
     live(
       Effect.gen(function* () {
         const { announce, get, put, send } = yield* standalone()

@@ -8,7 +8,7 @@ import { live } from "../../process/Executable.ts"
 import { assertProblem, standalone } from "./Sidecar.ts"
 
 describe.concurrent("access to the HTTP port", () => {
-  it("only names that cannot lead elsewhere count as loopback", () => {
+  it("only localhost and loopback addresses count as loopback, not host names that resemble them", () => {
     const loopback = ["localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "::1", "0:0:0:0:0:0:0:1", "::ffff:127.0.0.1"]
     const others = [
       "",

@@ -10,15 +10,15 @@ import { LoneMap } from "../map/LoneMap.ts"
 const pins = (maxBytes: number, ...times: ReadonlyArray<number>) =>
   times.map((sinceBytes) => ({ sinceBytes, maxBytes }))
 
-it("any number of slow clients stay while little has been replaced", () => {
+it("no slow client is reset while the overwritten values fit into the memory budget", () => {
   assert.isEmpty(findExcess(pins(100, 0, 0, 1, 2), 10, 10))
 })
 
-it("clients that keep little stay however much has been replaced", () => {
+it("slow clients with small responses are not reset, however much of the map has been overwritten", () => {
   assert.isEmpty(findExcess(pins(5, 0, 1), 1000, 10))
 })
 
-it("otherwise those go that are furthest behind, and no more than need to", () => {
+it("above the memory budget, the slow clients that are furthest behind are reset, and no more than necessary", () => {
   assert.deepStrictEqual(findExcess(pins(4, 30, 10, 40, 20), 100, 10), pins(4, 20, 10))
   assert.deepStrictEqual(findExcess(pins(50, 95, 10, 99), 100, 10), pins(50, 10))
 })
@@ -35,14 +35,14 @@ const mustGo = (advance: Advance, now: View): boolean => {
   return findExcess(pin === undefined ? [] : [pin], garbageBytesOf(now.snapshot), 16e6).length > 0
 }
 
-it("a watcher that was behind is charged for the values that were replaced before its events were made", () => {
+it("the memory counted for a lagging watcher includes the old map from which its events were computed", () => {
   const map = new LoneMap("watcher")
   const [from, to] = [overwrite(map, 40, 500_000), overwrite(map, 40, 1)]
   assert.isTrue(mustGo({ from, to }, to))
   assert.isFalse(mustGo({ from: undefined, to }, to))
 })
 
-it("a watcher that does not read is charged for the map of its events, and for the one before the next change", () => {
+it("the memory counted for a stalled watcher includes two old maps: that of its events, and the next one", () => {
   const map = new LoneMap("watcher")
   const first = { from: undefined, to: overwrite(map, 20, 500_000) }
   assert.isFalse(mustGo(first, overwrite(map, 20, 500_000)))

@@ -101,7 +101,7 @@ it.effect("a stream that has nothing to send is never reset", () =>
   })
 )
 
-it.effect("at the limit of streams, each new one displaces one that is stalled, but none that is quiet", () =>
+it.effect("at the stream limit, a new stream evicts a client that has stopped reading, but never an idle stream", () =>
   Effect.gen(function* () {
     const { log, request } = yield* serve
     const statusOf = (path: string) => Effect.flatMap(request(path), ({ read }) => read(/\r\n/))
@@ -123,30 +123,32 @@ it.effect("at the limit of streams, each new one displaces one that is stalled, 
   })
 )
 
-it.effect("at the limit of connections, a new one displaces a stalled one, and a flood of resets is summed up", () =>
-  Effect.gen(function* () {
-    const { log, port, request } = yield* serve
-    const stalled = yield* request("/long")
-    yield* stalled.stallFor(limits.displaceAfterMs)
-    yield* Effect.replicateEffect(bare(port), limits.connections - 2)
-    yield* request("/short")
-    assert.isFalse(stalled.isDropped())
-    const { read } = yield* request("/short")
-    assert.isTrue(stalled.isDropped())
-    assert.notInclude(yield* read(/\r\n\r\n/), "close")
-    // 64 of them are kept.
-    yield* Effect.replicateEffect(bare(port), 99)
-    yield* request("/short")
-    yield* passSecond
-    assert.lengthOf(log, 11)
-    assertMentions(log.at(-1) ?? "", "27", `${limits.connections}`)
-  })
+it.effect(
+  "at the connection limit, a new connection evicts a stalled one, and the log summarizes a flood of resets",
+  () =>
+    Effect.gen(function* () {
+      const { log, port, request } = yield* serve
+      const stalled = yield* request("/long")
+      yield* stalled.stallFor(limits.displaceAfterMs)
+      yield* Effect.replicateEffect(bare(port), limits.connections - 2)
+      yield* request("/short")
+      assert.isFalse(stalled.isDropped())
+      const { read } = yield* request("/short")
+      assert.isTrue(stalled.isDropped())
+      assert.notInclude(yield* read(/\r\n\r\n/), "close")
+      // 64 of them are kept.
+      yield* Effect.replicateEffect(bare(port), 99)
+      yield* request("/short")
+      yield* passSecond
+      assert.lengthOf(log, 11)
+      assertMentions(log.at(-1) ?? "", "27", `${limits.connections}`)
+    })
 )
 
 it.effect.each([
   { path: "/long", lines: 1 },
   { path: "/short", lines: 0 }
-])("a shutdown logs only the connections that it cuts off: $lines for $path", ({ lines, path }) =>
+])("a shutdown logs only unfinished connections: $lines log lines after a request for $path", ({ lines, path }) =>
   Effect.gen(function* () {
     const clients = yield* Effect.scope
     const log = yield* Effect.scoped(

@@ -100,7 +100,7 @@ describe.concurrent("event streams", () => {
     )
   )
 
-  it.live("the stream of an announcement ends if its value finds no room to show again", () =>
+  it.live("if a superseded announcement no longer fits when it should be restored, its event stream ends", () =>
     live(
       Effect.gen(function* () {
         const { announce } = yield* standalone()

@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import { live } from "../../process/Executable.ts"
 import { bare, head, standalone } from "./Sidecar.ts"
 
-it.live("a request that never ends is dropped; quiet streams get comments and stay", () =>
+it.live("an unfinished request gets 408, while idle event streams stay open and get keep-alive comments", () =>
   live(
     Effect.gen(function* () {
       const { announce, get, port, put } = yield* standalone()

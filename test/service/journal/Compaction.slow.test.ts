@@ -16,7 +16,7 @@ describe("compaction on a simulated disk", () => {
     { crash: "kill -9", syncsEachCommit: true },
     { crash: "kill -9", syncsEachCommit: false }
   ])(
-    "$crash at any operation of a compaction loses nothing promised, on three disks: fsync for each commit $syncsEachCommit",
+    "$crash at any point of a compaction loses no durable write, with three seeds (fsync per commit: $syncsEachCommit)",
     (options) => assertSurvivesCrashes(options, (point) => [1, 2, 3].map((seed) => 100 * point + seed))
   )
 
@@ -26,9 +26,8 @@ describe("compaction on a simulated disk", () => {
   it.each([
     { crash: "a power cut", syncsEachCommit: true },
     { crash: "kill -9", syncsEachCommit: false }
-  ])(
-    "$crash at any operation of a compaction loses nothing promised: fsync for each commit $syncsEachCommit",
-    (options) => assertSurvivesCrashes(options, () => [1])
+  ])("$crash at any point of a compaction loses no durable write (fsync per commit: $syncsEachCommit)", (options) =>
+    assertSurvivesCrashes(options, () => [1])
   )
 
   it("under overwrites that never pause, a journal stays within twice the live data plus 1 MB", () =>

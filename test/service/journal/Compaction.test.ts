@@ -56,15 +56,18 @@ describe("compaction on a simulated disk", () => {
     assert.isBelow(machine.size(), 1000)
   })
 
-  it.each([0, 0.1])("a component that reports %d of its size is not compacted again and again", (share) => {
-    const process = Effect.gen(function* () {
-      const { put } = yield* openTable((bytes: number) => share * bytes)
-      yield* put("large", "x".repeat(2_000_000))
-      for (let count = 0; count < 100; count++) yield* Effect.delay(put("small", `${count}`), 100)
-      return yield* compactionCount
-    })
-    assert.strictEqual(runOn(new Machine(), process), 1)
-  })
+  it.each([0, 0.1])(
+    "a journal is compacted only once, even if its component reports %d times its real size",
+    (share) => {
+      const process = Effect.gen(function* () {
+        const { put } = yield* openTable((bytes: number) => share * bytes)
+        yield* put("large", "x".repeat(2_000_000))
+        for (let count = 0; count < 100; count++) yield* Effect.delay(put("small", `${count}`), 100)
+        return yield* compactionCount
+      })
+      assert.strictEqual(runOn(new Machine(), process), 1)
+    }
+  )
 
   it("a journal without any snapshot is never rewritten", () => {
     const machine = new Machine().write(bloated)
@@ -76,7 +79,7 @@ describe("compaction on a simulated disk", () => {
   })
 
   it.each(["open", "write", "sync", "rename"])(
-    "when the draft's %s fails, the node continues, and retries a minute later",
+    "if the %s of a compaction's temporary file fails, the node continues, and retries a minute later",
     (failing) => {
       const machine = new Machine().write(bloated)
       const error = PlatformError.systemError({ _tag: "Unknown", module: "FileSystem", method: failing })

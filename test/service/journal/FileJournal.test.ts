@@ -44,7 +44,7 @@ describe.concurrent("a journal in a real folder", () => {
     )
   )
 
-  it.live("folders and files are for their owner alone, and those of an older version become so", () =>
+  it.live("journal folders and files get the modes 700 and 600, also if an older version created them", () =>
     live(
       Effect.gen(function* () {
         const folder = `${yield* emptyFolder}/data`

@@ -8,7 +8,7 @@ import { machineWith, replayRows, writeRows } from "./SmallDisk.ts"
 
 describe.each([true, false])("a full disk, with fsync for each commit %s", (syncsEachCommit) => {
   it.each(Object.entries(errnos))(
-    "writes that fit without the draft succeed wherever the room ends: %s",
+    "writes succeed even if a compaction's temporary file fills the disk, at whichever point: %s",
     (_, errno) => {
       let refusedWrites = 0
       // The draft needs 20 kB, and the writes 8 kB.
@@ -24,7 +24,7 @@ describe.each([true, false])("a full disk, with fsync for each commit %s", (sync
     }
   )
 
-  it("a crash at any operation around a write that takes its room back loses nothing acknowledged", () => {
+  it("a crash while a write reclaims the disk space of a compaction loses nothing acknowledged", () => {
     for (let point = 0, isDone = false; !isDone; point++) {
       const { machine, quota } = machineWith(bloated, 21_500, { seed: point })
       let [operations, acknowledged] = [0, 0]
@@ -49,7 +49,7 @@ describe.each([true, false])("a full disk, with fsync for each commit %s", (sync
     }
   })
 
-  it("another process may take all free space at any operation of a compaction that holds enough for the writes", () => {
+  it("if another process fills the disk at any point of a compaction, writes succeed in the compaction's space", () => {
     const filledAt = new Set<string>()
     for (let point = 0, operations = Infinity; point < operations; point++) {
       const { machine, quota } = machineWith(bloated, 1_000_000, { isVisible: point % 3 === 0 })

@@ -24,7 +24,7 @@ const journalOf = (keys: number, versions: number) =>
 const large = journalOf(20, 2)
 
 describe.each([true, false])("a full disk, with fsync for each commit %s", (syncsEachCommit) => {
-  it("a write that does not fit even without the draft ends the node, and is not acknowledged", () => {
+  it("a write that does not fit on disk even after aborting the compaction stops the node, unacknowledged", () => {
     const { machine } = machineWith(bloated, 21_000)
     const process = Effect.flatMap(openTable(), ({ put }) => Effect.delay(put("key", "x".repeat(30_000)), 10))
     assert.strictEqual(Effect.runSync(Effect.flip(machine.run(process, { syncsEachCommit }))).during, "work")
@@ -50,7 +50,7 @@ describe("a full disk", () => {
     assert.deepStrictEqual(replayRows(machine), rows)
   })
 
-  it("the fsync of the folder after the rename gets the room of the old file", () => {
+  it("a compaction frees the old journal's disk space in time for the fsync of the folder", () => {
     const { machine, quota } = machineWith(bloated, 100_000)
     const limited = machine.intercept
     const full = intercepting((operation, name) =>
@@ -101,26 +101,29 @@ describe("a full disk", () => {
     assert.isEmpty(machine.log)
   })
 
-  it("under a quota that the free space does not show, attempts become rarer", () => {
+  it("compaction backs off exponentially under a disk quota that the reported free space does not show", () => {
     const { machine, quota } = machineWith(bloated, 10_000, { errno: errnos.EDQUOT })
     runOn(machine, Effect.andThen(openTable(), Effect.sleep("50 minutes")))
     // After 0, 1, 3, 7, 15, 31 and 47 minutes.
     assert.strictEqual(quota.refusals.get(draftPath), 7)
   })
 
-  it.each(["the lock", "the copy of a torn write"])("a draft that a crash has left gives its room to %s", (need) => {
-    const journal = Buffer.concat([bloated, Buffer.from(need === "the lock" ? "" : "torn")])
-    const machine = new Machine().write(journal).write(new Uint8Array(10_000), draftPath)
-    machine.intercept = new Quota(journal.length + 10_000, { [path]: journal.length, [draftPath]: 10_000 }).enforce
-    let holders = 0
-    const lock = Effect.fnUntraced(function* (folder: string) {
-      assert.strictEqual(holders++, 0)
-      yield* Effect.addFinalizer(() => Effect.sync(() => holders--))
-      const file = yield* (yield* FileSystem.FileSystem).open(`${folder}/lock`, { flag: "w" })
-      yield* file.writeAll(new Uint8Array(100))
-    })
-    if (need === "the lock") machine.platform = { lock }
-    const rows = runOn(machine, writeRows(5))
-    assert.deepStrictEqual(replayRows(machine), rows)
-  })
+  it.each(["the lock", "the copy of a torn write"])(
+    "on a full disk, the temporary file of a crashed compaction is deleted to make space for %s",
+    (need) => {
+      const journal = Buffer.concat([bloated, Buffer.from(need === "the lock" ? "" : "torn")])
+      const machine = new Machine().write(journal).write(new Uint8Array(10_000), draftPath)
+      machine.intercept = new Quota(journal.length + 10_000, { [path]: journal.length, [draftPath]: 10_000 }).enforce
+      let holders = 0
+      const lock = Effect.fnUntraced(function* (folder: string) {
+        assert.strictEqual(holders++, 0)
+        yield* Effect.addFinalizer(() => Effect.sync(() => holders--))
+        const file = yield* (yield* FileSystem.FileSystem).open(`${folder}/lock`, { flag: "w" })
+        yield* file.writeAll(new Uint8Array(100))
+      })
+      if (need === "the lock") machine.platform = { lock }
+      const rows = runOn(machine, writeRows(5))
+      assert.deepStrictEqual(replayRows(machine), rows)
+    }
+  )
 })

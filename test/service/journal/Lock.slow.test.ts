@@ -35,28 +35,30 @@ const start = Effect.fnUntraced(function* (folder: string, PATH: string, wrapper
 })
 
 describe.each(Object.entries(guards))("the lock on a folder, guarded by %s", (guard, PATH) => {
-  it.live("a stopped holder keeps its folder, a copy of that is free, and so is the folder after kill -9", () =>
-    live(
-      Effect.gen(function* () {
-        // Too long for the address of a socket.
-        const folder = `${yield* emptyFolder}/${"long".repeat(40)}`
-        const holder = yield* start(folder, PATH)
-        assert.strictEqual(
-          Fs.readdirSync(`${folder}/n1`, { withFileTypes: true }).some((entry) => entry.isSocket()),
-          guard === "socket" || spawnSync("flock").error !== undefined
-        )
-        process.kill(holder.pid, "SIGSTOP")
-        assert.include((yield* start(folder, PATH)).refusal, `in use by process ${holder.pid}`)
-        execFileSync("cp", ["-a", folder, `${folder}-copy`])
-        assert.isUndefined((yield* start(`${folder}-copy`, PATH)).refusal)
-        yield* holder.kill
-        assert.isUndefined((yield* start(folder, PATH)).refusal)
-        assert.lengthOf(
-          Fs.readdirSync(`${folder}/n1`).filter((name) => /^lock\.[\da-f]+$/.test(name)),
-          guard === "socket" ? 1 : 0
-        )
-      })
-    )
+  it.live(
+    "a paused process keeps its folder locked, a copy of the folder is not locked, and kill -9 frees the lock",
+    () =>
+      live(
+        Effect.gen(function* () {
+          // Too long for the address of a socket.
+          const folder = `${yield* emptyFolder}/${"long".repeat(40)}`
+          const holder = yield* start(folder, PATH)
+          assert.strictEqual(
+            Fs.readdirSync(`${folder}/n1`, { withFileTypes: true }).some((entry) => entry.isSocket()),
+            guard === "socket" || spawnSync("flock").error !== undefined
+          )
+          process.kill(holder.pid, "SIGSTOP")
+          assert.include((yield* start(folder, PATH)).refusal, `in use by process ${holder.pid}`)
+          execFileSync("cp", ["-a", folder, `${folder}-copy`])
+          assert.isUndefined((yield* start(`${folder}-copy`, PATH)).refusal)
+          yield* holder.kill
+          assert.isUndefined((yield* start(folder, PATH)).refusal)
+          assert.lengthOf(
+            Fs.readdirSync(`${folder}/n1`).filter((name) => /^lock\.[\da-f]+$/.test(name)),
+            guard === "socket" ? 1 : 0
+          )
+        })
+      )
   )
 
   it.live.skipIf(!hasNamespaces)("the lock holds between containers, and is free once its holder is killed", () =>
@@ -73,7 +75,7 @@ describe.each(Object.entries(guards))("the lock on a folder, guarded by %s", (gu
     )
   )
 
-  it.live("of processes that start at once on the folder of a killed one, exactly one gets it", () =>
+  it.live("if several processes start at once on a killed process's folder, exactly one gets the lock", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder

@@ -36,7 +36,7 @@ describe("the format of a journal", () => {
     ['28cfafea {"journal":"maelstrom-gossip","version":2}\n', "is no journal"],
     ['28cfafea {"journal":"maelstrom-gossip","version":1}', "is no journal"],
     ['03e2fc29 {"journal":"maelstrom-gossip","version":2}\n', "has version 2"]
-  ])("the file %j %s", (content, reason) => {
+  ])("replay refuses the file %j, and says that it %s", (content, reason) => {
     const refusal = Result.getOrThrow(Result.flip(new Machine().write(Buffer.from(content)).replay()))
     assert.include(refusal.message, reason)
   })

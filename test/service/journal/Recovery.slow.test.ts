@@ -28,7 +28,7 @@ describe("a damaged journal", () => {
 })
 
 describe("a torn journal", () => {
-  it("a journal that ends anywhere opens with its complete records, and the rest is kept in a copy", () => {
+  it("a journal truncated at any byte opens with its complete records, and the torn tail is saved to a file", () => {
     const batches = randomBatches(1, 3, 20)
     const file = writtenByRelease(batches, true)
     for (let size = Records.header.length; size < file.length; size++) {

@@ -22,7 +22,7 @@ describe("a damaged journal", () => {
     assert.include(refusalOf(new Machine().write(zeroed(file, 1024, 1536))), "is damaged at byte")
   })
 
-  it("after a reboot, a hole is a torn write only in the last seconds of a writer that never waits for fsync", () => {
+  it("without fsync per commit, a zeroed sector after a reboot is a torn write only near the journal's end", () => {
     // Five seconds without a pause, and so without a sync marker.
     const batches = randomBatches(1, 5000, 10)
     const file = written(batches, false, "killed")
@@ -41,7 +41,7 @@ describe("a torn journal", () => {
   it.each([
     ["zeros", "\0".repeat(5000)],
     ["stale blocks", "dear diary,\nnothing happened\n"]
-  ])("%s after the last record are cut off, and no copy replaces an earlier one", (_, tail) => {
+  ])("%s after a journal's last record are moved to a new .torn file, which overwrites no earlier one", (_, tail) => {
     const batches = randomBatches(1, 3, 20)
     const machine = new Machine().write(written(batches, true, "killed"))
     for (const number of [1, 2]) {
@@ -72,12 +72,12 @@ describe("the cluster of a journal", () => {
     }
   })
 
-  it("another cluster does not even cut off a torn write", () => {
+  it("a node of another cluster refuses a journal, and does not even truncate its torn tail", () => {
     const machine = new Machine().write(written(batches, true, "killed").subarray(0, -10))
     assert.include(refusalOf(machine, { cluster: "prod" }), '"shop"')
   })
 
-  it("a node without a cluster opens the journal of one with a warning, and leaves it to that cluster", () => {
+  it("a node without a cluster opens a cluster's journal with a warning, and keeps the recorded cluster", () => {
     const machine = new Machine().write(written(batches, true, "closed"))
     assert.deepStrictEqual(Result.getOrThrow(machine.replay()), batches.flat())
     assert.include(machine.log[0], '"shop"')

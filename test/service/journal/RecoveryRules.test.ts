@@ -51,41 +51,53 @@ describe("a torn write or damage", () => {
     { what: "a changed record", after: [second.subarray(1)], outcome: "damaged" },
     { what: "stale text", after: [second, "stale\n"], outcome: 1 },
     { what: "stale text and then a record", after: ["stale\n", second], outcome: "damaged" }
-  ])("a hole that is followed by $what gives $outcome", ({ after, outcome }) => {
-    assert.strictEqual(outcomeOf(withHole([marker, first], rest, ...after)), outcome)
-  })
+  ])(
+    "a journal with a zeroed gap before $what is recovered or refused as damaged (records: $outcome)",
+    ({ after, outcome }) => {
+      assert.strictEqual(outcomeOf(withHole([marker, first], rest, ...after)), outcome)
+    }
+  )
 
   it.each([
     { when: "without any sync marker", before: [first], boot: "boot 0", outcome: "damaged" },
     { when: "without a reboot", before: [marker, checkpoint("boot 0"), first], boot: "boot 0", outcome: "damaged" },
     { when: "after a reboot", before: [marker, checkpoint("boot 0"), first], boot: "boot 1", outcome: 1 },
     { when: "on a system without boot ids", before: [marker, checkpoint(""), first], boot: "", outcome: 1 }
-  ])("a hole before a record gives $outcome $when", ({ before, boot, outcome }) => {
-    const machine = withHole(before, rest, second)
-    machine.platform = { bootId: Effect.succeed(boot) }
-    assert.strictEqual(outcomeOf(machine), outcome)
-  })
+  ])(
+    "a journal with a zeroed gap before a record, $when, is recovered or refused as damaged (records: $outcome)",
+    ({ before, boot, outcome }) => {
+      const machine = withHole(before, rest, second)
+      machine.platform = { bootId: Effect.succeed(boot) }
+      assert.strictEqual(outcomeOf(machine), outcome)
+    }
+  )
 
   it.each([
     { from: 512, to: 1024, outcome: 1 },
     { from: 513, to: 1024, outcome: "damaged" },
     { from: 512, to: 1023, outcome: "damaged" }
-  ])("zeros within a record from byte $from to $to give $outcome", ({ from, outcome, to }) => {
-    const file = Buffer.concat([header, marker, first, line(add("x".repeat(1500))), second]).fill(0, from, to)
-    assert.strictEqual(outcomeOf(new Machine().write(file)), outcome)
-  })
+  ])(
+    "zeros in a record count as a torn write only if they fill whole sectors (bytes $from to $to: $outcome)",
+    ({ from, outcome, to }) => {
+      const file = Buffer.concat([header, marker, first, line(add("x".repeat(1500))), second]).fill(0, from, to)
+      assert.strictEqual(outcomeOf(new Machine().write(file)), outcome)
+    }
+  )
 
   it.each([
     { tail: "", kept: undefined },
     { tail: "\0\0\0", kept: "\0\0\0" },
     { tail: "x", kept: "x" },
     { tail: "x\0\0", kept: "x\0\0" }
-  ])("a record that has $tail for its line feed stays, and the rest is kept in a copy", ({ kept, tail }) => {
-    const machine = machineWith(marker, first.subarray(0, -1), tail)
-    assert.deepStrictEqual([outcomeOf(machine), outcomeOf(machine)], [1, 1])
-    assert.strictEqual(machine.exists(`${path}.torn.1`) ? machine.read(`${path}.torn.1`).toString() : undefined, kept)
-    if (kept !== undefined) assertMentions(machine.log[0], path, `last ${kept.length} bytes`)
-  })
+  ])(
+    "a last record that ends in $tail instead of a line feed is kept, and any extra bytes are saved to a file",
+    ({ kept, tail }) => {
+      const machine = machineWith(marker, first.subarray(0, -1), tail)
+      assert.deepStrictEqual([outcomeOf(machine), outcomeOf(machine)], [1, 1])
+      assert.strictEqual(machine.exists(`${path}.torn.1`) ? machine.read(`${path}.torn.1`).toString() : undefined, kept)
+      if (kept !== undefined) assertMentions(machine.log[0], path, `last ${kept.length} bytes`)
+    }
+  )
 
   it("a torn write of several blocks is copied whole", () => {
     const tail = "stale\n".repeat(50_000)
@@ -120,10 +132,13 @@ describe("the lines of a journal", () => {
     { record: { kind: "checkpoint", name: "x" }, words: ["checkpoint", `byte ${header.length}`, "missing"] },
     { record: { kind: "cluster", boot: "x" }, words: ["cluster", `byte ${header.length}`, "missing"] },
     { record: { kind: "future", boot: "x", name: "x" }, words: ["future", "newer"] }
-  ])("the journal's own record $record is refused, also without its line feed", ({ record, words }) => {
-    const bytes = line({ set: Records.metadataSet, at: 0, ...record })
-    for (const part of [bytes, bytes.subarray(0, -1)]) assertMentions(refusalOf(machineWith(part)), ...words)
-  })
+  ])(
+    "a journal with the invalid metadata record $record is refused, even if the record lacks its line feed",
+    ({ record, words }) => {
+      const bytes = line({ set: Records.metadataSet, at: 0, ...record })
+      for (const part of [bytes, bytes.subarray(0, -1)]) assertMentions(refusalOf(machineWith(part)), ...words)
+    }
+  )
 
   it.each([
     { restore: (record: Journal.Entry) => requireKind(record, "other"), words: ['"add"', '"gossip"', "newer"] },
@@ -167,12 +182,15 @@ describe("what recovery does to the disk", () => {
     { journal: "that ends with a marker", parts: [first, marker], operations: [] },
     { journal: "with records after its marker", parts: [marker, first], operations: ["write"] },
     { journal: "without any marker", parts: [first], operations: ["write", "sync"] }
-  ])("a journal $journal is synced, and then gets $operations", ({ operations, parts }) => {
-    assert.deepStrictEqual(operationsOf(machineWith(...parts)), [
-      ...synced,
-      ...operations.map((one) => `${one} ${path}`)
-    ])
-  })
+  ])(
+    "opening a journal $journal syncs it, and then performs the file operations $operations",
+    ({ operations, parts }) => {
+      assert.deepStrictEqual(operationsOf(machineWith(...parts)), [
+        ...synced,
+        ...operations.map((one) => `${one} ${path}`)
+      ])
+    }
+  )
 
   it("the copy of a torn write is on disk before the journal is synced without it", () => {
     const copy = `${path}.torn.1`
@@ -197,11 +215,17 @@ describe("what recovery does to the disk", () => {
   it.each([
     { boot: "boot 0", operations: synced },
     { boot: "earlier", operations: [...synced, `write ${path}`] }
-  ])("a writer without fsync notes its boot unless the last checkpoint does: $boot", ({ boot, operations }) => {
-    assert.deepStrictEqual(operationsOf(machineWith(checkpoint(boot), marker), { syncsEachCommit: false }), operations)
-  })
+  ])(
+    "without fsync per commit, a writer records the boot id unless the last checkpoint has it (checkpoint: $boot)",
+    ({ boot, operations }) => {
+      assert.deepStrictEqual(
+        operationsOf(machineWith(checkpoint(boot), marker), { syncsEachCommit: false }),
+        operations
+      )
+    }
+  )
 
-  it("the cluster is recorded once, and only a node without one is warned of it", () => {
+  it("reopening a journal in the same cluster writes nothing and logs no warning", () => {
     const [machine, plain] = [new Machine(), new Machine()]
     machine.replay({ cluster: "shop" })
     plain.replay()

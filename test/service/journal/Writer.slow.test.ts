@@ -7,7 +7,7 @@ import { add } from "./Journals.ts"
 import { commit, Machine, open } from "./Machine.ts"
 
 describe("the journal writer", () => {
-  it("one step may have more records than a call has arguments, and a record may be longer than a block", () => {
+  it("one commit can hold 200,000 records, and a record of a megabyte", () => {
     const machine = new Machine()
     const records = [add("x".repeat(1_000_000)), ...Array.from({ length: 200_000 }, (_, index) => add(index))]
     assert.isTrue(Exit.isSuccess(machine.run(Effect.andThen(open, commit(records)))))

@@ -28,20 +28,23 @@ describe("the journal writer", () => {
     { foreign: path, code: "EPERM", isBlamed: true },
     { foreign: path, code: "EIO", isBlamed: false },
     { foreign: "data", code: "EACCES", isBlamed: false }
-  ])("a refusal for $code names the other owner of $foreign: $isBlamed", ({ code, foreign, isBlamed }) => {
-    const machine = new Machine()
-    machine.replay()
-    machine.platform = { userId: () => 61234 }
-    machine.intercept = (files) => ({
-      ...files,
-      open: () => failure({ code }),
-      readDirectory: () => Effect.succeed(["journal"]),
-      stat: (name) =>
-        Effect.map(files.stat(name), (info) => ({ ...info, uid: Option.some(name === foreign ? 777 : 61234) }))
-    })
-    const { message } = Result.getOrThrow(Result.flip(machine.replay()))
-    for (const word of ["777", "61234", "chown"]) assert.strictEqual(message.includes(word), isBlamed, message)
-  })
+  ])(
+    "if opening a journal fails with $code and another user owns $foreign, the error suggests chown: $isBlamed",
+    ({ code, foreign, isBlamed }) => {
+      const machine = new Machine()
+      machine.replay()
+      machine.platform = { userId: () => 61234 }
+      machine.intercept = (files) => ({
+        ...files,
+        open: () => failure({ code }),
+        readDirectory: () => Effect.succeed(["journal"]),
+        stat: (name) =>
+          Effect.map(files.stat(name), (info) => ({ ...info, uid: Option.some(name === foreign ? 777 : 61234) }))
+      })
+      const { message } = Result.getOrThrow(Result.flip(machine.replay()))
+      for (const word of ["777", "61234", "chown"]) assert.strictEqual(message.includes(word), isBlamed, message)
+    }
+  )
 
   it("records that wait together share one fsync", () => {
     const machine = new Machine()
@@ -61,7 +64,7 @@ describe("the journal writer", () => {
     assert.deepStrictEqual(Result.getOrThrow(machine.replay()), records)
   })
 
-  it("a record survives a power cut in folders that an earlier process had made, and was killed before it synced", () => {
+  it("a record survives a power cut even if an earlier process left the journal's folders unsynced", () => {
     for (let seed = 1; seed <= 10; seed++) {
       const machine = new Machine(seed, { isFolderSynced: false })
       machine.run(Effect.andThen(open, commit([add(1)])))

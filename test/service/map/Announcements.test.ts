@@ -13,7 +13,7 @@ const asked = (map: ScriptedMap) => map.receive("n2", { type: "gossip_announced_
 const asks = (messages: ReadonlyArray<Message>) => times("gossip_announced_ask", messages)
 
 describe("the owner of announcements", () => {
-  it("changes within 5 ms share one message, whose revision then goes into the membership", () => {
+  it("announcements within 5 ms share one message, whose revision is then reported to the membership", () => {
     const map = linked(withPeer("p", 0))
     const process = map.state.process?.id
     assert.deepStrictEqual([asked(map), map.health.revisions], [[], { map: `${process} 0` }])
@@ -37,7 +37,7 @@ describe("the owner of announcements", () => {
     assert.deepStrictEqual([others, map.health.revisions, map.records], [[], { map: `${process} ${revision}` }, []])
   })
 
-  it("a withdrawal ends only its key, and with a version only that version", () => {
+  it("map_withdraw ends only the announcement of its key, and does nothing if it names an outdated version", () => {
     const map = linked()
     const [old, , latest] = ["a", "b", "a"].map((key) => announce(map, key)["version"])
     map.wait(5)
@@ -47,7 +47,7 @@ describe("the owner of announcements", () => {
     assert.deepStrictEqual([map.wait(5).map(keysIn), map.shown], [[["b"]], { b: 0 }])
   })
 
-  it("peers that hold leases get a heartbeat a second for as long as something is announced", () => {
+  it("a node sends legacy peers a heartbeat every second for as long as it announces a key", () => {
     const map = linked(withPeer("p", 0))
     announce(map, "a")
     map.wait(100)
@@ -68,14 +68,14 @@ describe("the owner of announcements", () => {
     assert.isEmpty(map.wait(5000))
   })
 
-  it("a change of the members causes no message if no peer holds a lease", () => {
+  it("a membership update does not make a node resend its announcements if it has no legacy peer", () => {
     const map = linked(withPeer("p", 0))
     announce(map, "a")
     map.wait(5)
     assert.isEmpty([...map.update({ maxBytes: 2 << 20 }), ...map.wait(100)])
   })
 
-  it("without a transport that reaches all, each peer gets a message", () => {
+  it("if the transport cannot publish to all, an announcement is sent to each peer separately", () => {
     const map = new ScriptedMap()
     map.nodes = ["n1", "n2", "n3"]
     announce(map, "a")
@@ -86,7 +86,7 @@ describe("the owner of announcements", () => {
     { state: "has announced nothing", keys: [], isWithdrawn: false, sent: [] },
     { state: "has announced a key", keys: ["a"], isWithdrawn: false, sent: [[]] },
     { state: "has just withdrawn its last key", keys: ["a"], isWithdrawn: true, sent: [[]] }
-  ])("a node that $state and leaves sends the entries $sent at once", ({ isWithdrawn, keys, sent }) => {
+  ])("at shutdown, a node that $state at once sends the announcement lists $sent", ({ isWithdrawn, keys, sent }) => {
     const map = linked()
     for (const key of keys) announce(map, key)
     map.wait(5)
@@ -98,17 +98,20 @@ describe("the owner of announcements", () => {
   it.each([
     { maxBytes: 1 << 20, limit: 65_536, lengths: [60_000, 5484, 5485] },
     { maxBytes: 10_000, limit: 9600, lengths: [5000, 4548, 4549] }
-  ])("with messages of $maxBytes bytes, all that a node announces may take $limit", ({ lengths, limit, maxBytes }) => {
-    const map = linked({ maxBytes })
-    const replies = lengths.map((length, index) => announce(map, index === 0 ? "a" : "b", "x".repeat(length)))
-    assert.deepStrictEqual(
-      replies.map(({ kind }) => kind),
-      [undefined, undefined, "no-room"]
-    )
-    assertMentions(replies[2]?.["text"], `${limit} bytes`)
-  })
+  ])(
+    "with a message limit of $maxBytes bytes, a node's announcements may total $limit bytes",
+    ({ lengths, limit, maxBytes }) => {
+      const map = linked({ maxBytes })
+      const replies = lengths.map((length, index) => announce(map, index === 0 ? "a" : "b", "x".repeat(length)))
+      assert.deepStrictEqual(
+        replies.map(({ kind }) => kind),
+        [undefined, undefined, "no-room"]
+      )
+      assertMentions(replies[2]?.["text"], `${limit} bytes`)
+    }
+  )
 
-  it("an announcement is refused like a put if it is too large or finds no room", () => {
+  it("an announcement is refused like a put if it exceeds the message size or the memory limit", () => {
     const maps = [linked({ maxBytes: 10_000 }), linked({}, { maxHeapBytes: 5000 })]
     assert.deepStrictEqual(
       maps.map((map) => announce(map, "a", "x".repeat(9000))["kind"]),
@@ -116,7 +119,7 @@ describe("the owner of announcements", () => {
     )
   })
 
-  it("entries that no longer fit are named and logged, and are sent again when they do", () => {
+  it("announcements that exceed a lowered max_payload are omitted and logged, and are sent again when it rises", () => {
     const map = linked(withPeer("p", 0, { maxBytes: 1 << 20 }))
     for (const key of ["a", "b"]) announce(map, key, "x".repeat(2400))
     map.wait(5)
@@ -157,7 +160,7 @@ describe("announcements whose revision is in the membership", () => {
     return map
   }
 
-  it("a node that has connected asks every second, and has not caught up until it has the entries", () => {
+  it("after connecting, a node is catching up, and asks every second, until it has a peer's announcements", () => {
     const map = new ScriptedMap()
     assert.deepStrictEqual(asks([...map.update(withPeer("p", 1)), ...map.wait(2000)]), ["0 n2", "1000 n2", "2000 n2"])
     assert.strictEqual(map.readiness, "catching-up")
@@ -165,14 +168,14 @@ describe("announcements whose revision is in the membership", () => {
     assert.deepStrictEqual([map.readiness, map.dueMs, map.shown], ["current", Infinity, { a: 1 }])
   })
 
-  it("a catch-up waits four seconds for the entries of a member that does not answer, and not for a silent one", () => {
+  it("a catch-up waits 4 s for a member's announcements, but not for a member known to be unresponsive", () => {
     const map = linked(withPeer("p", 1))
     const after = (waitMs: number) => (map.wait(waitMs), map.readiness)
     assert.deepStrictEqual([3999, 1].map(after), ["catching-up", "isolated"])
     assert.strictEqual(linked(withPeer("p", 1, { isSilent: true })).readiness, "isolated")
   })
 
-  it("a node tells its peers of a silent member whose keys it shows, unless its view is stale", () => {
+  it("a node reports that it holds an unresponsive member's announcements, unless its membership is stale", () => {
     const map = following()
     const silentOf = (link: object) => (map.update(link), map.health.revisions?.["map"]?.split(" ").slice(2))
     const links = [
@@ -190,7 +193,7 @@ describe("announcements whose revision is in the membership", () => {
   const showing = (silent: string, more = {}) =>
     withPeer("q", undefined, { revisions: { map: `q 0 ${silent}` }, ...more })
 
-  it("a joiner is ready but not current while a peer shows the keys of a silent member that it has never known", () => {
+  it("a joining node is not up to date while a peer holds announcements of an unknown, unresponsive member", () => {
     const map = linked({ ...showing("p"), isDiscovered: false })
     map.update({ isDiscovered: true })
     assert.deepStrictEqual([map.readiness, map.wait(5000), map.readiness], ["isolated", [], "isolated"])
@@ -198,7 +201,7 @@ describe("announcements whose revision is in the membership", () => {
     assert.strictEqual(map.readiness, "current")
   })
 
-  it("a peer's word of a silent member does not count if that is this node or has said goodbye here, or the peer is silent", () => {
+  it("a node ignores reports that it or a departed peer is unresponsive, and reports by unresponsive peers", () => {
     const [own, departed, outdated] = [linked(), following(), linked()]
     own.update(showing(own.state.process?.id ?? ""))
     departed.update(showing("p"))
@@ -207,7 +210,7 @@ describe("announcements whose revision is in the membership", () => {
       assert.strictEqual((map.wait(5000), map.update(), map.readiness), "current")
   })
 
-  it("a node that lacks a later revision is current for four more seconds", () => {
+  it("a node that lacks a peer's latest announcements counts as up to date for four more seconds", () => {
     const map = following()
     map.update(withPeer("p", 2))
     map.wait(3999)
@@ -218,7 +221,7 @@ describe("announcements whose revision is in the membership", () => {
     assert.strictEqual(map.readiness, "isolated")
   })
 
-  it("a node asks nobody without a connection, and has not caught up with a new one before it knows all members", () => {
+  it("a disconnected node requests no announcements, and after a reconnect is catching up until discovery ends", () => {
     const map = following()
     assert.isEmpty([...map.update({ isConnected: false, ...withPeer("p", 2) }), ...map.wait(2000)])
     map.update({ isConnected: true, connects: 2, isDiscovered: false })
@@ -239,7 +242,7 @@ describe("announcements whose revision is in the membership", () => {
     { what: "another owner's name", revision: 2, owner: "n3", process: "p" },
     { what: "a process that the membership does not know", revision: 2, owner: "n2", process: "q" },
     { what: "an owner that is no member", revision: 2, owner: "n9", process: "q" }
-  ])("entries with $what are ignored", ({ owner, process, revision }) => {
+  ])("a peer's announcements with $what are ignored", ({ owner, process, revision }) => {
     const map = following()
     map.update({ peers: new Map([...(map.link?.peers ?? []), ["n3", { process: "old" }]]) })
     assert.deepStrictEqual(
@@ -248,14 +251,14 @@ describe("announcements whose revision is in the membership", () => {
     )
   })
 
-  it("an entry that is omitted stays if the node has it, and is asked for once if not", () => {
+  it("if a peer's message omits an announcement, a node keeps its copy, or requests it once if it has none", () => {
     const map = following()
     assert.isEmpty(tell(map, 2, { entries: [entry(2, "b")], omitted: [1] }))
     const again = () => asks(tell(map, 3, { entries: [], omitted: [1, 3] }))
     assert.deepStrictEqual([map.shown, again(), again(), map.shown], [{ a: 1, b: 2 }, ["0 n2"], [], { a: 1 }])
   })
 
-  it("an entry that comes again is no change for watchers, unless it has another key", () => {
+  it("an announcement that is received again causes no watch event, unless its key differs", () => {
     const map = following()
     tell(map, 2, { entries: [entry(1, "a")] })
     assert.strictEqual(map.table.keys.changes.next, 1)
@@ -263,7 +266,7 @@ describe("announcements whose revision is in the membership", () => {
     assert.deepStrictEqual(map.shown, { b: 1 })
   })
 
-  it("a node without room for entries is out of memory until it has those of a later revision", () => {
+  it("a node that cannot fit a peer's announcements is out of memory until a later revision of them fits", () => {
     const map = following({ maxHeapBytes: 1000 })
     map.update(withPeer("p", 2))
     tell(map, 2, { entries: [[2, 2, "b", "x".repeat(2000)]] })
@@ -273,7 +276,7 @@ describe("announcements whose revision is in the membership", () => {
     assert.deepStrictEqual([map.readiness, map.shown], ["current", { b: 3 }])
   })
 
-  it("a node without room for entries is ready again once their owner is silent", () => {
+  it("a node that cannot fit a peer's announcements is ready again once that peer is unresponsive", () => {
     const map = following({ maxHeapBytes: 1000 })
     map.update(withPeer("p", 2))
     tell(map, 2, { entries: [[2, 2, "b", "x".repeat(2000)]] })
@@ -289,14 +292,14 @@ describe("announcements whose revision is in the membership", () => {
     { event: "goes back to revision 0", link: withPeer("p", 0), shown: {}, asked: [] },
     { event: "restarts", link: withPeer("q", 0), shown: {}, asked: [] },
     { event: "leaves", link: { peers: new Map() }, shown: {}, asked: [] }
-  ])("if an owner at revision 5 $event, a node shows $shown", (given) => {
+  ])("if a peer whose announcements are at revision 5 $event, a node shows the keys $shown", (given) => {
     const map = linked(withPeer("p", 5))
     tell(map, 5, { entries: [entry(1, "a")] })
     assert.deepStrictEqual([asks(map.update(given.link)), map.shown], [given.asked, given.shown])
     assert.strictEqual(map.state.announcements.ofPeers.size, Object.keys(given.shown).length)
   })
 
-  it("entries that are ahead of the membership stay while that is still at revision 0", () => {
+  it("a node keeps a peer's announcements that arrive before the membership reports their revision", () => {
     const map = linked(withPeer("p", 0))
     tell(map, 1, { entries: [entry(1, "a")] })
     map.update()
@@ -321,7 +324,7 @@ describe("announcements with a lease", () => {
   const isShownAfter = (map: ScriptedMap, ...waitsMs: ReadonlyArray<number>) =>
     waitsMs.map((waitMs) => (map.wait(waitMs), "a" in map.shown))
 
-  it("a lease lasts four seconds from the last heartbeat, and then needs no more checks", () => {
+  it("an announcement's lease expires 4 s after the last heartbeat, and leaves no timer running", () => {
     const map = withLease()
     map.wait(1100)
     assert.isEmpty(tell(map, 1))
@@ -330,7 +333,7 @@ describe("announcements with a lease", () => {
     assert.strictEqual(map.dueMs, Infinity)
   })
 
-  it("a heartbeat with an unknown revision makes a node ask, and keeps what it has", () => {
+  it("after a heartbeat with an unknown revision, a node requests the announcements, and keeps the old ones", () => {
     const map = withLease()
     const sent = [tell(map, 2), tell(map, 1, { process: "q" })]
     assert.deepStrictEqual(
@@ -343,21 +346,24 @@ describe("announcements with a lease", () => {
     { pauseMs: 1000, leftMs: 2000 },
     { pauseMs: 1250, leftMs: 3000 },
     { pauseMs: 60_000, leftMs: 3000 }
-  ])("a pause of $pauseMs ms after the first second of a lease leaves $leftMs ms of it", ({ leftMs, pauseMs }) => {
-    const map = withLease()
-    map.wait(1000)
-    map.nowMs += pauseMs
-    assert.deepStrictEqual(isShownAfter(map, leftMs - 1, 1), [true, false])
-  })
+  ])(
+    "if a node pauses for $pauseMs ms, one second into an announcement's lease, $leftMs ms of the lease remain",
+    ({ leftMs, pauseMs }) => {
+      const map = withLease()
+      map.wait(1000)
+      map.nowMs += pauseMs
+      assert.deepStrictEqual(isShownAfter(map, leftMs - 1, 1), [true, false])
+    }
+  )
 
-  it("a heartbeat just after a pause gives no more than one lease", () => {
+  it("a heartbeat just after a node's pause renews an announcement's lease for only the usual 4 s", () => {
     const map = withLease()
     map.nowMs += 60_000
     tell(map, 1)
     assert.deepStrictEqual(isShownAfter(map, 3999, 1), [true, false])
   })
 
-  it("a member of 0.3.0 is asked when it joins and after each connect, but not at other changes", () => {
+  it("a peer that runs 0.3.0 is asked for its announcements only when it joins and after each connect", () => {
     const map = linked()
     const changes = [withPeer("old"), {}, { isConnected: false }, { isConnected: true, connects: 2 }]
     assert.deepStrictEqual(
@@ -366,7 +372,7 @@ describe("announcements with a lease", () => {
     )
   })
 
-  it("a member whose lease is over is asked thirty times before its keys go, and not while there is no connection", () => {
+  it("when a legacy member's lease expires, a node asks it 30 times, while connected, before dropping its keys", () => {
     const map = withLease(linked(withPeer("old")))
     map.update({ isConnected: false })
     assert.isEmpty(asks(map.wait(60_000)))
@@ -375,7 +381,7 @@ describe("announcements with a lease", () => {
     assert.deepStrictEqual([asks(map.wait(28_999)).length, isShownAfter(map, 0, 1)], [28, [true, false]])
   })
 
-  it("a member that announces nothing any more is not asked", () => {
+  it("a legacy member that has withdrawn all its announcements is not asked for them again", () => {
     const map = withLease(linked(withPeer("old")))
     tell(map, 2, { entries: [] })
     assert.isEmpty(asks(map.wait(10_000)))
@@ -385,7 +391,7 @@ describe("announcements with a lease", () => {
     { process: "p", isShown: true },
     { process: "q", isShown: false }
   ])(
-    "a lease whose owner's process turns out to be $process in the membership ends: its keys stay $isShown",
+    "the lease on announcements of process p ends when the membership reports process $process (keys stay: $isShown)",
     (given) => {
       const map = withLease(linked(withPeer("old")))
       map.update(withPeer("old", 0, { revisions: { map: `${given.process} 0` } }))
@@ -393,14 +399,14 @@ describe("announcements with a lease", () => {
     }
   )
 
-  it("entries that find no room renew the lease of those that a node has", () => {
+  it("announcements that exceed a node's memory limit still renew the lease on those that it already has", () => {
     const map = withLease(linked(withPeer("old"), { maxHeapBytes: 1000 }))
     map.wait(3000)
     tell(map, 2, { entries: [entry(1, "a"), [2, 2, "b", "x".repeat(2000)]] })
     assert.deepStrictEqual([asks(map.wait(3000)), map.shown], [[], { a: 1 }])
   })
 
-  it("a node stays current if it has no room for the entries of a lease", () => {
+  it("a node stays up to date if a legacy peer's announcements exceed its memory limit", () => {
     const map = linked(withPeer("old"), { maxHeapBytes: 100 })
     assert.deepStrictEqual([withLease(map).shown, map.readiness], [{}, "current"])
   })

@@ -18,7 +18,7 @@ const shownAfterSlowingDown = Effect.gen(function* () {
   return (yield* ask("n1", { type: "map_get", key: "k" }))["entry"]
 })
 
-it.effect("configure reaches the map beside the set", () =>
+it.effect("configure changes the map's settings in a node that also has the set", () =>
   Effect.map(shownAfterSlowingDown, assert.isNull).pipe(
     Effect.provide(TestCluster.layer(Layer.merge(ReplicatedMap.layer, Gossip.layer), { nodes: 2, seed: 1 }))
   )

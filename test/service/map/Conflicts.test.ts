@@ -8,7 +8,7 @@ import { linked } from "./ScriptedMap.ts"
 const value = "x".repeat(300_000)
 const versionBy = (writer: string, seq: number, key: string) => ({ put: [writer, seq, 1, key], value }) as const
 
-it("the reason and the refusal of a full node name the memory of its conflicts, which writing their keys frees", () => {
+it("a node that is out of memory reports the memory of its conflicts, and rewriting their keys frees it", () => {
   const map = linked({}, { maxHeapBytes: 2 ** 20 })
   map.learn(
     ...["v", "w", "x"].map((writer) => versionBy(writer, 0, "a")),

@@ -20,7 +20,7 @@ describe("the lease", () => {
     assertStayCurrent(cluster, 4500, ..."def")
   })
 
-  it("a node whose link only sends to it is not current within five seconds of a missed write, whatever it writes itself", () => {
+  it("a node that can receive but not send stops being up to date within 5 s of a missed write", () => {
     const cluster = formed(..."abc")
     missedPut(cluster, "a", "b")
     cluster.filter = ({ from }) => from !== "b"
@@ -62,7 +62,7 @@ describe("the lease", () => {
     }
   })
 
-  it("a node with a backlog is neither current nor ready, though every digest that it reads is equal to its own", () => {
+  it("a node that receives all messages 8 s late is neither up to date nor ready, though all digests match", () => {
     const cluster = formed(..."abc")
     const backlog: Array<readonly [atMs: number, Transit]> = []
     cluster.filter = (transit) => transit.to !== "c" || backlog.push([cluster.nowMs + 8000, transit]) === 0
@@ -85,7 +85,7 @@ describe("the lease", () => {
     assert.include(cluster.ask("b", { type: "map_get", key: "k" }), { current: false })
   })
 
-  it("a node that wakes from a suspension is not current, before its first step and in it", () => {
+  it("a node whose machine resumes from suspension is not up to date, even before its first step", () => {
     const cluster = formed("a", "b")
     const { nowMs } = cluster
     const node = { ...NodeState.initial, time: nowMs, health: cluster.health("b") }
@@ -97,7 +97,7 @@ describe("the lease", () => {
     assert.include(cluster.ask("b", { type: "map_get", key: "k" }), { current: false })
   })
 
-  it("a node stays current while its only peer catches up, and when that has become ready", () => {
+  it("a node stays up to date while its only peer catches up, and after that peer has become ready", () => {
     const cluster = formed("a")
     cluster.add("b")
     cluster.filter = () => false
@@ -123,7 +123,7 @@ describe("the lease", () => {
 })
 
 describe("catching up", () => {
-  it("two survivors that each lack much of the other's are current, though a third node has died", () => {
+  it("two reconnected nodes that missed many of each other's writes catch up, though a third node has died", () => {
     const cluster = formed(..."abc")
     cluster.filter = () => false
     for (const name of "ab") cluster.tell(name, [..."abc"], { isConnected: false })
@@ -159,7 +159,7 @@ describe("catching up", () => {
     assert.deepStrictEqual([stateAt(cluster, "joiner"), Object.keys(cluster.shown("joiner")).length], ["current", 501])
   })
 
-  it("that joiner goes on with all that it has as soon as any other node is started", () => {
+  it("a joining node that lost the only peer with data finishes with its partial copy once another node starts", () => {
     const cluster = withLostSource()
     const held = cluster.shown("joiner")
     cluster.add("other")
@@ -187,7 +187,7 @@ describe("an old announcement", () => {
     return { cluster, deliver: () => cluster.ask("b", old.request, "a") }
   }
 
-  it("does not replace a later revision", () => {
+  it("a delayed announcement does not replace a later revision", () => {
     const { cluster, deliver } = withOldMessage()
     cluster.ask("a", { type: "map_announce", key: "web/a", value: "new" })
     cluster.advance(100)
@@ -195,12 +195,15 @@ describe("an old announcement", () => {
     assert.deepStrictEqual(cluster.shown("b"), { "web/a": "new" })
   })
 
-  it.each(["has left", "was replaced"])("does not show again after its process %s", (fate) => {
-    const { cluster, deliver } = withOldMessage()
-    cluster.add("a")
-    cluster.tell("a")
-    cluster.tell("b", fate === "has left" ? ["b"] : ["a", "b"])
-    deliver()
-    assert.isEmpty(cluster.shown("b"))
-  })
+  it.each(["has left", "was replaced"])(
+    "a delayed announcement does not bring its key back after its process %s",
+    (fate) => {
+      const { cluster, deliver } = withOldMessage()
+      cluster.add("a")
+      cluster.tell("a")
+      cluster.tell("b", fate === "has left" ? ["b"] : ["a", "b"])
+      deliver()
+      assert.isEmpty(cluster.shown("b"))
+    }
+  )
 })

@@ -20,7 +20,7 @@ describe("a pull", () => {
 })
 
 describe("a node without room", () => {
-  it("two nodes without room do not make each other current", () => {
+  it("two nodes that are out of memory do not confirm each other as up to date", () => {
     const cluster = new MapCluster({ a: {}, b: limit, c: limit })
     cluster.put("a", "large", "x".repeat(200_000))
     cluster.advance(100)

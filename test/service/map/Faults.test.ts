@@ -20,7 +20,7 @@ describe("a pull", () => {
     assert.strictEqual(cluster.shown("b")["key/298"], "new")
   })
 
-  it("a value that is too large for a link is named, keeps its predecessor shown, holds up no removal, and leaves the node ready but not current", () => {
+  it("a node that cannot pull an oversized value logs its key, keeps the old value, and applies removals", () => {
     const cluster = afterMissing((changed) => {
       changed.put("a", "key/1", "x".repeat(20_000))
       changed.ask("a", { type: "map_remove", key: "key/2" })
@@ -49,7 +49,7 @@ it("a node names a key whose value cannot reach it, until that is removed", () =
 })
 
 describe("a node without room", () => {
-  it("a node that has dropped a value is current again by itself once that is removed", () => {
+  it("a node that dropped a value for lack of memory is up to date again once the value's key is removed", () => {
     const cluster = afterMissing(() => undefined, limit)
     cluster.connect()
     cluster.put("a", "large", "x".repeat(50_000))
@@ -60,7 +60,7 @@ describe("a node without room", () => {
     assert.strictEqual(stateAt(cluster, "b"), "current")
   })
 
-  it("a node without room that loses all its peers answers again, as isolated", () => {
+  it("a node that is out of memory becomes ready again, as isolated, when it loses all its peers", () => {
     const cluster = new MapCluster({ a: {}, b: limit })
     cluster.put("a", "large", "x".repeat(200_000))
     cluster.advance(5000)
@@ -86,7 +86,7 @@ describe("a node without peers", () => {
     assert.containSubset(cluster.ask("b", { type: "map_get", key: "k" }), { entry: { value: 1 }, current: true })
   })
 
-  it("a joiner does not take an isolated node's word that it has everything", () => {
+  it("a joining node does not become up to date by copying from an isolated node", () => {
     const cluster = new MapCluster({ a: {}, b: {} })
     cluster.tell("b", ["b"], { isIsolated: true, hasLostPeers: true })
     cluster.put("a", "k", 1)
@@ -96,7 +96,7 @@ describe("a node without peers", () => {
     cluster.advance(10_000, () => assert.notStrictEqual(stateAt(cluster, "c"), "current"))
   })
 
-  it("an acknowledgement counts for nothing once its sender is lost", () => {
+  it("a write stays undelivered if its acknowledgement comes from a peer that was declared dead", () => {
     const cluster = new MapCluster({ a: {}, b: {} })
     cluster.put("a", "k", 1)
     cluster.tell("a", ["a"], { hasLostPeers: true })
@@ -138,7 +138,7 @@ describe("a node without peers", () => {
     { isDurable: false, undelivered: 1 },
     { isDurable: true, undelivered: 0 }
   ])(
-    "when the only holder of a copy dies, $undelivered writes are undelivered if its disk is $isDurable",
+    "when the only peer with a copy of a write dies (disk: $isDurable), $undelivered writes are undelivered",
     ({ isDurable, undelivered }) => {
       const cluster = new MapCluster({ a: {}, b: { isDurable } })
       cluster.put("a", "k", 1)
@@ -149,7 +149,7 @@ describe("a node without peers", () => {
     }
   )
 
-  it("a write whose holder has restarted is undelivered until a peer has it again", () => {
+  it("if the diskless peer that acknowledged a write restarts, the write is undelivered until copied again", () => {
     const cluster = new MapCluster({ a: {}, b: {} })
     cluster.put("a", "k", 1)
     cluster.advance(100)
@@ -227,7 +227,7 @@ describe("announcements", () => {
     assert.hasAllKeys(cluster.shown("c"), ["web/large", "web/small"])
   })
 
-  it("peers follow an owner that is set back to a snapshot, and its versions keep new ids", () => {
+  it("if a node is rolled back to a snapshot, peers show its old announcements, and no version id is reused", () => {
     const cluster = announced()
     const snapshot = cluster.node("a").state
     const announce = (value: number) => cluster.ask("a", { type: "map_announce", key: "web/a", value })["version"]

@@ -25,14 +25,16 @@ describe.each([
 ])("with %s", (_, parts) => {
   const cluster = TestCluster.layer(parts, { nodes: 3, seed: 1 })
 
-  it.effect.each(["map_announce", "map_put"])("every node lists the key of a concurrent %s at each node", (type) =>
-    Effect.gen(function* () {
-      const { ask, hold, nodes, release } = yield* TestCluster
-      yield* hold
-      for (const node of nodes) yield* ask(node, { type, key: node, value: 1 })
-      yield* release
-      assert.deepStrictEqual(yield* keyCounts, [3, 3, 3])
-    }).pipe(Effect.provide(cluster))
+  it.effect.each(["map_announce", "map_put"])(
+    "after each node takes a concurrent %s, every node lists all of the keys",
+    (type) =>
+      Effect.gen(function* () {
+        const { ask, hold, nodes, release } = yield* TestCluster
+        yield* hold
+        for (const node of nodes) yield* ask(node, { type, key: node, value: 1 })
+        yield* release
+        assert.deepStrictEqual(yield* keyCounts, [3, 3, 3])
+      }).pipe(Effect.provide(cluster))
   )
 
   it.effect("the writes before and after an immediate restart both reach every node", () =>

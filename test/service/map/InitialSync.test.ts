@@ -13,10 +13,13 @@ it.each<readonly [string, Request, string | number]>([
   ["cli", { type: "map_get", key: "missing", partial: false }, 11],
   // This is how `put` of 0.3.0 to 0.6.0 asks for versions.
   ["cli", { type: "map_get", key: "missing" }, "map_get_ok"]
-])("during the initial sync, %s asks %j and gets %s", (sender, request, expected) => {
-  const map = new ScriptedMap()
-  map.put("held", 1)
-  map.state = { ...map.state, gossip: { ...map.state.gossip, initialSync: begun } }
-  const reply = map.receive(atInbox(sender, "_INBOX.1"), request).find(({ to }) => to === "client")
-  assert.strictEqual(reply?.["code"] ?? reply?.["type"], expected)
-})
+])(
+  "during the initial sync, the client %s sends %j and gets the reply or error code %s",
+  (sender, request, expected) => {
+    const map = new ScriptedMap()
+    map.put("held", 1)
+    map.state = { ...map.state, gossip: { ...map.state.gossip, initialSync: begun } }
+    const reply = map.receive(atInbox(sender, "_INBOX.1"), request).find(({ to }) => to === "client")
+    assert.strictEqual(reply?.["code"] ?? reply?.["type"], expected)
+  }
+)

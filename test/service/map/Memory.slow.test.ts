@@ -25,7 +25,7 @@ it.live.each([
     for (const round of [1, 2, 3]) await Promise.all([...watchers.map((next) => next()), map.put("k", large(round))])`
   ],
   [
-    "watchers that have heard all keep nothing of the map that they last saw",
+    "idle watchers that have received all their events keep no old state of the map in memory",
     `for (let round = 0; round < 12; round++) {
       for (let key = 0; key < 15; key++) await map.put("k" + key, large(round))
       await Promise.all([follow(round + "/")(), map.put(round + "/", 1)])

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { LoneMap } from "./LoneMap.ts"
 
-it("a write leaves the long polls of other prefixes untouched, and they still end with their own news or at their time", () => {
+it("a write does not wake the long polls of other prefixes, which still end on a matching change or a timeout", () => {
   const map = new LoneMap("prefixes")
   const listed = map.ask({ type: "map_list" })
   if (listed?.type !== "map_list_ok") return assert.fail("the list was refused")

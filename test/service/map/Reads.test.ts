@@ -28,7 +28,7 @@ const withBacklog = () => {
   return map
 }
 
-it("watches that have found no room go on only with a tick, and share one reply", () => {
+it("watches that did not fit into a step's output wait for the next tick, and share one reply object", () => {
   const map = withBacklog()
   const { length } = map.state.pendingPolls
   map.ask({ type: "map_put", key: "other", value: 1 })
@@ -38,7 +38,7 @@ it("watches that have found no room go on only with a tick, and share one reply"
   assert.strictEqual(new Set(replies).size, 1)
 })
 
-it("the last step answers every watch, but only a few of them with a large value", () => {
+it("at the end of input every pending watch is answered, but only a few replies carry the large value", () => {
   const map = withBacklog()
   const { length } = map.state.pendingPolls
   const texts = map

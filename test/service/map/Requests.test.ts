@@ -33,11 +33,11 @@ describe("the limits of a request", () => {
     ["a page", (limit) => ({ type: "map_list", limit }), 1000],
     ["a long poll", (wait_ms) => ({ type: "map_watch", cursor: "", wait_ms }), 60_000],
     ["the id of a process", (size) => ({ type: "gossip_announced", process: "p".repeat(size), revision: 0 }), 32]
-  ])("%s may have its maximum, and no more", (_, requestOf, maximum) => {
+  ])("in a request, %s is accepted up to its limit, and refused above it", (_, requestOf, maximum) => {
     assert.deepStrictEqual([1, maximum, maximum + 1].map(requestOf).map(Schema.is(Request)), [true, true, false])
   })
 
-  it("a page has at least one key, and a long poll need not wait", () => {
+  it("map_list refuses a limit of 0, and map_watch accepts a wait_ms of 0", () => {
     const requests = [
       { type: "map_list", limit: 0 },
       { type: "map_watch", cursor: "", wait_ms: 0 }
@@ -60,7 +60,7 @@ describe("a write", () => {
   })
 
   it.each([false, true])(
-    "a put is stamped above a version from the future, also one that was just removed: %s",
+    "a put gets a higher timestamp than its key's future-dated version (that version was just removed: %s)",
     (isRemoved) => {
       const map = linked()
       map.learn(put(9_000_000, "k"))
@@ -78,21 +78,24 @@ describe("a write", () => {
     assert.isEmpty(map.records)
   })
 
-  it("a write replaces no announced version, though it names one", () => {
+  it("a removal leaves an announced version in place, even if `replaces` names it", () => {
     const map = linked()
     const { version } = map.ask({ type: "map_announce", key: "k", value: 0 })
     map.ask({ type: "map_remove", key: "k", replaces: [version] })
     assert.deepStrictEqual([map.shown, map.records], [{ k: 0 }, []])
   })
 
-  it.each(["this put", "an earlier removal"])("a process takes a new writer id if %s has named its next dot", (by) => {
-    const map = linked()
-    const [id = ""] = dotOf(map.put("a", 1))
-    const replaces = [versionOf(1, "k", id)]
-    if (by !== "this put") map.ask({ type: "map_remove", key: "k", replaces })
-    const [next, seq] = dotOf(map.put("k", 1, by === "this put" ? { replaces } : {}))
-    assert.deepStrictEqual([next === id, seq, map.shown], [false, "0", { a: 1, k: 1 }])
-  })
+  it.each(["this put", "an earlier removal"])(
+    "a process takes a new writer id if %s claims to replace the version that it would create next",
+    (by) => {
+      const map = linked()
+      const [id = ""] = dotOf(map.put("a", 1))
+      const replaces = [versionOf(1, "k", id)]
+      if (by !== "this put") map.ask({ type: "map_remove", key: "k", replaces })
+      const [next, seq] = dotOf(map.put("k", 1, by === "this put" ? { replaces } : {}))
+      assert.deepStrictEqual([next === id, seq, map.shown], [false, "0", { a: 1, k: 1 }])
+    }
+  )
 
   it.each<[string, (map: ScriptedMap) => unknown, boolean]>([
     ["a pause of a second", (map) => (map.nowMs += 1000), true],
@@ -102,12 +105,15 @@ describe("a write", () => {
     ["an idle minute", (map) => map.wait(60_000), true],
     ["a disconnect", (map) => map.update({ isConnected: false }), false],
     ["a reconnect", (map) => map.update({ connects: 2 }), false]
-  ])("after %s, a process keeps its writer id or not", (_, event, isKept) => {
-    const map = linked()
-    const [id] = dotOf(map.put("a", 1))
-    event(map)
-    assert.strictEqual(dotOf(map.put("b", 1))[0] === id, isKept)
-  })
+  ])(
+    "only a pause or clock jump of over a second, or a lost connection, changes the writer id: %s",
+    (_, event, isKept) => {
+      const map = linked()
+      const [id] = dotOf(map.put("a", 1))
+      event(map)
+      assert.strictEqual(dotOf(map.put("b", 1))[0] === id, isKept)
+    }
+  )
 
   it("a value may have the size of a message, less a kilobyte and twice its key", () => {
     const map = linked({ maxBytes: 5000 })
@@ -154,17 +160,20 @@ describe("the removal of a prefix", () => {
     { count: 1001, keyLength: 4, maxBytes: 1 << 20, pageSize: 1000 },
     { count: 6, keyLength: 996, maxBytes: 5400, pageSize: 4 },
     { count: 2, keyLength: 996, maxBytes: 2000, pageSize: 1 }
-  ])("of $count keys of $keyLength bytes, a page of $maxBytes bytes removes $pageSize", (given) => {
-    const map = linked({ maxBytes: given.maxBytes })
-    const keys = Arr.makeBy(given.count, (index) => `${index}`.padStart(given.keyLength, "0"))
-    map.learn(...keys.map((key, seq) => put(seq, key)))
-    const first = map.ask({ type: "map_remove_prefix", prefix: "" })
-    assert.deepStrictEqual([first["keys"].length, first["next"]], [given.pageSize, keys[given.pageSize - 1]])
-    assert.deepStrictEqual(
-      map.ask({ type: "map_remove_prefix", prefix: "", after: first["next"] })["keys"],
-      keys.slice(given.pageSize)
-    )
-  })
+  ])(
+    "with $count keys of $keyLength bytes and messages of $maxBytes bytes, one map_remove_prefix removes $pageSize",
+    (given) => {
+      const map = linked({ maxBytes: given.maxBytes })
+      const keys = Arr.makeBy(given.count, (index) => `${index}`.padStart(given.keyLength, "0"))
+      map.learn(...keys.map((key, seq) => put(seq, key)))
+      const first = map.ask({ type: "map_remove_prefix", prefix: "" })
+      assert.deepStrictEqual([first["keys"].length, first["next"]], [given.pageSize, keys[given.pageSize - 1]])
+      assert.deepStrictEqual(
+        map.ask({ type: "map_remove_prefix", prefix: "", after: first["next"] })["keys"],
+        keys.slice(given.pageSize)
+      )
+    }
+  )
 
   it("a node that is shutting down refuses to remove a prefix", () => {
     const map = linked()
@@ -196,7 +205,7 @@ describe("a read", () => {
     )
   })
 
-  it("a get of a missing key says only that", () => {
+  it("a get of a missing key returns a null entry, without conflicts or versions", () => {
     const reply = { type: "map_get_ok", entry: null, conflicts: [], versions: [], current: true, at: 0, to: "client" }
     assert.deepStrictEqual(linked().ask({ type: "map_get", key: "k" }), reply)
   })
@@ -212,7 +221,7 @@ describe("a read", () => {
     })
   })
 
-  it("a value is sent if it fits exactly, with its key as the next page's and with the versions of a get", () => {
+  it("map_list and map_get send a value that fits the reply exactly, and report one byte more as too_large", () => {
     const isSent = (type: "map_get" | "map_list", length: number) => {
       const map = linked({ maxBytes: 2000 })
       map.learn(put(0, "k", "x".repeat(length)))
@@ -245,14 +254,14 @@ describe("a read", () => {
     ])
   })
 
-  it("keys whose values are too large fill pages too", () => {
+  it("keys that are reported as too_large count towards the size of a map_list page", () => {
     const map = linked({ maxBytes: 2000 })
     const keys = [..."abcde"].map((letter) => letter.repeat(197))
     map.learn(...keys.map((key, seq) => put(seq, key, large)))
     assert.deepInclude(map.ask({ type: "map_list" }), { entries: [], too_large: keys.slice(0, 4), next: keys[3] })
   })
 
-  it("a page ends after 20,000 keys that show nothing", () => {
+  it("a map_list page ends after scanning 20,000 expired keys", () => {
     const map = linked()
     const keys = Arr.makeBy(20_001, (index) => `${index}`.padStart(5, "0"))
     map.learn(...keys.map((key, seq) => put(seq, key, 0, { ttl: 0 })))
@@ -261,7 +270,7 @@ describe("a read", () => {
     assert.strictEqual(map.ask({ type: "map_list" })["next"], "0")
   })
 
-  it("keys whose values could not be pulled are named in a get and in the first page, unless they show an older one", () => {
+  it("get and list report a key whose value was too large to pull, unless the node has an older value", () => {
     const map = new ScriptedMap({}, { repair_interval_ms: 1000 })
     const [request] = map.update({ ...withPeer("p", 0), maxBytes: 2000 })
     const long = [..."cd"].map((letter) => `a/${letter.repeat(792)}`)
@@ -293,7 +302,7 @@ describe("a long poll", () => {
     map.receive("client", { type: "map_watch", cursor: cursorAt(map), wait_ms: 1000, ...fields })
   const answered = (messages: ReadonlyArray<Message>) => times("map_watch_ok", messages)
 
-  it("each poll without news ends at its own time, with a cursor past the changes of other keys", () => {
+  it("each long poll without matching changes ends at its own timeout, with a cursor past other keys' changes", () => {
     const map = linked()
     assert.isEmpty([
       ...watch(map, { prefix: "a" }),
@@ -321,14 +330,17 @@ describe("a long poll", () => {
   it.each([
     { count: 1001, value: 0, first: 1000 },
     { count: 3, value: "x".repeat(400_000), first: 2 }
-  ])("of $count changes, a reply has $first, and its cursor leads to the rest", ({ count, first, value }) => {
-    const map = linked()
-    const cursor = cursorAt(map)
-    map.learn(...Arr.makeBy(count, (seq) => put(seq, `${seq}`, value)))
-    const [reply] = watch(map, { cursor })
-    const [rest] = watch(map, { cursor: reply?.["cursor"] })
-    assert.deepStrictEqual([reply?.["changes"].length, rest?.["changes"].length], [first, 1])
-  })
+  ])(
+    "a map_watch reply carries $first of $count changes, and its cursor leads to the rest",
+    ({ count, first, value }) => {
+      const map = linked()
+      const cursor = cursorAt(map)
+      map.learn(...Arr.makeBy(count, (seq) => put(seq, `${seq}`, value)))
+      const [reply] = watch(map, { cursor })
+      const [rest] = watch(map, { cursor: reply?.["cursor"] })
+      assert.deepStrictEqual([reply?.["changes"].length, rest?.["changes"].length], [first, 1])
+    }
+  )
 
   it("once a step has answered with 2 MiB, even a poll without news waits for the next tick", () => {
     const map = linked()
@@ -354,7 +366,7 @@ describe("a long poll", () => {
     )
   })
 
-  it("a poll does not wait if its prefix is longer than any key, or if 1,024 others do", () => {
+  it("a long poll returns at once if its prefix exceeds the maximum key length, or 1,024 polls are waiting", () => {
     const map = linked()
     assert.deepStrictEqual(
       [1024, 1025].map((length) => watch(map, { prefix: "p".repeat(length) }).length),
@@ -376,7 +388,7 @@ describe("a long poll", () => {
     assert.lengthOf(answered(event(map)), 2)
   })
 
-  it("a poll of a node that was not current ends when it drains", () => {
+  it("a long poll is answered at shutdown, even if the node was already out of date", () => {
     const map = linked({ isConnected: false })
     assert.deepStrictEqual([watch(map), answered(map.drain())], [[], ["0 client"]])
   })

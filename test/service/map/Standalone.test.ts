@@ -63,7 +63,7 @@ describe("the options of a node", () => {
     assert.match(await logOf({ cluster: "shop\n" }), /options\.cluster.*line end/)
   })
 
-  it("the default name is fixed, and a new journal under it beside another one is warned of", async () => {
+  it("an unnamed node is called standalone, and warns once if its folder has another node's journal", async () => {
     const data = mkdtempSync(`${tmpdir()}/map-`)
     try {
       assert.strictEqual(await logOf({ data, node: "old" }), "")
@@ -92,7 +92,7 @@ describe("a record that cannot be replayed", () => {
     ["map", "merge", "uptime"],
     ["$journal", "cluster", "field"]
   ])(
-    "in the set %s, only an unknown kind asks for a newer program; others give cause and offset",
+    "a bad journal record of %s is refused with cause and offset; only an unknown kind suggests an upgrade",
     async (set, kind, cause) => {
       assert.include(await refusalOf(set, "future"), "newer")
       const refusal = await refusalOf(set, kind)
@@ -149,7 +149,7 @@ describe("the map with promises", () => {
       assert.isUndefined(await map.get("k"))
     }))
 
-  it("an earlier announcement that no longer finds room is skipped, and withdrawing after the end resolves", () =>
+  it("withdraw restores the latest earlier announcement that still fits, and resolves even after close", () =>
     withNode({}, async ({ close, map }) => {
       const large = "x".repeat(40_000)
       const held = [await map.announce("k", 0), await map.announce("k", 1), await map.announce("k", large)]

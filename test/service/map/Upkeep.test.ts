@@ -20,7 +20,7 @@ const reaped = (messages: ReadonlyArray<Message>) =>
 const changesAt = ({ table }: ScriptedMap) => table.keys.changes.next
 
 describe("expiry", () => {
-  it("a key is hidden when its time is over, and what has expired is removed for all once a second", () => {
+  it("a key is hidden as soon as its TTL ends, and removals of expired keys are published once a second", () => {
     const map = linked()
     map.learn(put(0, "a", 100), put(1, "b", 300), put(2, "c", 400), put(3, "d", 5000))
     assert.deepStrictEqual([reaped(map.wait(299)), map.table.size], [[[101, [["w", 0, 1]]]], 3])
@@ -46,7 +46,7 @@ describe("expiry", () => {
     }
   )
 
-  it("of two nodes, only the host of the present second removes what has expired, unless it has no connection", () => {
+  it("each second, only one of two nodes removes expired keys, but a disconnected node always does", () => {
     const seconds = Arr.range(0, 9)
     const reaps = (second: number, isConnected: boolean) => {
       const map = linked({ ...withPeer("p", 0), isConnected })
@@ -67,7 +67,7 @@ describe("expiry", () => {
     assert.notInclude([0, 10], hosted.length)
   })
 
-  it("a node that is leaving removes nothing", () => {
+  it("a node that is shutting down publishes no removal of expired keys", () => {
     const map = linked()
     map.learn(put(0, "a", 10))
     map.drain()
@@ -87,7 +87,7 @@ describe("masks and pending removals", () => {
     )
   })
 
-  it("a large removal takes a batch a millisecond, and the node is not ready meanwhile", () => {
+  it("a large removal is applied in batches, one per millisecond, and the node is not ready meanwhile", () => {
     const map = linked()
     map.learn(...Arr.makeBy(2500, (seq) => put(seq, `${seq}`)))
     map.learn({ gone: [["w", 0, 2500]] })
@@ -114,7 +114,7 @@ describe("masks and pending removals", () => {
 describe("the map in the journal", () => {
   const uptimes = ({ records }: ScriptedMap) => records.map(({ uptime }) => uptime)
 
-  it("the uptime is stored every second while a countdown runs, and when the node leaves", () => {
+  it("while a key has a TTL, the node journals its uptime every second and at shutdown", () => {
     const [counting, plain] = [linked(), linked()]
     counting.learn(put(0, "a", 60_000))
     plain.learn(put(0, "a"))
@@ -127,7 +127,7 @@ describe("the map in the journal", () => {
   })
 
   it.each(["records", "snapshot"])(
-    "a process that replays the %s goes on with each countdown where it was",
+    "a process that replays the %s resumes each TTL with the time that was left",
     (source) => {
       const [first, next] = [linked(), new ScriptedMap()]
       first.wait(500)
@@ -149,7 +149,7 @@ describe("the map in the journal", () => {
     { count: 1001, length: 1, sizes: [988, 13] },
     { count: 7, length: 10_000, sizes: [6, 1] }
   ])(
-    "a snapshot of $count values of $length bytes has records of $sizes, and about the size that was told",
+    "a snapshot of $count values of $length bytes has records of $sizes values, and liveBytes estimates its size",
     (given) => {
       const map = linked()
       map.learn(...Arr.makeBy(given.count, (seq) => ({ ...put(seq, `${seq}`), value: "x".repeat(given.length) })))
@@ -163,7 +163,7 @@ describe("the map in the journal", () => {
     }
   )
 
-  it("the size that was told is within a twentieth of the snapshot of a blocklist, whose keys are small and expire", () => {
+  it("liveBytes is within a twentieth of the real snapshot size for a blocklist of small, expiring keys", () => {
     const map = linked()
     const blockOf = (seq: number) => ({
       put: ["0kx31vb1p7c2ds", 100_000 + seq, 1_790_000_000_000, `block/198.51.100.${seq}`] as const,

@@ -29,7 +29,7 @@ describe("OpenTelemetry's variables", () => {
     ["OTEL_EXPORTER_OTLP_TIMEOUT", "-1"],
     ["OTEL_METRIC_EXPORT_INTERVAL", "5s"],
     ["OTEL_RESOURCE_ATTRIBUTES", "a=b,c=%"]
-  ])("an invalid value is ignored with a warning, an empty one without: %s", ([name, value]) =>
+  ])("an invalid value of %s is ignored with a warning, and an empty value is ignored silently", ([name, value]) =>
     Effect.gen(function* () {
       const [unset, empty, invalid] = yield* Effect.all([load({}), load({ [name]: "" }), load({ [name]: value })])
       assert.deepStrictEqual(empty, unset)

@@ -5,7 +5,7 @@ import { seeded } from "../../node/gossip/Seeded.ts"
 import { assertConverges } from "./AnyState.ts"
 import { running } from "./MembershipCluster.ts"
 
-it.effect("from any views, suspects and messages in flight, all agree within 15 s and idle traffic is back", () =>
+it.effect("from a random state, all membership lists agree within 15 s, and traffic returns to its idle level", () =>
   Effect.forEach(
     Array.from({ length: 2 }, (_, seed) => seed),
     assertConverges
@@ -13,7 +13,7 @@ it.effect("from any views, suspects and messages in flight, all agree within 15 
 )
 
 it.effect(
-  "under lasting churn a change costs each node a few messages, and a node that has missed one still mends its view",
+  "under constant churn, a membership change costs each node a few messages, and a missed change is repaired",
   () =>
     Effect.map(seeded(1), (random) => {
       const [count, changesPerSecond, seconds] = [40, 5, 20]

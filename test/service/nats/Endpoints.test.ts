@@ -10,12 +10,12 @@ const learn = (channel: Advertised["channel"], known: ReadonlyArray<Endpoint> = 
   withAdvertised([a], a, { addresses: ["a:4222", "b:4222"], channel }, known)
 
 describe("advertised servers", () => {
-  it("need TLS if the server that listed them spoke it, even for a nats:// URL", () => {
+  it("an advertised NATS server needs TLS if the server that advertised it used TLS, even with a nats:// URL", () => {
     assert.deepStrictEqual(learn("before-tls"), [a, { ...a, address: "b:4222", requiresTls: true }])
     assert.isFalse(learn("plain")[1]?.requiresTls)
   })
 
-  it("keep their own name from an earlier session only if it was listed through TLS", () => {
+  it("after a reconnect, an advertised server's own name stays trusted only if it was advertised over TLS", () => {
     assert.deepStrictEqual(learn("before-tls", learn("tls"))[1]?.tlsNames, ["b", "a"])
     assert.deepStrictEqual(learn("before-tls", learn("plain"))[1]?.tlsNames, ["a"])
   })

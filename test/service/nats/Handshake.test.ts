@@ -26,7 +26,7 @@ const heldHeartbeats = (cluster: MembershipCluster) =>
   })
 
 describe("an old message", () => {
-  it("does not take back what a process has said since", () => {
+  it("a delayed heartbeat does not override a newer heartbeat of the same process", () => {
     const cluster = running(8)
     const deliver = heldHeartbeats(cluster)
     cluster.describe(name, { max_bytes: 2000 })
@@ -34,7 +34,7 @@ describe("an old message", () => {
     assertIgnored(cluster, deliver)
   })
 
-  it("of a killed process neither displaces its successor nor ends it", () => {
+  it("a delayed heartbeat of a killed process neither displaces nor stops its successor", () => {
     const cluster = running(8)
     const deliver = heldHeartbeats(cluster)
     cluster.kill(name)
@@ -47,7 +47,7 @@ describe("an old message", () => {
     })
   })
 
-  it("that responds to a challenge does not bring back a process, however long its receiver may be silent", () => {
+  it("a delayed handshake response does not revive a departed process, even with a long failure timeout", () => {
     const cluster = running(3)
     const deliver = cluster.holdBack(name, () => {
       cluster.join("patient", { timeout_ms: 600_000 })
@@ -58,7 +58,7 @@ describe("an old message", () => {
     assertIgnored(cluster, deliver)
   })
 
-  it("does not bring back a process that has said goodbye", () => {
+  it("a delayed heartbeat does not revive a process that has shut down gracefully", () => {
     const cluster = running(8)
     const deliver = heldHeartbeats(cluster)
     cluster.leave(name)
@@ -66,7 +66,7 @@ describe("an old message", () => {
     assertIgnored(cluster, deliver)
   })
 
-  it("that is the goodbye of an earlier process does not drop its successor", () => {
+  it("a delayed leave message of an earlier process does not remove its successor", () => {
     const cluster = running(8)
     const deliver = cluster.holdBack(name, () => {
       cluster.leave(name)
@@ -77,7 +77,7 @@ describe("an old message", () => {
     assertIgnored(cluster, deliver)
   })
 
-  it("of a node of 0.4.0, which answers no question, does not displace its successor either", () => {
+  it("a delayed heartbeat of a 0.4.0 process, which has no handshake, does not displace its successor", () => {
     const cluster = running(3)
     const node = cluster.node("node-0000")
     cluster.deliver(node, "old", { type: "here", process: "second", seq: 0, age: 100 })
@@ -92,25 +92,28 @@ describe("of two processes with one name", () => {
     { pauseMs: 5100, startMs: 5000, leaves: "the one that wakes just after its replacement has started" },
     { pauseMs: 30_000, startMs: 500, leaves: "the one that was replaced before it was given up" },
     { pauseMs: 17_000, startMs: 5000, timeout_ms: 30_000, leaves: "the one that wakes within its failure timeout" }
-  ])("$leaves leaves, and no peer takes it back", ({ pauseMs, startMs, timeout_ms = 4500 }) => {
-    const cluster = running(5)
-    cluster.describe(name, { timeout_ms })
-    cluster.advance(100)
-    const old = cluster.node(name)
-    cluster.pause(name, pauseMs)
-    cluster.advance(startMs)
-    const replacement = cluster.join(name, { timeout_ms })
-    cluster.advance(pauseMs - startMs - 1)
-    const changeCount = cluster.changes.filter(({ at }) => at !== name).length
-    cluster.advance(3000)
-    assert.deepStrictEqual([old.isDead, replacement.isDead, cluster.agrees], [true, false, true])
-    assert.lengthOf(
-      cluster.changes.filter(({ at }) => at !== name),
-      changeCount
-    )
-  })
+  ])(
+    "of two processes with one name, $leaves exits, and no peer readmits it",
+    ({ pauseMs, startMs, timeout_ms = 4500 }) => {
+      const cluster = running(5)
+      cluster.describe(name, { timeout_ms })
+      cluster.advance(100)
+      const old = cluster.node(name)
+      cluster.pause(name, pauseMs)
+      cluster.advance(startMs)
+      const replacement = cluster.join(name, { timeout_ms })
+      cluster.advance(pauseMs - startMs - 1)
+      const changeCount = cluster.changes.filter(({ at }) => at !== name).length
+      cluster.advance(3000)
+      assert.deepStrictEqual([old.isDead, replacement.isDead, cluster.agrees], [true, false, true])
+      assert.lengthOf(
+        cluster.changes.filter(({ at }) => at !== name),
+        changeCount
+      )
+    }
+  )
 
-  it("the one that was replaced during a partition leaves, even if it had peers on its side", () => {
+  it("a process that was replaced during a partition exits when it heals, even if it had peers on its side", () => {
     const cluster = running(5)
     const old = cluster.node(name)
     const minority = new Set([old, cluster.node("node-0002")])
@@ -128,16 +131,19 @@ describe("of two processes with one name", () => {
     assert.deepStrictEqual([old.isDead, replacement.isDead], [true, false])
   })
 
-  it.each([0, 2000])("a newcomer leaves beside a member that takes %i ms to answer", (pauseMs) => {
-    const cluster = running(5)
-    const member = cluster.node(name)
-    cluster.pause(name, pauseMs)
-    const newcomer = cluster.join(name)
-    cluster.advance(pauseMs + 500)
-    assert.deepStrictEqual([member.isDead, newcomer.isDead, cluster.agrees], [false, true, true])
-  })
+  it.each([0, 2000])(
+    "a new process exits if its name belongs to a member, even if that member takes %i ms to answer",
+    (pauseMs) => {
+      const cluster = running(5)
+      const member = cluster.node(name)
+      cluster.pause(name, pauseMs)
+      const newcomer = cluster.join(name)
+      cluster.advance(pauseMs + 500)
+      assert.deepStrictEqual([member.isDead, newcomer.isDead, cluster.agrees], [false, true, true])
+    }
+  )
 
-  it("exactly one leaves if they start together", () => {
+  it("if two processes with one name start together, exactly one exits", () => {
     const cluster = running(3)
     const twins = [cluster.join("twin"), cluster.join("twin")]
     assert.isBelow(cluster.settle(), 7000)
@@ -147,7 +153,7 @@ describe("of two processes with one name", () => {
     )
   })
 
-  it("beside one of 0.4.0 the younger leaves, as that version expects", () => {
+  it("if a process shares its name with a 0.4.0 process, the younger one exits, as 0.4.0 expects", () => {
     const { state } = running(3).node(name)
     const verdicts = [1000, 60_000].map(
       (age) => Membership.onMessage(state, name, { type: "here", process: "x", age }, 6000)[1]

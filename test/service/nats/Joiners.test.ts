@@ -18,7 +18,7 @@ it.each<[string, boolean, (member: ScriptedMember) => unknown]>([
   ["it returns with its initial sync done", false, (member) => member.meet("j", { initial_sync_done: true })],
   ["a minute passes among live peers", false, (member) => member.wait(61_000, ["b"])],
   ["a minute passes without any peer", false, (member) => member.wait(61_000)]
-])("whether a joiner that was declared dead is still known after %s: %s", (_, isKnown, happen) => {
+])("after %s, a joining node that was declared dead is still listed in `joiners`: %s", (_, isKnown, happen) => {
   const member = among("a", ["b", "dead"])
   member.meet("j", { initial_sync_done: false })
   member.wait(6000, ["b"])

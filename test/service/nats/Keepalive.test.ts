@@ -5,7 +5,7 @@ import * as TestClock from "effect/testing/TestClock"
 import * as Keepalive from "../../../src/service/nats/Keepalive.ts"
 
 it.effect.each([true, false])(
-  "a silence of five seconds during a large upload ends the session only where heartbeats are expected: %s",
+  "5 s without incoming bytes during a large upload end a NATS session only if heartbeats are expected: %s",
   (areExpected) =>
     Effect.gen(function* () {
       const keepalive = Keepalive.make({

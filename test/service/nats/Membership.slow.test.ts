@@ -81,9 +81,10 @@ describe("membership", () => {
       }
     }
 
-    it("at a node that misses all its refutations", () => assertStays(({ to }) => to === undefined))
+    it("a node that pauses twice is not declared dead by a peer that misses all its refutations", () =>
+      assertStays(({ to }) => to === undefined))
 
-    it("at a node that misses its first refutation, and all its answers to probes", () =>
+    it("a node that pauses twice is kept by a peer that misses its first refutation and all probe replies", () =>
       assertStays(({ to }, earlierRefutations) => to !== undefined || earlierRefutations === 0))
   })
 

@@ -114,7 +114,7 @@ describe("membership", () => {
     assert.isBelow(cluster.settle(), 31_000)
   })
 
-  it("a dead beacon with a long failure timeout stays a member, and neither keeps a partition from healing nor causes traffic", () => {
+  it("partitions heal and traffic stays low while the ring's first node is dead but not yet timed out", () => {
     const cluster = running(12)
     const [beacon = ""] = cluster.node(first).state.members.ring
     cluster.describe(beacon, { timeout_ms: 120_000 })
@@ -136,16 +136,19 @@ describe("membership", () => {
   it.each([
     { order: "loss, then goodbye", isIsolated: false },
     { order: "goodbye, then loss", isIsolated: true }
-  ])("after a $order, the last node is isolated: $isIsolated", ({ isIsolated }) => {
-    const cluster = running(3)
-    for (const verb of isIsolated ? (["leave", "kill"] as const) : (["kill", "leave"] as const)) {
-      cluster[verb](cluster.names.at(-1) ?? "")
-      cluster.advance(6000)
+  ])(
+    "the last node is isolated only if its last peer died rather than left ($order: $isIsolated)",
+    ({ isIsolated }) => {
+      const cluster = running(3)
+      for (const verb of isIsolated ? (["leave", "kill"] as const) : (["kill", "leave"] as const)) {
+        cluster[verb](cluster.names.at(-1) ?? "")
+        cluster.advance(6000)
+      }
+      assert.include(summaryAt(cluster), { isIsolated, hasLostPeers: isIsolated })
     }
-    assert.include(summaryAt(cluster), { isIsolated, hasLostPeers: isIsolated })
-  })
+  )
 
-  it("a loss is forgotten after a minute among peers, but not by a node that has none", () => {
+  it("hasLostPeers is cleared a minute after a peer's death, unless the node has no peers left", () => {
     const hasLostPeers = [3, 2].map((count) => {
       const cluster = running(count)
       cluster.kill("node-0001")
@@ -155,7 +158,7 @@ describe("membership", () => {
     assert.deepStrictEqual(hasLostPeers, [false, true])
   })
 
-  it("a peer that was lost and then says goodbye is no longer missed", () => {
+  it("a node is no longer isolated once the peer that it declared dead sends a leave message", () => {
     const cluster = running(2)
     cluster.holdBack("node-0001", () => cluster.advance(6000))
     cluster.leave("node-0001")
@@ -224,7 +227,7 @@ describe("discovery", () => {
     Array.from({ length: count }).reduce<typeof alone>((before) => Membership.onRound(before, nowMs, nowMs)[0], state)
   const isDiscovered = (state: typeof alone) => summarize(state, 0).isDiscovered
 
-  it("having no responders just after a connect does not make a node the first: others may be reconnecting", () => {
+  it("a no-responders reply just after a connect does not end discovery, since peers may be reconnecting", () => {
     const told = [2, 3].map((rounds) => Membership.onNoResponders(afterRounds(alone, rounds), 0)[0])
     assert.deepStrictEqual(told.map(isDiscovered), [false, true])
   })

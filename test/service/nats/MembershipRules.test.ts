@@ -33,7 +33,7 @@ describe("the ring", () => {
     )
   })
 
-  it("a peer before 0.4.0 counts in the view without standing on the ring, and leaves no trace", () => {
+  it("a peer older than 0.4.0 is a member but not on the ring, and leaves no state behind when it goes", () => {
     const member = among("e", ["b"])
     const { digest } = member.state.members
     for (const name of ["a", "old"]) member.hear(name, versions["0.3.0"])
@@ -46,7 +46,7 @@ describe("the ring", () => {
 })
 
 describe("heartbeats", () => {
-  it("a node sends a heartbeat a second to its three successors, and the beacon to all", () => {
+  it("each second, a node sends a heartbeat to its three ring successors, and the ring's first node to all", () => {
     assert.deepStrictEqual(
       among("e", others).wait(1999, others),
       ["a", "d", "g"].map((to) => `1000 heartbeat to ${to}`)
@@ -54,7 +54,7 @@ describe("heartbeats", () => {
     assert.deepStrictEqual(among("g", ["e"]).wait(2000, ["e"]), ["1000 heartbeat to all", "2000 heartbeat to all"])
   })
 
-  it("a change goes to all at once, changes within 50 ms share a heartbeat, and the regular ones keep their times", () => {
+  it("a status change is sent to all at once, at most every 50 ms, and does not shift regular heartbeats", () => {
     const member = among("e", ["b"])
     member.wait(100)
     redescribe(member)
@@ -65,7 +65,7 @@ describe("heartbeats", () => {
     assert.deepInclude(member.lastSent, { seq: 111, age: 1000, max_bytes: 1 })
   })
 
-  it("among peers before 0.4.0, a node sends to all as often as those expect", () => {
+  it("a node with peers older than 0.4.0 sends heartbeats to all, as often as those peers expect", () => {
     const timelineAmong = (count: number) => {
       const member = among("e", ["b"])
       for (let index = 0; index < count; index++) member.hear(`old${index}`, versions["0.3.0"])
@@ -77,7 +77,7 @@ describe("heartbeats", () => {
     ])
   })
 
-  it("a node answers a probe directly, an accusation and a question of an earlier version to all, and a starting node not at all", () => {
+  it("a node answers `probe` to its sender, `suspect` and a legacy `who` to all, and no starting node's `who`", () => {
     const member = among("e", ["b"])
     assert.deepStrictEqual(member.receive("b", { type: "probe" }), ["heartbeat to b"])
     assert.deepStrictEqual(member.receive("b", { type: "suspect", node: "e" }), ["heartbeat to all"])
@@ -87,7 +87,7 @@ describe("heartbeats", () => {
 })
 
 describe("failure detection", () => {
-  it("a watcher probes a silent peer four times a second, accuses it twice, and drops it after 4.5 s", () => {
+  it("a node probes an unresponsive peer every 250 ms, reports it twice, and declares it dead after 4.5 s", () => {
     const member = among("e", others)
     const timeline = member.wait(6000, except("b"))
     assert.deepStrictEqual(
@@ -98,7 +98,7 @@ describe("failure detection", () => {
     assert.isEmpty(timesOf("roll_call to all", timeline))
   })
 
-  it("a node that hears an accusation probes from the next round on, and accuses nobody itself", () => {
+  it("a node that receives `suspect` probes that peer from the next round on, and sends no `suspect` itself", () => {
     const member = among("e", others)
     member.wait(100, others)
     for (const node of ["a", "stranger"]) member.receive("b", { type: "suspect", node })
@@ -109,7 +109,7 @@ describe("failure detection", () => {
     assert.deepStrictEqual(rest, ["1900 a lost"])
   })
 
-  it("a peer of 0.4.0 gets probes, and an older one is dropped without any", () => {
+  it("an unresponsive peer that runs 0.4.0 is probed, and an older peer is declared dead without probes", () => {
     const member = among("e", [])
     member.hear("b", versions["0.4.0"])
     member.hear("old", versions["0.3.0"])
@@ -120,7 +120,7 @@ describe("failure detection", () => {
     )
   })
 
-  it("a peer with a longer timeout leaves the ring after 4.5 s, is probed once a second, and is back with a heartbeat", () => {
+  it("an unresponsive peer with a long timeout is taken off the ring after 4.5 s, and probed until it returns", () => {
     const member = among("e", ["c"])
     member.meet("b", { timeout_ms: 30_000 })
     member.wait(4499, ["c"])
@@ -140,15 +140,18 @@ describe("failure detection", () => {
   it.each([
     { peers: ["b", "c", "f", "g"], calls: [2000, 2500] },
     { peers: ["b", "c", "f"], calls: [] }
-  ])("a node among $peers that hears none of those it watches calls the roll at $calls", ({ calls, peers }) => {
-    const timeline = among("e", peers).wait(4000, peers.slice(3))
-    assert.deepStrictEqual(
-      [timesOf("roll_call to all", timeline), timesOf("heartbeat to all", timeline)],
-      [calls, calls.slice(0, 1)]
-    )
-  })
+  ])(
+    "a node with the peers $peers, whose monitored peers all stop responding, sends roll_call at $calls ms",
+    ({ calls, peers }) => {
+      const timeline = among("e", peers).wait(4000, peers.slice(3))
+      assert.deepStrictEqual(
+        [timesOf("roll_call to all", timeline), timesOf("heartbeat to all", timeline)],
+        [calls, calls.slice(0, 1)]
+      )
+    }
+  )
 
-  it("a node answers a roll call at most every 2.5 s, and drops those who do not", () => {
+  it("a node answers roll_call at most every 2.5 s, and declares peers dead that do not answer it", () => {
     const member = among("e", others)
     const call = (waitMs: number) => {
       member.receive("b", { type: "roll_call" })
@@ -170,17 +173,17 @@ describe("failure detection", () => {
     })
   }
 
-  it("on a slow link, the time of the pings counts against a suspect that was probed", () => {
+  it("on a slow link, the round trips of NATS pings count towards a suspected peer's failure timeout", () => {
     assert.deepStrictEqual(afterPings(1000, 1000, 1000, 1000), [true, true, true, false])
     assert.deepStrictEqual(afterPings(9000, 9000, 9000), [true, true, false])
   })
 
-  it("a server that hangs once costs a suspect one round", () => {
+  it("a single long hang of the NATS server counts as only one missed probe round for a suspected peer", () => {
     assert.deepStrictEqual(afterPings(250, 250, 9000, 250, 250), [true, true, true, true, true])
   })
 
   it.each([4500, 60_000])(
-    "a view is stale once a suspect has outlasted its timeout of %i ms by a second",
+    "the membership is marked stale once a suspected peer has outlasted its timeout of %i ms by a second",
     (timeout_ms) => {
       const member = among("e", others)
       const isStaleAfter = (waitMs: number) => {
@@ -195,11 +198,11 @@ describe("failure detection", () => {
     }
   )
 
-  it("round trips that are no multiple of a round count in full", () => {
+  it("ping round trips count in full towards a failure timeout, and are not rounded down to probe rounds", () => {
     assert.strictEqual(afterPings(...Array.from({ length: 12 }, () => 490)).indexOf(false), 5)
   })
 
-  it("a node is isolated when all its peers have been silent for 3.25 s, and asks all when it hears one again", () => {
+  it("a node is isolated after 3.25 s without any peer's message, and restarts discovery when a peer returns", () => {
     const member = among("e", ["b", "c"])
     const { epoch } = member.summary
     member.wait(3249)
@@ -210,7 +213,7 @@ describe("failure detection", () => {
     assert.deepInclude(member.summary, { isIsolated: false, isDiscovered: false, epoch: epoch + 2 })
   })
 
-  it("a peer with a long failure timeout is silent after 4.5 s, and the node's parts are told when it is heard again", () => {
+  it("a peer with a long failure timeout is marked unresponsive after 4.5 s, and its return changes the epoch", () => {
     const member = among("e", ["c"])
     member.meet("b", { timeout_ms: 600_000 })
     const { epoch } = member.summary
@@ -226,14 +229,14 @@ describe("failure detection", () => {
     assert.deepStrictEqual(seen(), [undefined, ["b"], 2])
   })
 
-  it("a silent member gives way to a live process of its name that seems older, however long its failure timeout", () => {
+  it("a live process replaces an unresponsive member of the same name, even if the live process seems older", () => {
     const member = among("e", ["c"])
     member.meet("b", { timeout_ms: 600_000 })
     const successor = () => member.meet("b", { process: "next", age: 10_000 })
     assert.deepStrictEqual([successor(), (member.wait(4500, ["c"]), successor())], [[], ["b restarted"]])
   })
 
-  it("after a connect, a peer has 1.5 s more to answer, and only its watchers probe it before it is suspect", () => {
+  it("after a connect, a peer gets 1.5 s more to answer, and only its monitors probe it until it is suspected", () => {
     const member = among("e", others)
     member.wait(100, others)
     assert.deepStrictEqual(connect(member), ["who to all"])
@@ -248,7 +251,7 @@ describe("failure detection", () => {
     )
   })
 
-  it("a loss is forgotten when a peer was heard a minute after it, which is a change for the node's parts", () => {
+  it("hasLostPeers is cleared, with a new epoch, by a heartbeat that arrives a minute after a peer's death", () => {
     const member = among("e", ["b", "c"])
     const { epoch } = member.summary
     member.wait(64_999, ["c"])
@@ -257,7 +260,7 @@ describe("failure detection", () => {
     assert.deepInclude(member.summary, { hasLostPeers: false, epoch: epoch + 2 })
   })
 
-  it("a goodbye ends the loss of its sender, and of others only if that was the last peer", () => {
+  it("while another peer is dead, only the leave message of the last live peer clears hasLostPeers", () => {
     const member = among("e", ["b", "c", "f", "g"])
     member.wait(5000, ["f", "g"])
     const after = (peer: string) => [
@@ -273,7 +276,7 @@ describe("failure detection", () => {
 })
 
 describe("the handshake", () => {
-  it("a stranger is challenged, and a member is answered only if it asks", () => {
+  it("an unknown node's heartbeat gets a handshake challenge, and a member's gets a response only on request", () => {
     const member = among("e", ["b"])
     assert.deepStrictEqual([member.hear("a"), member.hear("b")], [["challenge to a"], []])
     assert.deepStrictEqual(member.hear("b", { ask: 7 }), ["response to b"])
@@ -288,10 +291,13 @@ describe("the handshake", () => {
     { agoMs: -1, outputs: [] },
     { agoMs: 4500, outputs: ["a joined"] },
     { agoMs: 4501, outputs: [] }
-  ])("a response to a challenge of $agoMs ms ago causes $outputs", ({ agoMs, outputs }) => {
-    const member = among("e", [])
-    assert.deepStrictEqual(member.hear("a", { echo: member.nowMs - agoMs }), outputs)
-  })
+  ])(
+    "a handshake response admits a peer only within 4.5 s of the challenge (after $agoMs ms: $outputs)",
+    ({ agoMs, outputs }) => {
+      const member = among("e", [])
+      assert.deepStrictEqual(member.hear("a", { echo: member.nowMs - agoMs }), outputs)
+    }
+  )
 
   it.each([
     { fields: { age: 1000, seq: 5 }, isBelieved: true },
@@ -299,18 +305,21 @@ describe("the handshake", () => {
     { fields: { age: 1000, seq: 4 }, isBelieved: false },
     { fields: { age: 0, seq: 0, echo: 101_000 }, isBelieved: true },
     { fields: { age: 0, seq: 0, echo: 100_999 }, isBelieved: false }
-  ])("after a heartbeat of age 1000 and seq 5 at 101000, one with $fields is believed: $isBelieved", (given) => {
-    const member = among("e", ["b"])
-    member.wait(1000)
-    member.hear("b", { seq: 5 })
-    member.hear("b", { ...given.fields, current: false })
-    assert.strictEqual(member.summary.hasReadyPeer, !given.isBelieved)
-  })
+  ])(
+    "an out-of-order heartbeat is ignored unless it answers a fresh challenge ($fields, accepted: $isBelieved)",
+    (given) => {
+      const member = among("e", ["b"])
+      member.wait(1000)
+      member.hear("b", { seq: 5 })
+      member.hear("b", { ...given.fields, current: false })
+      assert.strictEqual(member.summary.hasReadyPeer, !given.isBelieved)
+    }
+  )
 
   it.each([
     { age: 999, outputs: ["b restarted"] },
     { age: 1000, outputs: [] }
-  ])("a second after a peer's start, another process of age $age causes $outputs", ({ age, outputs }) => {
+  ])("only a younger process replaces a peer that started 1,000 ms ago (age $age: $outputs)", ({ age, outputs }) => {
     const member = among("e", ["b"])
     member.wait(1000)
     // This heartbeat was delayed, which must not make its process look younger.
@@ -319,14 +328,14 @@ describe("the handshake", () => {
     assert.strictEqual(member.summary.peers.get("b")?.process, outputs.length > 0 ? "second" : "first")
   })
 
-  it("a process that has replaced another is not replaced by one between them", () => {
+  it("a peer's third process is not displaced by a late message of its second process", () => {
     const member = among("e", ["b"])
     member.wait(1000)
     member.meet("b", { process: "third", age: 0 })
     assert.isEmpty(member.meet("b", { process: "second", age: 500 }))
   })
 
-  it("the epoch changes with a peer's process or readiness, but not with the rest of its description", () => {
+  it("the membership epoch changes when a peer restarts or its readiness changes, but not with its max_bytes", () => {
     const member = among("e", ["b"])
     member.wait(100)
     const changes = [
@@ -365,14 +374,14 @@ describe("a view that differs", () => {
     { peer: "b", role: "a watched peer", times: [900, 5900] },
     { peer: "g", role: "the beacon", times: [1900, 6900] },
     { peer: "a", role: "any other peer", times: [] }
-  ])("a node that keeps hearing another digest from $role resyncs at $times", ({ peer, times }) => {
+  ])("a node that keeps receiving a different membership digest from $role resyncs at $times ms", ({ peer, times }) => {
     assert.deepStrictEqual(
       resyncTimes(peer, () => [7, 1]),
       times
     )
   })
 
-  it("an equal digest, or none, causes no resync", () => {
+  it("a heartbeat with an equal membership digest, or without a digest, causes no resync", () => {
     assert.isEmpty([...resyncTimes("b", (_, digest) => [7, digest]), ...resyncTimes("g", () => undefined)])
   })
 
@@ -380,19 +389,25 @@ describe("a view that differs", () => {
     { peer: "g", size: 8, times: [1900, 6900] },
     { peer: "g", size: 7, times: [] },
     { peer: "b", size: 8, times: [] }
-  ])("digests of $size members that keep changing at $peer cause resyncs at $times", ({ peer, size, times }) => {
-    assert.deepStrictEqual(
-      resyncTimes(peer, (atMs) => [size, atMs]),
-      times
-    )
-  })
+  ])(
+    "if the peer $peer keeps sending new membership digests of $size members, a node resyncs at $times ms",
+    ({ peer, size, times }) => {
+      assert.deepStrictEqual(
+        resyncTimes(peer, (atMs) => [size, atMs]),
+        times
+      )
+    }
+  )
 
-  it.each([true, false])("a resync comes with a heartbeat only if a peer before 0.4.0 needs one: %s", (hasOld) => {
-    const member = among("e", ["b"])
-    if (hasOld) member.hear("old", versions["0.3.0"])
-    connect(member)
-    assert.deepStrictEqual(member.wait(10), hasOld ? ["0 heartbeat to all"] : [])
-  })
+  it.each([true, false])(
+    "a membership resync also sends a heartbeat to all only if a peer is older than 0.4.0: %s",
+    (hasOld) => {
+      const member = among("e", ["b"])
+      if (hasOld) member.hear("old", versions["0.3.0"])
+      connect(member)
+      assert.deepStrictEqual(member.wait(10), hasOld ? ["0 heartbeat to all"] : [])
+    }
+  )
 })
 
 describe("discovery", () => {
@@ -409,7 +424,7 @@ describe("discovery", () => {
     return member.nowMs - beganMs
   }
 
-  it("a node that hears nobody asks in every round, for five seconds, and tells no view meanwhile", () => {
+  it("a starting node without answers sends `who` every 250 ms for 5 s, without a membership digest", () => {
     const member = joiner()
     assert.deepStrictEqual(timesOf("who to all", member.wait(750)), [250, 500, 750])
     assert.notNestedProperty(member.lastSent, "from.view")
@@ -427,7 +442,7 @@ describe("discovery", () => {
     assert.isEmpty(member.outputs.slice(1).filter((output) => output._tag === "Send" && output.message.type === "who"))
   })
 
-  it("the size of the cluster is taken only from a heartbeat that is believed", () => {
+  it("discovery takes the cluster's size only from a peer that has completed the handshake", () => {
     const member = joiner()
     member.hear("a", { view: [1, 0] })
     member.meet("b", { view: [3, 0] })
@@ -436,14 +451,17 @@ describe("discovery", () => {
     assert.isTrue(member.summary.isDiscovered)
   })
 
-  it.each([500, 750])("the server's word that nobody listens counts from the third round on: after %i ms", (waitMs) => {
-    const member = joiner()
-    member.wait(waitMs)
-    member.apply(Membership.onNoResponders(member.state, member.nowMs))
-    assert.strictEqual(member.summary.isDiscovered, waitMs === 750)
-  })
+  it.each([500, 750])(
+    "a no-responders reply from NATS ends discovery only from the third round on (after %i ms)",
+    (waitMs) => {
+      const member = joiner()
+      member.wait(waitMs)
+      member.apply(Membership.onNoResponders(member.state, member.nowMs))
+      assert.strictEqual(member.summary.isDiscovered, waitMs === 750)
+    }
+  )
 
-  it("a node that is starting is asked again and waited for, until five seconds after its last word", () => {
+  it("discovery keeps asking and waiting for a starting peer until 5 s after that peer's last message", () => {
     const member = joiner()
     member.wait(500)
     member.receive("a", { type: "starting" })
@@ -482,37 +500,46 @@ describe("discovery", () => {
     assert.isTrue(member.summary.isDiscovered)
   })
 
-  it.each([true, false])("only the same process renews the wait for a starting node; the same: %s", (isSame) => {
-    const member = joiner()
-    for (let start = 0; start < 4; start++) {
-      member.receive("a", { type: "starting", process: isSame ? "first" : `${start}` })
-      member.wait(2000)
+  it.each([true, false])(
+    "a `starting` message prolongs discovery only if the peer has not restarted (same process: %s)",
+    (isSame) => {
+      const member = joiner()
+      for (let start = 0; start < 4; start++) {
+        member.receive("a", { type: "starting", process: isSame ? "first" : `${start}` })
+        member.wait(2000)
+      }
+      assert.deepInclude(member.summary, { isDiscovered: !isSame, awaited: isSame ? ["a"] : [] })
     }
-    assert.deepInclude(member.summary, { isDiscovered: !isSame, awaited: isSame ? ["a"] : [] })
-  })
+  )
 
-  it.each([1250, 1500])("a node without data is not alone before NATS has dialled its routes: %i ms", (waitMs) => {
-    const member = new ScriptedMember("e", { initial_sync_done: false })
-    connect(member)
-    member.wait(waitMs)
-    member.apply(Membership.onNoResponders(member.state, member.nowMs))
-    assert.strictEqual(member.summary.isDiscovered, waitMs === 1500)
-  })
+  it.each([1250, 1500])(
+    "a new node ignores no-responders replies for 1.5 s, while NATS may still be connecting its routes (%i ms)",
+    (waitMs) => {
+      const member = new ScriptedMember("e", { initial_sync_done: false })
+      connect(member)
+      member.wait(waitMs)
+      member.apply(Membership.onNoResponders(member.state, member.nowMs))
+      assert.strictEqual(member.summary.isDiscovered, waitMs === 1500)
+    }
+  )
 
   it.each([
     { outageMs: 60_000, isMember: false },
     { outageMs: 30_000, isMember: true }
-  ])("an outage of $outageMs ms counts against a member that is silent before and after it", (given) => {
-    const member = among("e", ["b"])
-    member.meet("w", { timeout_ms: 60_000 })
-    member.wait(6000, ["b"])
-    member.nowMs += given.outageMs
-    connect(member)
-    const isMemberAfter = (ms: number) => (member.wait(ms, ["b"]), member.summary.nodes.includes("w"))
-    assert.deepStrictEqual([4500, 1500, 19_000].map(isMemberAfter), [true, given.isMember, false])
-  })
+  ])(
+    "a NATS outage of $outageMs ms counts towards the failure timeout of a member that was already unresponsive",
+    (given) => {
+      const member = among("e", ["b"])
+      member.meet("w", { timeout_ms: 60_000 })
+      member.wait(6000, ["b"])
+      member.nowMs += given.outageMs
+      connect(member)
+      const isMemberAfter = (ms: number) => (member.wait(ms, ["b"]), member.summary.nodes.includes("w"))
+      assert.deepStrictEqual([4500, 1500, 19_000].map(isMemberAfter), [true, given.isMember, false])
+    }
+  )
 
-  it("after a reconnect, the members of before do not count as having answered", () => {
+  it("after a reconnect, discovery waits for a new answer from each known member", () => {
     const member = among("e", ["b", "c"])
     connect(member)
     member.meet("b", { view: [3, 0] })
@@ -540,16 +567,19 @@ describe("two processes with one name", () => {
     { own: 9000, rival: { age: 4501 }, leaves: true },
     { own: 9000, rival: { age: 4501, timeout_ms: 30_000 }, leaves: true },
     { own: 9000, rival: { age: 4501, ...versions["0.4.0"] }, leaves: false }
-  ])("a process of age $own beside one with $rival leaves: $leaves", ({ leaves, own, rival }) => {
-    assert.strictEqual(
-      aged(own)
-        .meet("e", { away: false, ...rival })
-        .includes("name taken"),
-      leaves
-    )
-  })
+  ])(
+    "a process that is $own ms old, and meets a process of the same name with $rival, exits: $leaves",
+    ({ leaves, own, rival }) => {
+      assert.strictEqual(
+        aged(own)
+          .meet("e", { away: false, ...rival })
+          .includes("name taken"),
+        leaves
+      )
+    }
+  )
 
-  it("a process counts as away from 3.5 s after it has last heard a peer, until 4.5 s after it has heard one again", () => {
+  it("a process reports `away` after 3.5 s without a message from any peer, until 4.5 s after the next message", () => {
     const member = aged(0)
     const isAwayAfter = (waitMs: number, live: ReadonlyArray<string>) => {
       member.nowMs += waitMs
@@ -568,7 +598,7 @@ describe("two processes with one name", () => {
     assert.deepStrictEqual(claims, [false, true, true, true, false])
   })
 
-  it("a rival is challenged before it is believed, and a node's own heartbeat is none", () => {
+  it("a node challenges another process that claims its name, and ignores its own heartbeats", () => {
     const member = aged(1000)
     const older = member.heartbeatOf({ age: 9000 })
     const answers = [older, { type: "who", from: older }, { ...older, process: "own" }] as const
@@ -583,7 +613,7 @@ describe("two processes with one name", () => {
     { message: { type: "who" }, timeline: ["0 heartbeat to all"] },
     { message: { type: "here", process: "z", seq: 0 }, timeline: ["0 heartbeat to all"] },
     { message: { type: "starting" }, timeline: [] }
-  ] as const)("$message under a node's own name causes $timeline", ({ message, timeline }) => {
+  ] as const)("a node that receives $message under its own name sends $timeline", ({ message, timeline }) => {
     const member = aged(100)
     assert.deepStrictEqual([...member.receive("e", message), ...member.wait(100)], [...timeline])
   })

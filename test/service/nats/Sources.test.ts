@@ -30,7 +30,7 @@ it.each<readonly [string, string, ReadonlyArray<Message>]>([
   ["leaves without a disk before its heartbeat arrives", "departed", [withoutDisk, holding]],
   ["has data again in a new process", "a source", [holding, withoutDisk, successor]],
   ["has data when the goodbye of its former process arrives", "a source", [successor, withoutDisk]]
-])("to a joiner, a node that %s is %s", (_, expected, messages) => {
+])("a joining node tracks which peers it can copy data from: a peer that %s is %s", (_, expected, messages) => {
   const member = joiner()
   for (const message of messages) member.receive("a", message)
   assert.deepInclude(member.summary, {
@@ -48,16 +48,19 @@ it("a crash loop under ever new names does not keep discovery from ending", () =
   assert.isTrue(member.summary.isDiscovered)
 })
 
-it.each([true, false])("a node (synced: %s) waits for long replays, also for one that begins late", (isSynced) => {
-  const member = joiner(isSynced)
-  for (const name of ["early", "late"]) {
-    for (let second = 0; second < 20; second++) {
-      member.receive(name, { type: "starting", process: name, has_data: true })
-      member.wait(1000)
+it.each([true, false])(
+  "discovery waits for peers with long journal replays, even if one begins late (initial sync done: %s)",
+  (isSynced) => {
+    const member = joiner(isSynced)
+    for (const name of ["early", "late"]) {
+      for (let second = 0; second < 20; second++) {
+        member.receive(name, { type: "starting", process: name, has_data: true })
+        member.wait(1000)
+      }
+      assert.deepInclude(member.summary, { isDiscovered: false, awaited: [name] })
     }
-    assert.deepInclude(member.summary, { isDiscovered: false, awaited: [name] })
   }
-})
+)
 
 it.each([
   { disk: "with", goodbye: withDisk, sources: new Set(["a"]), departedSources: [] },
@@ -70,11 +73,14 @@ it.each([
   assert.deepInclude(member.summary, { sources: row.sources, departedSources: row.departedSources })
 })
 
-it.each([true, false])("a node (synced: %s) waits for a starting node that has not found its data yet", (isSynced) => {
-  const member = joiner(isSynced)
-  for (let second = 0; second < 20; second++) {
-    member.receive("a", { type: "starting", process: "first", has_data: false })
-    member.wait(1000)
+it.each([true, false])(
+  "discovery waits for a starting peer that has not yet found data in its journal (initial sync done: %s)",
+  (isSynced) => {
+    const member = joiner(isSynced)
+    for (let second = 0; second < 20; second++) {
+      member.receive("a", { type: "starting", process: "first", has_data: false })
+      member.wait(1000)
+    }
+    assert.deepInclude(member.summary, { isDiscovered: false, awaited: ["a"] })
   }
-  assert.deepInclude(member.summary, { isDiscovered: false, awaited: ["a"] })
-})
+)

@@ -42,7 +42,7 @@ it.effect("after a reconnect, a key that the node lacks is removed only once the
 it.effect.each([
   ["with a cursor sends each value once", true],
   ["without a cursor, as of 0.4.0, repeats only its last value", false]
-] as const)("an idle node %s", ([, hasCursor]) =>
+] as const)("to a client that watches its values over HTTP, an idle node %s", ([, hasCursor]) =>
   Effect.gen(function* () {
     const all = ["a", "b", "c"]
     const sent: Array<string> = []

@@ -31,7 +31,7 @@ const clientOf = (holdMs: number) => {
 it.effect.each([
   { holdMs: Availability.dueMs({ assessed: Readiness.catchingUp("new"), graceSinceMs: 0 }), exit: "Success" },
   { holdMs: Infinity, exit: "Failure" }
-])("get, list and read end in $exit at a node that holds them for $holdMs ms", ({ exit, holdMs }) =>
+])("get, list and read end in $exit if the node delays its replies by $holdMs ms", ({ exit, holdMs }) =>
   Effect.gen(function* () {
     const { get, list, values } = clientOf(holdMs)
     for (const read of [Effect.asVoid(get("k")), Stream.runDrain(list("")), Stream.runDrain(values)]) {

@@ -30,10 +30,12 @@ it("the members that are not known to be silent are waited for", () => {
   assert.isFalse(Nodes.isComplete({ replies: [{ node: "a", nodes: ["a", "b", "c"], silent: ["c"] }], errors: [] }))
 })
 
-it.effect("a silent member is not taken for the node that has no status, and is not asked for versions", () =>
-  Effect.gen(function* () {
-    const errors = [new NotSupported({ dest: "shop", request: "gossip_status", text: "" })]
-    const { ready, unanswered } = yield* Nodes.findAll(answering({ replies: [status("a", ["c"])], errors }))
-    assert.deepStrictEqual([ready, unanswered], [["a", "b"], ["c"]])
-  })
+it.effect(
+  "a client counts an unresponsive member as unanswered, not as the node that does not support gossip_status",
+  () =>
+    Effect.gen(function* () {
+      const errors = [new NotSupported({ dest: "shop", request: "gossip_status", text: "" })]
+      const { ready, unanswered } = yield* Nodes.findAll(answering({ replies: [status("a", ["c"])], errors }))
+      assert.deepStrictEqual([ready, unanswered], [["a", "b"], ["c"]])
+    })
 )

@@ -22,7 +22,7 @@ describe("watch --prefix", () => {
     })
   )
 
-  it.effect("a change that the log loses during the list is printed after the list", () =>
+  it.effect("watch prints a change made during its initial listing, even if the node's change log has overflowed", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       const { a } = cluster.nodes

@@ -21,7 +21,7 @@ const putAll = Effect.fnUntraced(function* ({ client }: StubCluster, writes: Par
 })
 
 describe("the commands that write a key", () => {
-  it.effect("a removal at one node removes a version that only another has, and ends when that has heard of it", () =>
+  it.effect("remove also removes a version that only another node has, and waits until that node has the removal", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       const { a, b } = cluster.nodes
@@ -118,7 +118,7 @@ describe("the commands that write a key", () => {
 
   const crash = new Crash({ dest: "b", request: "map_get", text: "too large" })
 
-  it.effect("a write that has passed over a node's error is carried out, and fails with that error", () =>
+  it.effect("if another node answers with an error, a write is still carried out, and then fails with that error", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       cluster.intercept = (name) => (name === "b" ? crash : undefined)

@@ -67,11 +67,14 @@ it.each([
   { before: "vvvvv", budget: 0, after: "xvvvv", restSeq: 1 },
   { before: "v.x.v", budget: 1, after: "xxxxv", restSeq: 4 },
   { before: "v.x..", budget: 1, after: "xxxxx", restSeq: undefined }
-])("removing all of $before with a budget of $budget leaves $after, and returns the rest", (given) => {
-  const dots = dotsOf(given.before)
-  const { rest } = dots.remove({ writer: "w", seq: 0, end: 5 }, given.budget)
-  assert.deepStrictEqual(
-    [pictureOf(dots, 5), rest],
-    [given.after, given.restSeq && { writer: "w", seq: given.restSeq, end: 5 }]
-  )
-})
+])(
+  "removing a range stops after a budget of $budget versions, and returns the rest: $before becomes $after",
+  (given) => {
+    const dots = dotsOf(given.before)
+    const { rest } = dots.remove({ writer: "w", seq: 0, end: 5 }, given.budget)
+    assert.deepStrictEqual(
+      [pictureOf(dots, 5), rest],
+      [given.after, given.restSeq && { writer: "w", seq: given.restSeq, end: 5 }]
+    )
+  }
+)

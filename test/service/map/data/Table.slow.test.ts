@@ -4,7 +4,7 @@ import * as Arr from "effect/Array"
 import { held, replay, shown } from "./Tables.ts"
 
 describe("the table of the map", () => {
-  it("a replay of more overwrites than it sorts at once shows the last value of each key", () => {
+  it("a replay of 60,000 overwrites, more than one sorted batch, gives each key its last value", () => {
     const writes = Arr.makeBy(60_000, (seq) => ({
       put: ["a", seq, seq, `k${(7 * seq) % 50}`],
       value: seq,

@@ -74,7 +74,7 @@ describe("the table of the map", () => {
   )
 
   it.prop(
-    "the deltas since an earlier table make it the later one, and it stays as it was",
+    "replaying deltasSince on an earlier table gives the later table, and merging never mutates the earlier table",
     { stretches: Stretches },
     ({ stretches }) => {
       const earlier = mergeAll(stretches.slice(0, stretches.length >> 1))

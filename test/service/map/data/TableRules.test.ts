@@ -37,7 +37,7 @@ describe("what a table counts", () => {
     }
   })
 
-  it("a removed version counts as released, and its mask takes memory until it is lifted", () => {
+  it("a removed version adds to releasedBytes, and its mask (tombstone) takes memory until it is lifted", () => {
     const table = tableOf(put(0, "k"), gone(0))
     const lifted = table.liftMasks(["k"])
     assert.strictEqual(table.keys.counts.releasedBytes, tableOf(put(0, "k")).heapBytes)
@@ -66,7 +66,7 @@ describe("what a table counts", () => {
     assert.deepInclude(Views.lookup(table, "k")[0], { value: 0, node: "n2" })
   })
 
-  it("each merged delta has the hash and the weight that it adds, and one that adds nothing is known", () => {
+  it("merge returns new deltas with their share of the digest, and counts deltas that add nothing as known", () => {
     const table = tableOf(put(0, "k"))
     const { fresh, known, replica } = table.merge(
       [put(0, "k"), gone(3, 5), range(7), "no delta", gone(3), gone(9, 9)],
@@ -119,12 +119,12 @@ describe("a table at its limit", () => {
       240
     ],
     ["a pulled range of unknown versions", range(0, 5), 120]
-  ])("%s needs its growth as room", (_, delta, neededBytes) => {
+  ])("merging %s needs only as much free memory as the table grows by", (_, delta, neededBytes) => {
     const isTaken = (roomBytes: number) => table.merge([delta], table.heapBytes + roomBytes).dropped.length === 0
     assert.deepStrictEqual([isTaken(neededBytes), isTaken(neededBytes - 1)], [true, neededBytes === 0])
   })
 
-  it("a pulled version does not count on the room of an announced one", () => {
+  it("a table at its memory limit drops a pulled version even if the key has an announced version", () => {
     const announced = emptyTable.replaceAnnounced([], [versionOf(put(0, "k"), "n2")])
     assert.lengthOf(announced.merge([put(9, "k")], announced.heapBytes).dropped, 1)
   })
@@ -178,14 +178,14 @@ describe("what a key shows", () => {
     assert.deepStrictEqual(counts, [4, 3, 2, 1, 0])
   })
 
-  it("watchers hear of an expiry as such, whether this node's countdown or another's has ended", () => {
+  it("watchers get an expire event, not a removal, whether the TTL ran out at this node or at another", () => {
     const table = tableOf(put(0, "a", { ttl: 10 }), put(1, "b", { ttl: 10 }), put(2, "c", { ttl: 11 }), put(3, "d"))
     const later = merge(table.at(10).hideExpired(), { expired: [["w", 2, 3]] }, gone(3), gone(0))
     assert.deepStrictEqual(changesOf(table, later), ["expire a", "expire b", "expire c", "remove d"])
     assert.deepStrictEqual([later.keys.counts.expiries, later.keys.nextDeadlineMs], [3, Infinity])
   })
 
-  it("an overwrite is one change, and a version that is not shown is none", () => {
+  it("an overwrite is one change for watchers, and a version that loses a conflict causes no change", () => {
     const table = tableOf(put(1, "k"))
     assert.deepStrictEqual(changesOf(table, merge(table, put(2, "k", gone(1)), put(0, "k"), put(3, "other")), "k"), [
       "put k",
@@ -230,7 +230,7 @@ describe("what a key shows", () => {
 })
 
 describe("deltas and versions", () => {
-  it("a version is sent with what is left of its time to live, and a snapshot with the uptime of its replica", () => {
+  it("a version is sent with its remaining TTL, and a snapshot uses the present uptime of its replica", () => {
     const table = tableOf(put(0, "k", { ttl: 100 }))
     const ttls = [30, 200].map((uptimeMs) => allDeltas(table.at(uptimeMs))[0]?.ttl)
     assert.deepStrictEqual([ttls, Views.ttlMsOf(versionOf(put(0, "k", { ttl: 100 })), 200)], [[70, 0], 0])
@@ -242,7 +242,7 @@ describe("deltas and versions", () => {
     ["a writer's id", (size) => ({ range: ["w".repeat(size), 0, 1] }), 32],
     ["a sequence number", (seq) => put(seq, "k"), 2 ** 44],
     ["a time to live", (ttl) => put(0, "k", { ttl }), 3660 * 86_400_000 + 1]
-  ])("in a delta, %s may be from nothing up to its maximum", (_, deltaOf, maximum) => {
+  ])("in a delta, %s is valid from zero up to its limit, and invalid above it", (_, deltaOf, maximum) => {
     assert.deepStrictEqual([0, maximum, maximum + 1].map(deltaOf).map(Deltas.isDelta), [true, true, false])
   })
 
@@ -297,15 +297,18 @@ describe("the log of changes", () => {
   it.each([
     { count: 8192, key: "k" },
     { count: 4, key: "k".repeat(1024 * 1024) }
-  ])("a log that is full with $count changes drops the oldest quarter for one more", ({ count, key }) => {
-    const full = logOf(count, key)
-    const next = logOf(1, key, full)
-    const first = count / 4 + 1
-    assert.deepStrictEqual(
-      [full.since(0)?.length, next.since(first - 1), next.since(first)?.length],
-      [count, undefined, count + 1 - first]
-    )
-  })
+  ])(
+    "a change log that is full with $count changes drops its oldest quarter when another change is added",
+    ({ count, key }) => {
+      const full = logOf(count, key)
+      const next = logOf(1, key, full)
+      const first = count / 4 + 1
+      assert.deepStrictEqual(
+        [full.since(0)?.length, next.since(first - 1), next.since(first)?.length],
+        [count, undefined, count + 1 - first]
+      )
+    }
+  )
 
   it("forks of a log do not see each other's changes", () => {
     const base = logOf(1, "base")
