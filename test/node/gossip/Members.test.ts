@@ -18,7 +18,7 @@ describe("gossip with a changing membership", () => {
   it.effect.each([
     { journal: "no records", initialSync: undefined, readiness: "catching-up" },
     { journal: "records of another component", initialSync: InitialSync.done, readiness: "isolated" }
-  ])("an empty set that loses its only peer is $readiness, if the node's journal had $journal", (given) =>
+  ])("a node with an empty set that loses its only peer is $readiness, if its journal had $journal", (given) =>
     Effect.gen(function* () {
       const { after, initial } = yield* node
       const linked = (link: object, ...nodes: ReadonlyArray<string>) =>
@@ -72,7 +72,7 @@ describe("gossip with a changing membership", () => {
     })
   )
 
-  it.effect("values that were unlisted when a node lost all its peers are left to anti-entropy", () =>
+  it.effect("values that no meeting had spread when a node lost all its peers are left to anti-entropy", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node
       const broadcast = lines(message({ type: "broadcast", message: 1, msg_id: 1 }))

@@ -87,7 +87,7 @@ describe("a fully restarted cluster without client requests", () => {
     }).pipe(Effect.provide(TestCluster.layer(Gossip.layer, { nodes: names(3), seed: 1 })))
   )
 
-  it.effect("a node that has never been awake sends nothing after a restart", () =>
+  it.effect("a node that has received nothing but init sends nothing after a restart", () =>
     Effect.gen(function* () {
       const { restart, sent } = yield* TestCluster
       yield* Effect.forEach(names(2), restart)

@@ -77,7 +77,7 @@ describe("the settings of a node", () => {
     assert.deepStrictEqual(change(profiles[profile], {}), profiles[profile])
   })
 
-  it("the settings of a node have the default profile as their defaults, the only one that forwards at once", () => {
+  it("the default settings are the default profile, which is the only profile with a fanout above 0", () => {
     assert.deepStrictEqual(defaults, profiles.default)
     assert.deepStrictEqual(
       profileNames.filter((name) => profiles[name].fanout > 0),

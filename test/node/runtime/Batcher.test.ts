@@ -31,7 +31,7 @@ const make = Effect.fnUntraced(function* (applied: Effect.Effect<void> = Effect.
 })
 
 describe("the batcher of local events", () => {
-  it.effect("concurrent events share bounded steps in their order, and a lone one needs no time to pass", () =>
+  it.effect("concurrent events are applied in order, in batches of at most 64, and a single event is not delayed", () =>
     Effect.gen(function* () {
       const { batches, submit } = yield* make()
       yield* Effect.forEach(Arr.range(1, 100), submit, { concurrency: "unbounded" })

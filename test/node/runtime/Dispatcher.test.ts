@@ -55,12 +55,14 @@ describe("a node whose transport batches", () => {
   it.effect.each([
     { batches: true, steps: 33 },
     { batches: false, steps: 1 }
-  ])("$steps silent steps are taken before one fsync: batches $batches", ({ batches, steps }) =>
-    Effect.gen(function* () {
-      const { records, write } = yield* started(Layer.empty, { batches })
-      for (let value = 1; value <= 40; value++) yield* write(list(value))
-      assert.lengthOf(records, 1 + steps)
-    })
+  ])(
+    "with batches: $batches, a node takes $steps steps that send nothing before it waits for an fsync",
+    ({ batches, steps }) =>
+      Effect.gen(function* () {
+        const { records, write } = yield* started(Layer.empty, { batches })
+        for (let value = 1; value <= 40; value++) yield* write(list(value))
+        assert.lengthOf(records, 1 + steps)
+      })
   )
 
   it.effect("lines that a step has left unread because its replies were large are handled next, in order", () =>
@@ -111,7 +113,7 @@ it.effect("a topic is logged at most once in ten seconds, and suppresses no othe
   }).pipe(Effect.provide(layerLog(log)))
 })
 
-it.effect("the transport is told each change of the node's health, and which components have one", () =>
+it.effect("the transport is told each change of the node's health, and which components report health", () =>
   Effect.gen(function* () {
     const told: Array<unknown> = []
     const idle = Handler.layer({ request: Message.body("act", {}), handle: () => Effect.void })

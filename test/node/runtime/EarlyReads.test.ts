@@ -21,7 +21,7 @@ it("the first node of a new cluster answers the reads that came during its disco
   assert.deepStrictEqual(repliesTo(["read", "map_get", "map_list"]), ["read_ok", "map_get_ok", "map_list_ok"])
 })
 
-it("a read that waits for discovery is refused as soon as the node hears of a disk with data", () => {
+it("a read that waits for discovery is refused as soon as the node learns of a starting peer with data", () => {
   assert.deepStrictEqual(
     repliesTo(["map_get"], ({ start }) => start("slow")),
     ["error"]

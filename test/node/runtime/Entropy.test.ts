@@ -8,14 +8,14 @@ import { LoneMap } from "../../service/map/LoneMap.ts"
 const draw = Effect.map(Entropy.get, (entropy) => [entropy.nextIntUnsafe(), entropy.nextDoubleUnsafe()])
 
 describe("a node's entropy", () => {
-  it.effect("follows the Random that a test has provided", () =>
+  it.effect("a node's entropy is reproducible if a test provides a seeded Random", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* Random.withSeed(draw, 1), yield* Random.withSeed(draw, 1))
     })
   )
 
   it.effect.skipIf(process.platform === "win32")(
-    "differs although the generators of the process repeat themselves",
+    "a node's entropy varies even if Math.random and crypto.getRandomValues return constants",
     () =>
       Effect.gen(function* () {
         yield* Effect.addFinalizer(() => Effect.sync(() => vi.restoreAllMocks()))
@@ -25,7 +25,7 @@ describe("a node's entropy", () => {
       })
   )
 
-  it("is all that decides the version of a map's first write", () => {
+  it("the version of a map's first write depends on env.entropy, and not on env.random", () => {
     const { component, nowMs } = new LoneMap("any")
     const fixed = (double: number) => ({ nextIntUnsafe: () => 2 ** 32 * double, nextDoubleUnsafe: () => double })
     const put = (random: number, entropy: number) =>

@@ -14,6 +14,6 @@ it.each([
   { has: "records of a version before 0.7.0", records: [write], expected: done },
   { has: "a part, and a write after a rollback", records: [...partial, write], expected: done },
   { has: "a flagged record behind an earlier version's", records: [write, ...partial], expected: done }
-])("a journal that has $has restores an initial sync of $expected", ({ expected, records }) => {
+])("replaying a journal that has $has gives the initial sync state $expected", ({ expected, records }) => {
   assert.deepStrictEqual(records.reduce(restore, begun), expected)
 })

@@ -6,7 +6,7 @@ import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import { persistenceOf } from "../../../src/node/runtime/persistence/Kept.ts"
 
-it.effect("a program may read, replace or drop the persistence of gossip under either name", () =>
+it.effect("a program may read, replace or drop gossip's persistence as either `persistence` or `kept`", () =>
   Effect.gen(function* () {
     const component = Gossip.component(Settings.defaults, yield* Effect.provide(Effect.service(Peers), Peers.layer))
     const { kept = assert.fail("there is no kept"), ...withoutKept } = component

@@ -84,7 +84,7 @@ const cases = Object.entries<(parts: Parts, type: string) => Effect.Effect<unkno
 )
 
 describe.each(cases)("a %s under %s", (_kind, _host, part, ask) => {
-  it.effect("draws from the Random that was provided to its layer, and leaves other parts the node's", () =>
+  it.effect("a part uses the Random provided to its layer, while other parts keep the node's Random", () =>
     Effect.gen(function* () {
       const parts = Layer.merge(Layer.provide(part("a"), always(0.25)), part("b"))
       assert.deepStrictEqual(yield* ask(parts, "a"), [0.25, 0.25])
@@ -93,14 +93,14 @@ describe.each(cases)("a %s under %s", (_kind, _host, part, ask) => {
     })
   )
 
-  it.effect("draws from a Random that Layer.merge or Layer.provideMerge gives to the whole node", () =>
+  it.effect("a part uses a Random that Layer.merge or Layer.provideMerge gives to the whole node", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* ask(Layer.merge(part("a"), always(0.25)), "a"), [0.25, 0.25])
       assert.deepStrictEqual(yield* ask(Layer.provideMerge(part("a"), always(0.25)), "a"), [0.25, 0.25])
     })
   )
 
-  it.effect("prefers the Random of its layer to one that was given to the whole node", () =>
+  it.effect("a part prefers the Random of its layer to the Random of the whole node", () =>
     Effect.gen(function* () {
       const parts = Layer.mergeAll(Layer.provide(part("a"), always(0.25)), part("b"), always(0.5))
       assert.deepStrictEqual(yield* ask(parts, "a"), [0.25, 0.25])
@@ -110,7 +110,7 @@ describe.each(cases)("a %s under %s", (_kind, _host, part, ask) => {
 })
 
 describe("a user's Random", () => {
-  it.effect("decides gossip's peers, wherever it is provided", () =>
+  it.effect("a user's Random decides which peers gossip chooses, wherever it is provided", () =>
     Effect.gen(function* () {
       const nodes = Array.from({ length: 30 }, (_, index) => `n${index + 1}`)
       const messages = [init(nodes), request({ type: "broadcast", message: 42 })]
@@ -127,14 +127,16 @@ describe("a user's Random", () => {
     })
   )
 
-  it.effect.each(["TestNode", "TestCluster"] as const)("does not replace the seed of a %s from outside", (host) =>
-    Effect.gen(function* () {
-      const numbers: Effect.Effect<unknown, { readonly _tag: string }> = hosts[host](component("a"), "a")
-      assert.deepStrictEqual(yield* Effect.provide(numbers, always(0.25)), yield* numbers)
-    })
+  it.effect.each(["TestNode", "TestCluster"] as const)(
+    "a Random that is provided outside a %s does not override its seed",
+    (host) =>
+      Effect.gen(function* () {
+        const numbers: Effect.Effect<unknown, { readonly _tag: string }> = hosts[host](component("a"), "a")
+        assert.deepStrictEqual(yield* Effect.provide(numbers, always(0.25)), yield* numbers)
+      })
   )
 
-  it.effect("reaches a component's ticks, returned calls, membership updates and shutdown", () =>
+  it.effect("a user's Random reaches a component's ticks, returned calls, membership updates and shutdown", () =>
     Effect.gen(function* () {
       const draws: Record<string, number> = {}
       const note = (input: string, hasTicked: boolean, { random }: Component.Env) => {
@@ -166,7 +168,7 @@ describe("a user's Random", () => {
   )
 
   // A part's Random may repeat itself in every process. Ids from it would then collide after a restart.
-  it.effect("changes neither env.entropy nor the ids of calls, if it was provided to one part", () =>
+  it.effect("a Random that is provided to one part changes neither env.entropy nor the ids of calls", () =>
     Effect.gen(function* () {
       const Caller = Component.layer({
         name: "caller",

@@ -43,11 +43,11 @@ const publish = Effect.fnUntraced(function* (component: string) {
 })
 
 describe("a cluster whose nodes run different components", () => {
-  it.effect("a component that some peers lack sees and sends to the others only", () =>
+  it.effect("a component sees and sends to only the peers that also run it", () =>
     Effect.map(publish("map"), (seen) => assert.deepStrictEqual(seen, { nodes: ["both", "self"], receivers: ["both"] }))
   )
 
-  it.effect("a component that all peers have publishes once", () =>
+  it.effect("a component that all peers run reaches them with a single publish", () =>
     Effect.map(publish("gossip"), (seen) =>
       assert.deepStrictEqual(seen, { nodes: ["both", "released", "self", "setOnly"], receivers: ["all"] })
     )

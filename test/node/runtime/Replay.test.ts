@@ -15,7 +15,7 @@ it.each([
   { has: "only the end of its initial sync", records: syncEnded, isDamaged: false, waits: false },
   { has: "a value", records: [...syncEnded, value], isDamaged: false, waits: true },
   { has: "damage behind the end of its initial sync", records: syncEnded, isDamaged: true, waits: true }
-])("a joiner waits for a node that goes after replaying $has: $waits", ({ isDamaged, records, waits }) => {
+])("if a peer is killed after replaying $has, a joining node waits for it: $waits", ({ isDamaged, records, waits }) => {
   const machines = { joiner: new Cluster.Machine([]), other: new Cluster.Machine(records, isDamaged) }
   const cluster = Cluster.make(machines, 4500, 1, () => undefined)
   cluster.start("joiner")
@@ -28,7 +28,7 @@ it.each([
   cluster.end()
 })
 
-it("a node hears the goodbye of its source while it replays its journal", () => {
+it("a joining node notices, even during its journal replay, that the peer it waits for has shut down", () => {
   const machines = { joiner: new Cluster.Machine(waitingFor("job")), job: new Cluster.Machine(undefined) }
   const cluster = Cluster.make(machines, 4500, 1, () => undefined)
   cluster.start("job")
@@ -55,7 +55,7 @@ it("a compaction does not end the initial sync, or forget its sources", () => {
   cluster.end()
 })
 
-it("a lone node that has replayed nothing reports data from its first write on, but not for an announcement", () => {
+it("a new node reports hasData after its first put, but not after an announcement", () => {
   const lone = new Cluster.Machine([])
   const cluster = Cluster.make({ lone }, 4500, 1, () => undefined)
   cluster.start("lone")

@@ -530,7 +530,7 @@ describe("a component that calls", () => {
     })
   )
 
-  it.effect("stepping again from a state with a pending call gives the same turn", () =>
+  it.effect("handling a call's reply twice from the same state gives the same result both times", () =>
     Effect.gen(function* () {
       const assembled = yield* assemble(Component.layer(counter))
       const waiter = yield* Deferred.make<Answer, CallError.CallError>()

@@ -40,7 +40,7 @@ describe.each<[string, Layer.Layer<never>]>([
       Effect.provide(observe(parts), own)
     ])
 
-  it.effect("Gossip.layer keeps K = 2, and one warning names layerNoDeps, wherever the service is provided", () =>
+  it.effect("Gossip.layer ignores a service provided from outside, keeps fanout 2, and suggests layerNoDeps once", () =>
     Effect.gen(function* () {
       for (const { fanout, log } of yield* placements(Gossip.layer)) {
         assert.strictEqual(fanout, 2)
@@ -49,7 +49,7 @@ describe.each<[string, Layer.Layer<never>]>([
     })
   )
 
-  it.effect("with ReplicatedMap.layer, one warning names layerNoDeps, wherever the service is provided", () =>
+  it.effect("ReplicatedMap.layer suggests layerNoDeps once if a service that it ignores is provided from outside", () =>
     Effect.gen(function* () {
       for (const { log } of yield* placements(ReplicatedMap.layer))
         assertEachMentions(log, ["ReplicatedMap.layerNoDeps"])
@@ -57,7 +57,7 @@ describe.each<[string, Layer.Layer<never>]>([
   )
 })
 
-it.effect("layers that ignore nothing log no warning, also if the set has own settings and the map has not", () =>
+it.effect("correctly wired layers log no warning, even if only the set has custom settings", () =>
   Effect.gen(function* () {
     assert.deepStrictEqual(yield* observe(Layer.provideMerge(ReplicatedMap.layer, Gossip.layer)), {
       fanout: 2,

@@ -242,7 +242,7 @@ describe("Step: time", () => {
     })
   )
 
-  it.effect("a component's due gets the time at which the node woke", () =>
+  it.effect("a component's `due` function is passed the time at which the node woke", () =>
     Effect.gen(function* () {
       const later = Component.layer({
         name: "later",

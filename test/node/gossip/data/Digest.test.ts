@@ -145,7 +145,7 @@ describe("Digest", () => {
   )
 
   it.prop(
-    "the digest of a list is that of a store of its values, and without the digests of its two parts nothing is left",
+    "a list and a set of the same values have one digest, and subtracting both halves leaves the empty digest",
     { values: Schema.Array(Schema.Json), cut: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 10 })) },
     ({ cut, values }) => {
       const different = Sets.setOf(values).slice()

@@ -22,7 +22,7 @@ describe("HashTrie", () => {
     assert.deepStrictEqual(HashTrie.get(HashTrie.remove(trie, 77, 1, {}), 77), Arr.range(2, 300))
   })
 
-  it("a bucket is a power of 16 plus a remainder below it", () => {
+  it("a valid bucket id is 16^n + r, with 0 ≤ r < 16^n", () => {
     assert.deepStrictEqual(
       [0, 1, 2, 15, 16, 31, 32, 256, 511, 512, 1.5, -16].filter(HashTrie.isBucket),
       [1, 16, 31, 256, 511]

@@ -41,7 +41,7 @@ const List = Schema.Struct({ begin: below(12), values: Schema.UniqueArray(below(
 
 describe("Listed", () => {
   it.effect.prop(
-    "what is listed as of a time is what the meetings up to it have listed, in whatever order",
+    "the digest as of a time covers the lists of all meetings up to that time, in whatever order they arrive",
     { lists: Schema.Array(List), old: Schema.UniqueArray(below(3)), seed: Schema.Int },
     Effect.fnUntraced(function* ({ lists, old, seed }) {
       const random = yield* seeded(seed)
@@ -59,7 +59,7 @@ describe("Listed", () => {
     { arbitrary: { runs: 500, seed: 1 } }
   )
 
-  it("what is listed belongs to the first meeting that has listed it, even if that list comes last", () => {
+  it("a value counts from the earliest meeting that listed it, even if that meeting's list arrives last", () => {
     const first = { begin: 1, values: [7] }
     const second = { begin: 2, values: [7, 8] }
     for (const lists of [

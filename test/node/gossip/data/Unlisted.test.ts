@@ -33,7 +33,7 @@ const Action = Schema.Union([
 
 describe("unlisted values", () => {
   it.prop(
-    "unlisted values are brought, listed and given up as if each were tracked individually",
+    "Unlisted behaves like a model that tracks each value individually, under any sequence of operations",
     { actions: Schema.Array(Action) },
     ({ actions }) => {
       const model: Model = new Map()

@@ -368,7 +368,7 @@ describe("a different digest", () => {
     }).pipe(provide)
   )
 
-  it.effect("what is unlisted at a node is in neither of the digests that are compared", () =>
+  it.effect("values that no meeting has listed yet are left out when a node compares digests", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(message({ type: "broadcast", message: 4 }), message({ type: "gossip", messages: [5] }, "n3"))
@@ -377,7 +377,7 @@ describe("a different digest", () => {
     }).pipe(provide)
   )
 
-  it.effect("what was confirmed since the time of a digest is not compared", () =>
+  it.effect("values that were confirmed after a digest's timestamp are left out when that digest is compared", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(listed([4], { meeting: 100 }, "n3"))
@@ -389,7 +389,7 @@ describe("a different digest", () => {
     }).pipe(provide)
   )
 
-  it.effect("a digest of a time that is too long ago is not answered", () =>
+  it.effect("a node ignores a digest whose timestamp is older than the meetings that it remembers", () =>
     Effect.gen(function* () {
       const test = yield* started
       for (let meeting = 0; meeting < 20_000; meeting += 100) yield* test.lines(listed([`v${meeting}`], { meeting }))

@@ -35,17 +35,20 @@ const ways: Readonly<Record<string, () => ScriptedNode>> = {
 }
 
 describe("a node that is behind", () => {
-  it.each(Object.entries(ways))("a node that %s is out of service only while a peer is current", (_, make) => {
-    const node = make()
-    const reason = node.health.notCurrent
-    assert.include(["catching-up", "out-of-memory"], node.readiness)
-    node.update(stale)
-    assert.deepStrictEqual([node.readiness, node.health.notCurrent], ["isolated", reason])
-    node.update(peers({ n2: "stale", n3: true }))
-    assert.include(["catching-up", "out-of-memory"], node.readiness)
-  })
+  it.each(Object.entries(ways))(
+    "a node that %s fails the readiness probe only while an up-to-date peer is available",
+    (_, make) => {
+      const node = make()
+      const reason = node.health.notCurrent
+      assert.include(["catching-up", "out-of-memory"], node.readiness)
+      node.update(stale)
+      assert.deepStrictEqual([node.readiness, node.health.notCurrent], ["isolated", reason])
+      node.update(peers({ n2: "stale", n3: true }))
+      assert.include(["catching-up", "out-of-memory"], node.readiness)
+    }
+  )
 
-  it("after a reconnect, a node is out of service until it has heard whether a peer is current", () => {
+  it("after a reconnect, a node is not ready until it knows whether any peer is up to date", () => {
     const node = inService()
     node.update({ ...stale, connects: 2, isDiscovered: false })
     assert.strictEqual(node.readiness, "catching-up")
@@ -54,7 +57,7 @@ describe("a node that is behind", () => {
   })
 
   it.each([1, 6])(
-    "%i peers that say that they are current, but answer no pull, keep a node out of service for 3 s",
+    "if %i peers claim to be up to date but answer no pull, a reconnected node becomes ready after 3 s",
     (count) => {
       const names = Arr.makeBy(count, (index) => `n${index + 2}`)
       const node = inService()
@@ -67,7 +70,7 @@ describe("a node that is behind", () => {
     }
   )
 
-  it("a node that has fallen behind is ready while no current peer answers, and is not as soon as a late answer comes", () => {
+  it("a node that is behind is ready while no up-to-date peer answers, and stops being ready when one does", () => {
     const node = ways["has fallen behind"]?.() ?? assert.fail()
     node.wait(3000)
     assert.strictEqual(node.readiness, "isolated")
@@ -77,7 +80,7 @@ describe("a node that is behind", () => {
     assert.strictEqual(node.readiness, "catching-up")
   })
 
-  it("a node asks for acknowledgements and proofs only of members that are not silent", () => {
+  it("a node asks no unresponsive member for acknowledgements or lease renewals", () => {
     const node = caughtUp({}, peers({ n2: "silent", n3: true }))
     assert.deepNestedInclude(node.write("a")[0], { "ack.by": "n3" })
     assert.isNotEmpty(times("renewal", node.wait(3000)))
@@ -86,13 +89,13 @@ describe("a node that is behind", () => {
 })
 
 describe("the reasons of its own", () => {
-  it("a node in its initial sync is out of service though no peer does better", () => {
+  it("a node in its initial sync is not ready, even if no peer is up to date", () => {
     const node = joining({}, stale)
     node.wait(60_000)
     assert.strictEqual(node.readiness, "catching-up")
   })
 
-  it("a node without a connection, or that shuts down, is out of service though no peer does better", () => {
+  it("a node that is disconnected or shutting down is not ready, even if no peer is up to date", () => {
     const [disconnected, draining] = [inService(), inService()]
     disconnected.update({ ...stale, isConnected: false })
     draining.update(stale)
@@ -100,7 +103,7 @@ describe("the reasons of its own", () => {
     assert.deepStrictEqual([disconnected.readiness, draining.readiness], ["disconnected", "shutting-down"])
   })
 
-  it("a node that restarts with its data among full peers is ready once it is full too, and stays so when they die", () => {
+  it("a restarted node that runs out of memory is ready if no peer is up to date, and also after its peers die", () => {
     const { replica } = emptyTable.merge([{ put: ["v", 0, 0, "small"], value: 1 }], Infinity)
     const node = joining({ ...small, store: replica }, stale)
     node.page({ messages: [large], current: false })
@@ -111,14 +114,14 @@ describe("the reasons of its own", () => {
     assert.strictEqual(node.readiness, "isolated")
   })
 
-  it("a node that starts empty among full peers stays out of service while it has no room for their keys", () => {
+  it("a new node is not ready while its peers' keys exceed its memory limit, even if no peer is up to date", () => {
     const node = joining(small, stale)
     node.page({ messages: [large], current: false })
     node.wait(30_000)
     assert.strictEqual(node.readiness, "out-of-memory")
   })
 
-  it("a joiner that is full and loses the only node with all data stays out of service", () => {
+  it("a joining node that is out of memory does not become ready when the only node with all data is gone", () => {
     const node = joining(small, peers({ n2: true, n3: false }))
     node.page({ messages: [large] })
     node.update(peers({ n3: false }), ["n1", "n3"])

@@ -14,7 +14,7 @@ const readinessAfter = (node: ScriptedNode, ...waitsMs: ReadonlyArray<number>) =
   waitsMs.map((waitMs) => (node.wait(waitMs), node.readiness))
 
 describe("the lease", () => {
-  it("a proof lasts five seconds from the time of its digest, and an older one does not shorten that", () => {
+  it("an equal digest keeps a node up to date for 5 s from its timestamp, even if an older digest follows", () => {
     const node = caughtUp({}, ready)
     node.wait(2000)
     node.compare("n2", undefined, 500)
@@ -23,7 +23,7 @@ describe("the lease", () => {
     assert.deepStrictEqual(readinessAfter(node, 4499, 1), ["current", "isolated"])
   })
 
-  it("a node without a ready peer needs no proof, and has a whole lease when one has become ready", () => {
+  it("a node stays up to date while no peer is ready, and gets a full 5 s lease when a peer becomes ready", () => {
     const node = caughtUp({}, peers({ n2: false, n3: false }))
     node.wait(60_000)
     node.update(ready)
@@ -36,7 +36,7 @@ describe("the lease", () => {
     { jumpMs: 999, readiness: "current" },
     { jumpMs: 1000, readiness: "isolated" },
     { jumpMs: -20_000, readiness: "current" }
-  ])("after its wall clock has jumped by $jumpMs ms, a node is $readiness, and current with a new proof", (given) => {
+  ])("after a wall clock jump of $jumpMs ms a node is $readiness, and an equal digest makes it up to date", (given) => {
     const node = caughtUp({}, ready)
     node.nowMs += 10
     node.wallLeadMs += given.jumpMs
@@ -46,7 +46,7 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("a pull that began before the machine was suspended is no proof after it", () => {
+  it("a pull that began before the machine was suspended does not make the node up to date afterwards", () => {
     const node = caughtUp({}, ready)
     node.receive("n2", { type: "gossip_offer" })
     node.nowMs += 10
@@ -55,7 +55,7 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "isolated")
   })
 
-  it("a node that has heard nobody is not current before it has a new proof", () => {
+  it("a node that was cut off from all peers is not up to date until it receives an equal digest", () => {
     const node = caughtUp({}, ready)
     node.update({ isIsolated: true, ...peers({}) }, ["n1"])
     node.update({ isIsolated: false, ...ready }, ["n1", "n2", "n3"])
@@ -64,7 +64,7 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("a node without a proof is behind for ten seconds after a peer has shown that it is ahead", () => {
+  it("a node whose lease has expired reports catching-up for 10 s after a peer's digest shows more values", () => {
     const node = caughtUp({}, ready)
     node.wait(6000)
     node.compare("n3", 1)
@@ -78,12 +78,15 @@ describe("the lease", () => {
   it.each([
     { surplus: -1, readiness: "isolated" },
     { surplus: 0, readiness: "catching-up" }
-  ])("a node without a proof whose peer differs by $surplus values is $readiness", ({ readiness, surplus }) => {
-    const node = caughtUp({ store: setOf([1]) }, ready)
-    node.wait(6000)
-    node.compare("n3", surplus)
-    assert.strictEqual(node.readiness, readiness)
-  })
+  ])(
+    "a node whose lease has expired is $readiness after an unequal digest whose count differs by $surplus",
+    ({ readiness, surplus }) => {
+      const node = caughtUp({ store: setOf([1]) }, ready)
+      node.wait(6000)
+      node.compare("n3", surplus)
+      assert.strictEqual(node.readiness, readiness)
+    }
+  )
 
   it("a node that agrees with one peer is not current once another has been ahead for three seconds", () => {
     const node = caughtUp({}, ready)
@@ -99,7 +102,7 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("a late publish whose digest is equal does not make a node current, and a recent digest of its sender does", () => {
+  it("a publish that arrives 20 s late leaves a node out of date until its sender sends a recent equal digest", () => {
     const node = caughtUp({}, ready)
     node.wait(30_000)
     node.compare("n2")
@@ -114,7 +117,7 @@ describe("the lease", () => {
   it.each([
     { tookMs: 3000, readiness: "current" },
     { tookMs: 3001, readiness: "isolated" }
-  ])("a pull of $tookMs ms from a peer whose writes have come late leaves a node $readiness", (given) => {
+  ])("after a pull that took $tookMs ms, from a peer whose writes arrive late, a node is $readiness", (given) => {
     const node = caughtUp({}, ready)
     node.receive("n3", { type: "gossip_offer" })
     // The node does not get to its timers, so the pull does not time out.
@@ -128,13 +131,16 @@ describe("the lease", () => {
   it.each([
     { agoMs: 86_400_000, readiness: "isolated" },
     { agoMs: 86_400_001, readiness: "current" }
-  ])("a publish of $agoMs ms ago leaves a node $readiness, because more than a day means a broken clock", (given) => {
-    const node = caughtUp({}, ready)
-    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - given.agoMs, wait: 0 })
-    assert.strictEqual(node.readiness, given.readiness)
-  })
+  ])(
+    "a publish dated $agoMs ms ago leaves a node $readiness: a delay of over a day counts as a wrong clock",
+    (given) => {
+      const node = caughtUp({}, ready)
+      node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - given.agoMs, wait: 0 })
+      assert.strictEqual(node.readiness, given.readiness)
+    }
+  )
 
-  it("values that are too large are named for as long as their peer is ahead", () => {
+  it("a node reports a peer's values that exceed max_payload until that peer's digest equals its own", () => {
     const node = joining({}, ready)
     node.page({ omitted: 1, omitted_labels: ["large"] })
     node.compare("n3", 1)
@@ -148,7 +154,7 @@ describe("the lease", () => {
     { agoMs: 5000, sent: [], readiness: "isolated" },
     { agoMs: 5001, sent: ["gossip_pull n2"], readiness: "catching-up" },
     { agoMs: -2 * 86_400_000, sent: ["gossip_pull n2"], readiness: "isolated" }
-  ])("an equal digest of $agoMs ms ago proves nothing, causes $sent, and leaves the node $readiness", (given) => {
+  ])("an equal digest dated $agoMs ms ago renews no lease: the node sends $sent and is $readiness", (given) => {
     const node = caughtUp({}, ready)
     node.wait(6000)
     assert.deepStrictEqual(
@@ -170,14 +176,14 @@ describe("a peer's backlog", () => {
     return node
   }
 
-  it("a node with a part of a backlog is not current until it has given that peer up", () => {
+  it("after an interrupted pull of many writes, a node is not up to date until that peer leaves the membership", () => {
     const node = interrupted(100_000)
     assertMentions(node.health.notCurrent ?? "", "n3")
     node.update(peers({ n2: true }), ["n1", "n2"])
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("a node with a part of a backlog is current after a pull from that peer, but not from one that lacks it too", () => {
+  it("after an interrupted pull of many writes, only a pull from a peer that has them makes a node up to date", () => {
     const node = interrupted(100_000)
     node.update(ready)
     const pullFrom = (peer: string) => (node.receive(peer, { type: "gossip_offer" }), node.page(), node.readiness)
@@ -187,18 +193,21 @@ describe("a peer's backlog", () => {
   it.each([
     { rest: [2], readiness: "current" },
     { rest: [3, 4], readiness: "isolated" }
-  ])("a node that lacks 2 of a backlog, and gets $rest from another peer, is $readiness", ({ readiness, rest }) => {
-    const [node, { digest }] = [caughtUp({}, ready), setOf([1, 2])]
-    node.receive("n3", { type: "gossip_offer" })
-    node.page({ digest, ...leaving(2) })
-    node.page({ digest, messages: [1], covered: 1 })
-    node.update(peers({ n2: true, n3: "silent" }))
-    node.receive("n2", { type: "gossip_offer" })
-    node.page({ messages: rest })
-    assert.strictEqual(node.readiness, readiness)
-  })
+  ])(
+    "a node that missed the value 2 in an interrupted pull, and pulls $rest from another peer, is $readiness",
+    ({ readiness, rest }) => {
+      const [node, { digest }] = [caughtUp({}, ready), setOf([1, 2])]
+      node.receive("n3", { type: "gossip_offer" })
+      node.page({ digest, ...leaving(2) })
+      node.page({ digest, messages: [1], covered: 1 })
+      node.update(peers({ n2: true, n3: "silent" }))
+      node.receive("n2", { type: "gossip_offer" })
+      node.page({ messages: rest })
+      assert.strictEqual(node.readiness, readiness)
+    }
+  )
 
-  it("the last few writes of a silent peer are no backlog", () => {
+  it("a node stays up to date if an interrupted pull missed only a few writes of an unresponsive peer", () => {
     assert.strictEqual(interrupted(2).readiness, "current")
   })
 })
@@ -216,18 +225,18 @@ describe("the renewal of the lease", () => {
       ...fields
     })
 
-  it("a node whose proof is three seconds old asks a ready peer, and each of its peers once a second at most", () => {
+  it("after 3 s, a node with two peers asks the ready peer to renew its lease, twice a second", () => {
     const node = caughtUp({}, peers({ n2: true, n3: true }))
     node.update(peers({ n2: false, n3: true }))
     assert.deepStrictEqual(times("renewal", node.wait(4000)), ["3000 n3", "3500 n3", "4000 n3"])
   })
 
-  it("among many peers a node asks four times a second", () => {
+  it("a node with many peers asks for a lease renewal four times a second", () => {
     const node = caughtUp({}, peers(Object.fromEntries([2, 3, 4, 5, 6, 7].map((index) => [`n${index}`, true]))))
     assert.deepStrictEqual(times("renewal", node.wait(3500)), ["3000 n2", "3250 n2", "3500 n2"])
   })
 
-  it("a node asks the peers whose writes have come late, and is current again once they agree", () => {
+  it("a node requests the digest of a peer whose writes arrive late, and is up to date once the digests match", () => {
     const node = caughtUp({}, ready)
     node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
     assert.deepStrictEqual([times("renewal", node.wait(600)), node.readiness], [["0 n3", "500 n3"], "isolated"])
@@ -238,44 +247,47 @@ describe("the renewal of the lease", () => {
   it.each([
     { reason: "it cannot pull", setup: {}, link: { legacyPeers: new Set(["n3"]) } },
     { reason: "repair is off", setup: { settings: { repair_interval_ms: 0 } }, link: {} }
-  ])("a node does not ask a peer whose writes have come late if $reason", ({ link, setup }) => {
+  ])("a node requests no digest from a peer whose writes arrive late, if $reason", ({ link, setup }) => {
     const node = joining(setup, { ...ready, ...link })
     if (node.state.pulls.active !== undefined) node.page()
     node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
     assert.isEmpty(times("renewal", node.wait(2000)))
   })
 
-  it("a node does not ask a peer whose value no message can carry", () => {
+  it("a node requests no digest from a peer that is ahead only by a value too large to send", () => {
     const node = joining({}, ready)
     node.page({ omitted: 1, omitted_labels: ["large"] })
     assert.isEmpty(times("renewal", node.wait(2000)))
   })
 
-  it("a node whose lease is due asks any ready peer, and not only one that is ahead", () => {
+  it("a node whose lease needs renewal asks any ready peer, not only a peer that is ahead", () => {
     const node = caughtUp({}, ready)
     node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
     assert.deepStrictEqual(times("renewal", node.wait(3000)).slice(-2), ["2500 n3", "3000 n2"])
   })
 
-  it("an answer that is dated in the future gives no longer a lease than any other", () => {
+  it("a lease renewal that is dated in the future still lasts only 5 s", () => {
     const node = caughtUp({}, ready)
     answer(node, { confirmed: node.digest(-2 * 86_400_000) })
     assert.strictEqual(node.health.currentUntilMs, node.nowMs + 5000)
   })
 
-  it("an equal answer renews the lease", () => {
+  it("a peer's answer with an equal digest renews a node's lease for 5 s", () => {
     const node = caughtUp({}, ready)
     node.wait(3000)
     assert.isEmpty(answer(node, { confirmed: node.digest() }))
     assert.strictEqual(node.health.currentUntilMs, node.nowMs + 5000)
   })
 
-  it.each(["another digest", "no digest"])("an answer with %s causes a pull, and then an offer", (what) => {
-    const node = caughtUp({}, ready)
-    const fields = what === "no digest" ? {} : { confirmed: { ...node.digest(), count: 1 } }
-    assert.deepStrictEqual(outline(answer(node, fields)), ["gossip_pull n3"])
-    assert.deepStrictEqual(outline(node.page({ digest: { count: 1, sum: 1 } })), ["gossip_offer n3"])
-  })
+  it.each(["another digest", "no digest"])(
+    "if a peer answers a lease renewal with %s, the node pulls from it, and then asks it to pull back",
+    (what) => {
+      const node = caughtUp({}, ready)
+      const fields = what === "no digest" ? {} : { confirmed: { ...node.digest(), count: 1 } }
+      assert.deepStrictEqual(outline(answer(node, fields)), ["gossip_pull n3"])
+      assert.deepStrictEqual(outline(node.page({ digest: { count: 1, sum: 1 } })), ["gossip_offer n3"])
+    }
+  )
 
   it("a node that is catching up, full or disconnected does not ask", () => {
     const [full, disconnected] = [caughtUp({ options: { maxHeapBytes: 100 } }, ready), caughtUp({}, ready)]
@@ -286,7 +298,7 @@ describe("the renewal of the lease", () => {
 })
 
 describe("the comparisons of a node that publishes", () => {
-  it("the first node sends its digest to all at once, and then every two seconds, as of 550 ms before", () => {
+  it("the first member publishes its digest at once and then every 2 s, each time as of 550 ms earlier", () => {
     const node = caughtUp()
     const sent = node.wait(4000)
     assert.deepStrictEqual(times("compare", sent), ["0 all", "2000 all", "4000 all"])
@@ -296,25 +308,31 @@ describe("the comparisons of a node that publishes", () => {
   it.each([
     { random: 0, sent: ["313 all", "2813 all"] },
     { random: 0.5, sent: ["516 all", "3266 all"] }
-  ])("any other node leaves the first one time to do it, with the random number $random", ({ random, sent }) => {
-    const node = new ScriptedNode()
-    node.random = random
-    node.update({}, ["n0", "n1"])
-    node.page()
-    assert.deepStrictEqual(times("compare", node.wait(3500)), sent)
-  })
+  ])(
+    "other members delay their digest by a random time, so that the first member sends first (random: $random)",
+    ({ random, sent }) => {
+      const node = new ScriptedNode()
+      node.random = random
+      node.update({}, ["n0", "n1"])
+      node.page()
+      assert.deepStrictEqual(times("compare", node.wait(3500)), sent)
+    }
+  )
 
   it.each([
     { nodes: ["n0", "n1", "n2"], sent: ["2500 all"] },
     { nodes: ["n1", "n2"], sent: ["500 all", "2500 all"] }
-  ])("an equal digest takes the place of a node's own, unless that is the first of $nodes", ({ nodes, sent }) => {
-    const node = caughtUp({}, {}, nodes)
-    node.wait(1500)
-    node.compare("n2")
-    assert.deepStrictEqual(times("compare", node.wait(2500)), sent)
-  })
+  ])(
+    "receiving an equal digest postpones the digest of n1, unless n1 is the first of the members $nodes",
+    ({ nodes, sent }) => {
+      const node = caughtUp({}, {}, nodes)
+      node.wait(1500)
+      node.compare("n2")
+      assert.deepStrictEqual(times("compare", node.wait(2500)), sent)
+    }
+  )
 
-  it("a report of the transport causes a comparison unless its epoch and its state are the same", () => {
+  it("a membership update triggers a digest comparison only if its epoch or the link's state has changed", () => {
     const node = caughtUp({}, { epoch: 1 }, ["n1", "n2"])
     const compares = (changes: object) => {
       node.wait(10)

@@ -75,31 +75,35 @@ describe.each(ways)("a node that %s", (way, options) => {
 })
 
 describe("replayed data", () => {
-  it.effect("counts as undelivered while the node is cut off, and until a peer has pulled it", () =>
-    Effect.gen(function* () {
-      const cluster = yield* service({ count: 2 })
-      cluster.load("n1", blocklist(0, 3))
-      cluster.announce("n1", ["n1"], { isConnected: false })
-      cluster.advance(10_000)
-      assert.deepStrictEqual([cluster.health("n1").undelivered, cluster.lagMs("n1")], [3, 10_000])
-      for (const name of cluster.names) cluster.announce(name, cluster.names, { isConnected: true })
-      advanceUntil(cluster, () => cluster.health("n1").undelivered === 0, 2000)
-      assert.isTrue(hasConverged(cluster))
-      assert.strictEqual(cluster.lagMs("n1"), 0)
-    })
+  it.effect(
+    "data replayed from the journal counts as undelivered while the node is cut off, until a peer pulls it",
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* service({ count: 2 })
+        cluster.load("n1", blocklist(0, 3))
+        cluster.announce("n1", ["n1"], { isConnected: false })
+        cluster.advance(10_000)
+        assert.deepStrictEqual([cluster.health("n1").undelivered, cluster.lagMs("n1")], [3, 10_000])
+        for (const name of cluster.names) cluster.announce(name, cluster.names, { isConnected: true })
+        advanceUntil(cluster, () => cluster.health("n1").undelivered === 0, 2000)
+        assert.isTrue(hasConverged(cluster))
+        assert.strictEqual(cluster.lagMs("n1"), 0)
+      })
   )
 
-  it.effect("is delivered once a peer's digest is equal, though no offer is acknowledged", () =>
-    Effect.gen(function* () {
-      const cluster = yield* service({ count: 2, delaysMs: ({ kind }) => (kind === "gossip_ack" ? [] : [10]) })
-      for (const name of cluster.names) cluster.load(name, blocklist(0, 3))
-      for (const name of cluster.names) cluster.announce(name)
-      assert.strictEqual(cluster.health("n1").undelivered, 3)
-      advanceUntil(cluster, () => cluster.names.some((name) => cluster.health(name).undelivered === 0))
-    })
+  it.effect(
+    "data replayed from the journal counts as delivered once a peer's digest is equal, without an acknowledgement",
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* service({ count: 2, delaysMs: ({ kind }) => (kind === "gossip_ack" ? [] : [10]) })
+        for (const name of cluster.names) cluster.load(name, blocklist(0, 3))
+        for (const name of cluster.names) cluster.announce(name)
+        assert.strictEqual(cluster.health("n1").undelivered, 3)
+        advanceUntil(cluster, () => cluster.names.some((name) => cluster.health(name).undelivered === 0))
+      })
   )
 
-  it.effect("shows no lag at a node that is connected and alone", () =>
+  it.effect("data replayed from the journal causes no lag at a connected node without peers", () =>
     Effect.gen(function* () {
       const cluster = yield* service({ count: 1 })
       cluster.load("n1", blocklist(0, 3))
@@ -181,20 +185,22 @@ describe("delivery", () => {
     })
   )
 
-  it.effect("a write that only a short job has acknowledged is undelivered again when the job leaves", () =>
-    Effect.gen(function* () {
-      const cluster = yield* partitionable()
-      cluster.announce("n1", cluster.names, { hasLostPeers: true })
-      cluster.broadcast("n1", "only here and at the job")
-      advanceUntil(cluster, () => cluster.health("n1").undelivered === 0)
-      cluster.drain("n2")
-      advanceUntil(cluster, () => !cluster.health("n2").isDraining)
-      cluster.end("n2")
-      cluster.announce("n1", ["n1"])
-      cluster.advance(10_000)
-      assert.strictEqual(cluster.health("n1").undelivered, 1)
-      assert.isAbove(cluster.lagMs("n1"), 10_000)
-    })
+  it.effect(
+    "a write that only a short-lived peer has acknowledged counts as undelivered again when that peer leaves",
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* partitionable()
+        cluster.announce("n1", cluster.names, { hasLostPeers: true })
+        cluster.broadcast("n1", "only here and at the job")
+        advanceUntil(cluster, () => cluster.health("n1").undelivered === 0)
+        cluster.drain("n2")
+        advanceUntil(cluster, () => !cluster.health("n2").isDraining)
+        cluster.end("n2")
+        cluster.announce("n1", ["n1"])
+        cluster.advance(10_000)
+        assert.strictEqual(cluster.health("n1").undelivered, 1)
+        assert.isAbove(cluster.lagMs("n1"), 10_000)
+      })
   )
 
   it.effect("a node that is leaving without a disk refuses writes, and acknowledges none of its peers'", () =>

@@ -55,14 +55,17 @@ describe("publishing", () => {
     { last: 50, next: 2, lingerMs: 8 },
     { last: 25, next: 25, lingerMs: 40 },
     { last: 400, next: 400, lingerMs: 80 }
-  ])("after a publish of $last values, one of $next waits $lingerMs ms", ({ last, lingerMs, next }) => {
-    const node = caughtUp()
-    node.write(...Arr.range(1, last))
-    node.write(...Arr.range(-next, -1))
-    assert.deepStrictEqual(times("list", node.wait(100)), [`${lingerMs} all`])
-  })
+  ])(
+    "after a publish of $last values, a batch of $next values waits $lingerMs ms before it is published",
+    ({ last, lingerMs, next }) => {
+      const node = caughtUp()
+      node.write(...Arr.range(1, last))
+      node.write(...Arr.range(-next, -1))
+      assert.deepStrictEqual(times("list", node.wait(100)), [`${lingerMs} all`])
+    }
+  )
 
-  it.each([true, false])("a batch goes as soon as it has 64 KiB: more input follows %s", (more) => {
+  it.each([true, false])("a batch is published as soon as it reaches 64 KiB (more input follows: %s)", (more) => {
     const node = caughtUp()
     node.write(0)
     node.more = more
@@ -78,7 +81,7 @@ describe("publishing", () => {
     assert.deepStrictEqual(valuesOf(node.apply(Protocol.onEnd)), [[1, 2]])
   })
 
-  it("a derived write is published, but waits for no acknowledgement", () => {
+  it("a write made with Protocol.derive is published, but never counts as undelivered", () => {
     const node = caughtUp()
     assert.lengthOf(
       node.apply((state, env) => Protocol.derive(state, [1], env)),
@@ -105,7 +108,7 @@ describe("acknowledging", () => {
   const forward = (node: ScriptedNode, by: string, value = "a") =>
     only("gossip_ack", node.receive("n2", { type: "gossip", kind: "forward", values: [value], ack: { id: 7, by } }))
 
-  it("only the node that was asked acknowledges, and says whether it has a disk", () => {
+  it("only the peer that was asked acknowledges a write, and it says whether it has a disk", () => {
     assert.isEmpty(forward(caughtUp(), "n3"))
     const acks = [false, true].flatMap((isDurable) => forward(caughtUp({ options: { isDurable } }), "n1"))
     assert.deepStrictEqual(
@@ -117,7 +120,7 @@ describe("acknowledging", () => {
     )
   })
 
-  it("a node without room acknowledges nothing", () => {
+  it("a node does not acknowledge a peer's write that exceeds its memory limit", () => {
     assert.isEmpty(forward(caughtUp({ options: { maxHeapBytes: 100 } }), "n1", "x".repeat(1000)))
   })
 
@@ -184,7 +187,7 @@ describe("retransmission", () => {
   it.each([
     { length: 10_000, count: 14 },
     { length: 200_000, count: 9 }
-  ])("a retransmission of values of $length bytes has $count of them", ({ count, length }) => {
+  ])("one retransmission carries $count values if each has $length bytes", ({ count, length }) => {
     const node = caughtUp()
     node.write(...Arr.makeBy(15, (index) => `${index}`.padEnd(length)))
     assert.lengthOf(valuesOf(node.wait(1000)).flat(), count)
@@ -200,7 +203,7 @@ describe("retransmission", () => {
     assert.deepStrictEqual(times("list", node.wait(1000)), ["0 all", "1000 all"])
   })
 
-  it("the writes of a node that is alone are offered to the next peer instead", () => {
+  it("a node that took writes while alone asks its first peer to pull them, and does not retransmit them", () => {
     const node = joining({}, {}, ["n1"])
     node.write("a")
     node.wait(5000)
@@ -211,7 +214,7 @@ describe("retransmission", () => {
     assert.deepStrictEqual([node.health.undelivered, node.lagMs], [1, 3000])
   })
 
-  it("what a node has replayed is offered only after its own pull, unless it is leaving", () => {
+  it("a node asks a peer to pull its replayed data only after its own pull, or when it shuts down", () => {
     const [staying, draining] = [joining({ store: setOf([1]) }), joining({ store: setOf([1]) })]
     assert.isEmpty(only("gossip_offer", staying.wait(500)))
     staying.page()
@@ -237,15 +240,18 @@ describe("copies at peers without a disk", () => {
     { event: "stays", link: {}, nodes: ["n1", "n2"], undelivered: 0 },
     { event: "leaves", link: {}, nodes: ["n1", "n3"], undelivered: 2 },
     { event: "restarts", link: peers({ n2: true }, "second"), nodes: ["n1", "n2"], undelivered: 2 }
-  ])("if their holder $event, $undelivered writes are undelivered, and none if it has a disk", (given) => {
-    const counts = [false, true].map((durable) => {
-      const node = withCopies(durable)
-      node.update(given.link, given.nodes)
-      node.update()
-      return node.health.undelivered
-    })
-    assert.deepStrictEqual(counts, [given.undelivered, 0])
-  })
+  ])(
+    "if the diskless peer that acknowledged two writes $event, $undelivered are undelivered; with a disk, none",
+    (given) => {
+      const counts = [false, true].map((durable) => {
+        const node = withCopies(durable)
+        node.update(given.link, given.nodes)
+        node.update()
+        return node.health.undelivered
+      })
+      assert.deepStrictEqual(counts, [given.undelivered, 0])
+    }
+  )
 
   it.each([true, false])("the acknowledgement of a peer that has left counts only if it has a disk: %s", (durable) => {
     const node = caughtUp()
@@ -260,7 +266,7 @@ describe("copies at peers without a disk", () => {
     { nodes: ["n1", "n2"], hasLostPeers: false, isLeaving: true, undelivered: 0 },
     { nodes: ["n1", "n2", "n3"], hasLostPeers: true, isLeaving: true, undelivered: 0 }
   ])(
-    "among $nodes (lost peers: $hasLostPeers), the offer of their holder (leaving: $isLeaving) makes $undelivered undelivered",
+    "its backup peer's offer (leaving: $isLeaving) makes $undelivered writes undelivered ($nodes, lost: $hasLostPeers)",
     ({ hasLostPeers, isLeaving, nodes, undelivered }) => {
       const node = withCopies(false, nodes)
       node.update({ hasLostPeers })
@@ -269,12 +275,15 @@ describe("copies at peers without a disk", () => {
     }
   )
 
-  it.each([true, false])("a node that is leaving misses a holder only if some peer is lost: %s", (hasLostPeers) => {
-    const node = withCopies()
-    node.drain()
-    node.update({ hasLostPeers }, ["n1", "n3"])
-    assert.strictEqual(node.health.undelivered, hasLostPeers ? 2 : 0)
-  })
+  it.each([true, false])(
+    "during shutdown, writes that a departed peer acknowledged are undelivered only if a peer was declared dead: %s",
+    (hasLostPeers) => {
+      const node = withCopies()
+      node.drain()
+      node.update({ hasLostPeers }, ["n1", "n3"])
+      assert.strictEqual(node.health.undelivered, hasLostPeers ? 2 : 0)
+    }
+  )
 })
 
 describe("a drain", () => {
@@ -307,7 +316,7 @@ describe("a drain", () => {
     assert.deepStrictEqual([durable, empty, disconnected].map(drainMs), [0, 0, 0])
   })
 
-  it("all that a node has is undelivered if none of its peers has caught up, until one acknowledges its offer", () => {
+  it("at shutdown, if no peer has caught up, all of a node's data is undelivered until a peer acknowledges it", () => {
     const node = caughtUp({ store: setOf([1, 2]) }, peers({ n2: false }))
     node.write(3)
     acknowledge(node)
@@ -321,14 +330,14 @@ describe("a drain", () => {
     assert.deepStrictEqual([node.health.undelivered, node.health.isDraining], [0, false])
   })
 
-  it("a node that has not caught up does not take its data for the only copy", () => {
+  it("a node that shuts down before it has caught up does not count the data that it pulled as undelivered", () => {
     const node = joining({}, peers({ n2: false }))
     node.page({ messages: [1], ...leaving(1) })
     node.drain()
     assert.strictEqual(node.health.undelivered, 0)
   })
 
-  it("the pulls of a peer that has no room for their pages do not prolong a drain", () => {
+  it("pulls by a peer that is out of memory do not prolong a node's shutdown", () => {
     const full = joining({ options: { maxHeapBytes: 100 } })
     full.receive("n2", { type: "gossip", kind: "forward", values: ["x".repeat(1000)] })
     full.page(leaving(1))
@@ -345,14 +354,17 @@ describe("a drain", () => {
     { isDurable: false, buckets: [[1, 0, 0]], leftMs: 3000 },
     { isDurable: false, buckets: [], leftMs: 2700 },
     { isDurable: true, buckets: [[1, 0, 0]], leftMs: 100 }
-  ] as const)("a drain (disk: $isDurable) has $leftMs ms left after a pull of $buckets", (given) => {
-    const node = caughtUp()
-    node.write("a")
-    node.drain(given.isDurable)
-    node.wait(300)
-    node.receive("n2", { type: "gossip_pull", id: 1, buckets: given.buckets })
-    assert.strictEqual(drainMs(node), given.leftMs)
-  })
+  ] as const)(
+    "a node that is shutting down (disk: $isDurable) waits $leftMs ms more after a peer pulls the buckets $buckets",
+    (given) => {
+      const node = caughtUp()
+      node.write("a")
+      node.drain(given.isDurable)
+      node.wait(300)
+      node.receive("n2", { type: "gossip_pull", id: 1, buckets: given.buckets })
+      assert.strictEqual(drainMs(node), given.leftMs)
+    }
+  )
 
   it("a drain that has given up does not begin again when a peer pulls", () => {
     const node = caughtUp()
@@ -369,7 +381,7 @@ describe("a drain", () => {
     { link: { isDiscovered: false }, undelivered: 1 },
     { link: { isConnected: false }, undelivered: 1 }
   ])(
-    "a drain whose last peer is gone, with the link $link, leaves $undelivered undelivered",
+    "if the last peer goes during a shutdown, and the link reports $link, $undelivered writes stay undelivered",
     ({ link, undelivered }) => {
       const node = caughtUp()
       node.write("a")
@@ -442,7 +454,7 @@ describe("the last complete copy", () => {
     }
   })
 
-  it("a joiner that copies from one leaving peer keeps a second one waiting, with requests for its first page", () => {
+  it("while a joining node copies from one stopping peer, its pulls keep a second stopping peer waiting", () => {
     const joiner = joining()
     joiner.page({ messages: [1], ...leaving(1) })
     const offer = { type: "gossip_offer", ack: 1, leaving: true } as const

@@ -12,7 +12,7 @@ const [synced, unsynced] = [true, false].map((initial_sync_done) => ({ current: 
 
 const passedOn = (node: ScriptedNode) => node.receive("n9", { type: "gossip_pull", id: 1, buckets: [] })[0]?.["source"]
 
-it("the initial sync ends with all of a peer whose own has ended, though that is not current and others are left", () => {
+it("the initial sync is done after a full copy from one synced peer, even if that peer is not up to date", () => {
   const node = joining({}, { ...peers({ n2: false, n3: false }), sources: new Set(["n2", "n3"]) })
   node.page({ ...synced, ...leaving(1) })
   assert.isFalse(node.state.initialSync.isDone)
@@ -20,7 +20,7 @@ it("the initial sync ends with all of a peer whose own has ended, though that is
   assert.isTrue(node.state.initialSync.isDone)
 })
 
-it("a cluster is new once discovery is over, and no peer has data or expects any", () => {
+it("a node assumes an empty cluster once discovery is over and no peer has data or waits for data", () => {
   const node = joining({}, { ...link, isDiscovered: false }, pair)
   node.page(unsynced)
   assert.isFalse(node.state.initialSync.isDone)
@@ -28,14 +28,14 @@ it("a cluster is new once discovery is over, and no peer has data or expects any
   assert.strictEqual(node.readiness, "current")
 })
 
-it("a node waits for a source that only its peer has heard, and names it", () => {
+it("a joining node waits for a node with data that only its peer knows of, and reports that node's name", () => {
   const node = joining({}, link, pair)
   node.page({ ...unsynced, source: "origin" })
   assert.deepStrictEqual(node.state.initialSync, { isDone: false, sources: ["origin"] })
   assertMentions(node.health.notCurrent ?? "", "origin")
 })
 
-it("a node passes a source on until it has lost it, so that a further node can end the wait", () => {
+it("a joining node tells its peers which node has the data, but stops when that node is gone", () => {
   const node = joining({}, link, pair)
   node.page({ ...synced, ...leaving(1) })
   assert.strictEqual(passedOn(node), "n2")
@@ -43,7 +43,7 @@ it("a node passes a source on until it has lost it, so that a further node can e
   assert.isUndefined(passedOn(node))
 })
 
-it("neither a restart, nor a write, nor time ends the wait for a lost source", () => {
+it("a joining node keeps waiting for a dead peer that has the data, despite a restart, a write or ten minutes", () => {
   const node = joining({ store: setOf([1]), initialSync: { isDone: false, sources: ["n2"] } }, noSources, ["n1"])
   node.write(2)
   node.wait(600_000)
@@ -63,12 +63,15 @@ it.each([
   { restarts: 1, sources: [], readiness: "catching-up" },
   { restarts: 2, sources: [], readiness: "current" },
   { restarts: 2, sources: ["n2"], readiness: "catching-up" }
-])("a node with the sources $sources is $readiness after $restarts restarts of a peer that never answers", (given) => {
-  const node = joining({}, { ...link, sources: new Set(given.sources) }, pair)
-  for (let life = 0; life < given.restarts; life++) node.update(peers({ n2: false }, `${life}`))
-  node.wait(20_000)
-  assert.strictEqual(node.readiness, given.readiness)
-})
+])(
+  "a joining node that expects data at $sources is $readiness after $restarts restarts of a peer that never answers",
+  (given) => {
+    const node = joining({}, { ...link, sources: new Set(given.sources) }, pair)
+    for (let life = 0; life < given.restarts; life++) node.update(peers({ n2: false }, `${life}`))
+    node.wait(20_000)
+    assert.strictEqual(node.readiness, given.readiness)
+  }
+)
 
 it("a node names the starting peers that it waits for", () => {
   const node = joining({ store: setOf([1]) }, { isDiscovered: false, awaited: ["slow"] }, ["n1"])
@@ -78,15 +81,18 @@ it("a node names the starting peers that it waits for", () => {
 it.each([
   { isIsolated: false, readiness: "current" },
   { isIsolated: true, readiness: "catching-up" }
-])("without sources from its transport, a node whose peer goes (lost: $isIsolated) is $readiness", (given) => {
-  const node = joining({}, {}, pair)
-  node.update({ isIsolated: given.isIsolated }, ["n1"])
-  assert.strictEqual(node.readiness, given.readiness)
-})
+])(
+  "if the transport does not say who has data, a joining node whose peer goes (dead: $isIsolated) is $readiness",
+  (given) => {
+    const node = joining({}, {}, pair)
+    node.update({ isIsolated: given.isIsolated }, ["n1"])
+    assert.strictEqual(node.readiness, given.readiness)
+  }
+)
 
 const departure = { sources: new Set<string>(), departedSources: ["n2"] }
 
-it("a node serves, and warns once, if its source says goodbye without a disk", () => {
+it("a joining node stops waiting, and warns once, if the diskless peer with the data shuts down gracefully", () => {
   const node = joining({}, { ...link, sources: new Set(["n2"]) }, pair)
   for (const epoch of [1, 2]) node.update({ ...peers({}), ...departure, epoch }, ["n1"])
   assert.strictEqual(node.readiness, "current")
@@ -94,7 +100,7 @@ it("a node serves, and warns once, if its source says goodbye without a disk", (
   assertMentions(node.notes.join(), "n2", "missing")
 })
 
-it("a goodbye ends no wait for another source, and the node logs once for which it waits", () => {
+it("if one of two peers with data shuts down, a joining node still waits for the other, and logs that once", () => {
   const node = joining({}, { ...link, sources: new Set(["n2", "disk-node"]) }, pair)
   node.update({ ...peers({}), ...departure, sources: new Set(["disk-node"]) }, ["n1"])
   node.wait(60_000)
@@ -104,7 +110,7 @@ it("a goodbye ends no wait for another source, and the node logs once for which 
   assertMentions(logged.join(), "lost", "new node")
 })
 
-it("after a source's goodbye, a node fetches what that has handed to a peer, though the peer still names it", () => {
+it("after the peer with the data shuts down, a joining node pulls what that peer handed over to another node", () => {
   const node = joining({}, { ...peers({ n3: false }), sources: new Set(["n2"]), isDiscovered: false }, ["n1", "n3"])
   node.page(unsynced)
   node.update({ ...departure, isDiscovered: true })
@@ -113,7 +119,7 @@ it("after a source's goodbye, a node fetches what that has handed to a peer, tho
   assert.deepStrictEqual([node.state.initialSync.isDone, node.state.store.size], [true, 1])
 })
 
-it("after a source's goodbye, a node waits for a peer that has got the data since it was pulled from", () => {
+it("after the peer with the data shuts down, a joining node waits for another peer that has got the data since", () => {
   const node = joining({}, { ...peers({ n3: false }), sources: new Set(["n2"]), isDiscovered: false }, ["n1", "n3"])
   node.page(unsynced)
   node.update({ ...peers({}), sources: new Set(["n2", "n3"]) }, ["n1"])
@@ -121,7 +127,7 @@ it("after a source's goodbye, a node waits for a peer that has got the data sinc
   assert.deepStrictEqual(node.state.initialSync, { isDone: false, sources: ["n3"] })
 })
 
-it("without sources from its transport, a node with members that never start is readable, but not current", () => {
+it("if the transport does not say who has data and some members never start, a node is readable but stale", () => {
   const node = joining({}, {}, ["n1", "n2", "n3", "n4"])
   for (let timeouts = 0; timeouts < 20; timeouts++) {
     // Repair with the live peer comes between the timeouts.

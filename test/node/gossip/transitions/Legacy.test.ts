@@ -31,7 +31,7 @@ describe("a cluster with a legacy node", () => {
     { ours: [0, 12_000], theirs: [0, 0] },
     { ours: [0, 11_000], theirs: [2000, 13_000] }
   ] as const)(
-    "a new node with the objects $ours is current only when it has $theirs too, and both converge",
+    "a node with the objects $ours is up to date only once it has its legacy peer's $theirs, and both converge",
     ({ ours, theirs }) =>
       Effect.gen(function* () {
         const cluster = yield* mixed(ours, theirs)

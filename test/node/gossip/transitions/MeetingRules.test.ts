@@ -61,16 +61,19 @@ describe("the host of a meeting", () => {
     { guests: [10, 150], lists: [100, 162] },
     { guests: [10, 20, 150, 200], lists: [100, 162] },
     { guests: [10, 150, 200, 300, 400], lists: [100, 162, 520] }
-  ])("a host that waits 100 ms for all guests, which come after $guests ms, sends lists after $lists", (given) => {
-    assert.deepStrictEqual(listTimes(waiting(100, hostedBy("n1")), ...given.guests), given.lists)
-  })
+  ])(
+    "a host with a 100 ms wait and attendance 1, whose guests arrive at $guests ms, sends lists at $lists ms",
+    (given) => {
+      assert.deepStrictEqual(listTimes(waiting(100, hostedBy("n1")), ...given.guests), given.lists)
+    }
+  )
 
   it.each([
     { guests: [10, 95], lists: [100] },
     { guests: [10, 150, 160, 170], lists: [100] },
     { guests: [10, 150, 160, 170, 200], lists: [100, 270] }
   ])(
-    "a host that waits 100 ms for half of its guests, which come after $guests ms, sends lists after $lists",
+    "a host with a 100 ms wait and attendance 0.5, whose guests arrive at $guests ms, sends lists at $lists ms",
     (given) => {
       assert.deepStrictEqual(listTimes(waiting(100, hostedBy("n1", { attendance: 0.5 })), ...given.guests), given.lists)
     }
@@ -90,7 +93,7 @@ describe("the host of a meeting", () => {
     assert.strictEqual(only("list", node.wait(1500)).length > 0, given.isAdmitted)
   })
 
-  it("the guest of a meeting before the last one that was listed is not admitted, and its value goes to the next", () => {
+  it("a value that arrives for a meeting older than the host's last list is taken to the next meeting", () => {
     const node = waiting(100, hostedBy("n2"))
     arrive(node, "n3", "a")
     node.wait(100)
@@ -102,7 +105,7 @@ describe("the host of a meeting", () => {
     )
   })
 
-  it("a guest that comes before the host's own timer does not lose its place", () => {
+  it("a host still measures the lateness of a guest that arrives before the host's own meeting timer fires", () => {
     const node = waiting(100, hostedBy("n1"))
     node.write("own")
     node.nowMs += 1030
@@ -117,7 +120,7 @@ describe("the host of a meeting", () => {
     { sentMs: 151, reported: undefined, needed: undefined },
     { sentMs: 151, reported: 20, needed: 20 }
   ])(
-    "a list that is sent after $sentMs ms of 100, with a report of $reported, says that $needed were needed",
+    "a list due at 100 ms and sent at $sentMs ms reports a needed wait of $needed, if a guest reported $reported",
     (given) => {
       const node = waiting(100, hostedBy("n1"))
       node.wait(30)
@@ -128,7 +131,7 @@ describe("the host of a meeting", () => {
     }
   )
 
-  it("a host takes its first measurement as its wait, and later ones only in part", () => {
+  it("a host sets its wait from the first measured lateness of guests, and smooths later measurements", () => {
     const [first, later] = [hostedBy("n1"), waiting(100, hostedBy("n1"))]
     for (const node of [first, later]) listTimes(node, 18)
     assert.deepStrictEqual([first.state.meetings.waitMs, later.state.meetings.waitMs], [20, 60])
@@ -153,12 +156,15 @@ describe("the guest of a meeting", () => {
   it.each([
     { pauseMs: 1100, arrivals: ["0 n2"] },
     { pauseMs: 1101, arrivals: ["899 n2"] }
-  ])("where hosts wait 100 ms, a guest that wakes after $pauseMs ms arrives at $arrivals", ({ arrivals, pauseMs }) => {
-    const node = waiting(100, hostedBy("n2", { rounds: 1 }))
-    node.write("a")
-    node.nowMs += pauseMs
-    assert.deepStrictEqual(times("arrival", node.wait(900)), arrivals)
-  })
+  ])(
+    "if hosts wait 100 ms, a guest that was paused for $pauseMs ms sends its values at (ms, host) $arrivals",
+    ({ arrivals, pauseMs }) => {
+      const node = waiting(100, hostedBy("n2", { rounds: 1 }))
+      node.write("a")
+      node.nowMs += pauseMs
+      assert.deepStrictEqual(times("arrival", node.wait(900)), arrivals)
+    }
+  )
 
   it("a guest that is always too late attends every second meeting", () => {
     const node = waiting(100, hostedBy("n2", { rounds: 10 }))
@@ -225,7 +231,7 @@ describe("forwarding", () => {
     { changes: { attendance: 0.9 }, until: undefined },
     { changes: { repair_interval_ms: 0 }, until: undefined },
     { changes: { meeting_ms: 0 }, until: undefined }
-  ])("with $changes, a client's value is forwarded until $until", ({ changes, until }) => {
+  ])("with the settings $changes, the forward of a client's value has the deadline $until", ({ changes, until }) => {
     assert.deepStrictEqual(fieldOf("until", "forward", waiting(100, forwarding(changes)).write("a")), [until])
   })
 
@@ -233,11 +239,14 @@ describe("forwarding", () => {
     { leftMs: 1, changes: {}, sent: ["forward n3"] },
     { leftMs: 0, changes: {}, sent: [] },
     { leftMs: 0, changes: { repair_interval_ms: 0 }, sent: ["forward n3"] }
-  ])("with $changes, a peer's value that has $leftMs ms left causes $sent", ({ changes, leftMs, sent }) => {
-    assert.deepStrictEqual(outline(forward(forwarding(changes), "n2", "a", { until: beginMs + leftMs })), sent)
-  })
+  ])(
+    "with the settings $changes, a node sends $sent for a value whose forwarding deadline is $leftMs ms away",
+    ({ changes, leftMs, sent }) => {
+      assert.deepStrictEqual(outline(forward(forwarding(changes), "n2", "a", { until: beginMs + leftMs })), sent)
+    }
+  )
 
-  it("a value whose time is over joins no batch", () => {
+  it("a value whose forwarding deadline has passed is not added to a pending batch", () => {
     const node = forwarding()
     node.more = true
     forward(node, "n2", "a")
@@ -267,7 +276,7 @@ describe("forwarding", () => {
     { fanout: 0, arrivals: ["1000 n2"] },
     { fanout: 1, arrivals: ["2000 n2"] }
   ])(
-    "with a fanout of $fanout, a forwarded value that nobody lists is brought at $arrivals",
+    "with fanout $fanout, a forwarded value that no host lists is sent to a meeting at (ms, host) $arrivals",
     ({ arrivals, fanout }) => {
       const node = waiting(100, forwarding({ fanout, rounds: 1 }))
       forward(node, "n3", "a")

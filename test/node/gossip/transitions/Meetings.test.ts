@@ -701,7 +701,7 @@ describe("the largest numbers that messages may have", () => {
     })
   )
 
-  it.effect("a group that compares as of either end of the time range is repaired like any other", () =>
+  it.effect("a repair spreads its values even if the peer's digest has the smallest or largest allowed timestamp", () =>
     Effect.gen(function* () {
       for (const up_to of [-horizonMs, horizonMs]) {
         const cluster = yield* makeCluster()

@@ -46,12 +46,15 @@ describe("the timeouts of a pull", () => {
     { roundTripMs: 900, messages: [], timeoutMs: 1000 },
     { roundTripMs: 900, messages: ["item"], timeoutMs: 3600 },
     { roundTripMs: 2500, messages: ["item"], timeoutMs: 8000 }
-  ])("after a page with $messages that took $roundTripMs ms, a request times out in $timeoutMs ms", (given) => {
-    const node = repairing({}, 900)
-    node.wait(given.roundTripMs)
-    node.page({ messages: given.messages, ...leaving(1) })
-    assert.strictEqual(pulls(node, 8000)[0], `${given.timeoutMs} n2`)
-  })
+  ])(
+    "after a pull response with $messages that took $roundTripMs ms, the next request times out in $timeoutMs ms",
+    (given) => {
+      const node = repairing({}, 900)
+      node.wait(given.roundTripMs)
+      node.page({ messages: given.messages, ...leaving(1) })
+      assert.strictEqual(pulls(node, 8000)[0], `${given.timeoutMs} n2`)
+    }
+  )
 
   it("a repair begins with a timeout of a second, however slow the last transfer was", () => {
     const node = joining()
@@ -61,7 +64,7 @@ describe("the timeouts of a pull", () => {
     assert.deepStrictEqual(pulls(node, 1000), ["1000 n2"])
   })
 
-  it("a joiner leaves a peer that does not answer at all, and gives each next one longer, up to eight seconds", () => {
+  it("a joining node tries the next peer if a pull gets no answer, and doubles its timeout up to 8 s", () => {
     assert.deepStrictEqual(pulls(joining(), 31_000), [
       "1000 n3",
       "3000 n2",
@@ -88,7 +91,7 @@ describe("the timeouts of a pull", () => {
     assert.deepStrictEqual([node.state.store.size, node.readiness], [0, "catching-up"])
   })
 
-  it("the ids of requests follow the clock, so that no page for an earlier process matches", () => {
+  it("pull request ids come from the clock, so that a response to an earlier process matches none", () => {
     const node = joining()
     assert.strictEqual(node.request["id"], node.nowMs)
   })
@@ -103,7 +106,7 @@ describe("the queue of pulls", () => {
     return asked
   }
 
-  it("of the differences that show during a pull, only the latest is followed up", () => {
+  it("if several peers report a difference during a pull, the node afterwards pulls only from the last of them", () => {
     const node = repairing()
     offer(node, "n2")
     offer(node, "n3")
@@ -118,7 +121,7 @@ describe("the queue of pulls", () => {
     assert.deepStrictEqual(times("gossip_ack", node.sent), ["0 n2", "0 n3"])
   })
 
-  it("a new offer of the peer that is being pulled from gets a pull of its own", () => {
+  it("a new offer from the peer that a node is already pulling from causes a second pull", () => {
     const node = caughtUp()
     for (const ack of [7, 8]) offer(node, "n2", { ack })
     drainQueue(node)
@@ -128,13 +131,13 @@ describe("the queue of pulls", () => {
     )
   })
 
-  it("at most 64 pulls wait", () => {
+  it("at most 64 pulls are queued", () => {
     const node = repairing()
     for (const index of Arr.range(1, 70)) offer(node, `p${index}`, { ack: 1 })
     assert.lengthOf(drainQueue(node), 64)
   })
 
-  it("a peer that speaks takes the place of one that has missed its first request, but only once", () => {
+  it("if a pull's first request times out, the pull switches to a peer that sends an offer, but only once", () => {
     const node = repairing()
     assert.isEmpty(offer(node, "n3"))
     node.wait(1000)
@@ -144,7 +147,7 @@ describe("the queue of pulls", () => {
     assert.isEmpty(offer(node, "n2"))
   })
 
-  it("a peer that has sent a page keeps its place, though a later request has timed out", () => {
+  it("a pull does not switch away from a peer that has already responded, even if a later request times out", () => {
     const node = repairing()
     node.page(leaving(1))
     node.wait(1000)
@@ -180,7 +183,7 @@ describe("the pages of a pull", () => {
     assert.notProperty(node.request, "up_to")
   })
 
-  it("a node that catches up does not let equal digests of the past end a pull", () => {
+  it("a node that is catching up ignores an offer's timestamp, so that equal old digests cannot end its pull", () => {
     const node = joining()
     offer(node, "n3", { up_to: node.wallMs })
     node.page({ current: false })
@@ -192,7 +195,7 @@ describe("the pages of a pull", () => {
     assert.deepStrictEqual(limits, [5000, undefined])
   })
 
-  it("buckets that a page does not cover are asked for again, but every page counts for one", () => {
+  it("buckets that a pull response does not cover are requested again, but each response settles at least one", () => {
     const node = repairing()
     node.page(leaving(4))
     node.page({ covered: 2 })
@@ -200,7 +203,7 @@ describe("the pages of a pull", () => {
     assert.deepStrictEqual(node.request["buckets"], [[19, 0, 0]])
   })
 
-  it("a node is not ready for as long as a transfer brings news after its lease has run out", () => {
+  it("a node stops being ready if a pull keeps bringing new values after its lease has expired", () => {
     const node = caughtUp({}, peers({ n2: true }), ["n1", "n2"])
     offer(node, "n2")
     const states = Arr.makeBy(100, (index) => {
@@ -216,14 +219,17 @@ describe("the pages of a pull", () => {
     { cause: "a digest", digest: setOf([]).digest, sent: [] },
     { cause: "an offer with a time", digest: other, sent: ["gossip_offer n2"] },
     { cause: "an offer without a time", digest: other, sent: [] }
-  ])("a pull that $cause has caused and that ends at the digest $digest sends $sent", ({ cause, digest, sent }) => {
-    const node = caughtUp()
-    if (cause === "a digest") node.compare("n2", 1)
-    else offer(node, "n2", cause === "an offer with a time" ? { up_to: 0 } : {})
-    assert.deepStrictEqual(outline(node.page({ digest })), sent)
-  })
+  ])(
+    "if $cause started a pull, and the peer's final digest is $digest, the node sends $sent",
+    ({ cause, digest, sent }) => {
+      const node = caughtUp()
+      if (cause === "a digest") node.compare("n2", 1)
+      else offer(node, "n2", cause === "an offer with a time" ? { up_to: 0 } : {})
+      assert.deepStrictEqual(outline(node.page({ digest })), sent)
+    }
+  )
 
-  it("a joiner that has more than its peer offers it a pull", () => {
+  it("a joining node whose digest still differs after its pull asks the peer to pull from it", () => {
     assert.deepStrictEqual(outline(joining().page({ digest: other })), ["gossip_offer n2"])
   })
 
@@ -268,14 +274,14 @@ describe("catching up", () => {
     assert.deepStrictEqual([outline(node.page({ current: false })), node.readiness], [[], "current"])
   })
 
-  it("a catch-up leaves out a member that is silent, and does not wait for one that falls silent", () => {
+  it("a catch-up skips unresponsive members, and stops waiting for a peer that becomes unresponsive", () => {
     const node = joining({ store: setOf([1]) }, peers({ n2: "silent", n3: false, n4: false }), ["n1", "n2", "n3", "n4"])
     assert.deepStrictEqual([node.request.to, outline(node.page({ current: false }))], ["n3", ["gossip_pull n4"]])
     node.update(peers({ n2: "silent", n3: false, n4: "silent" }))
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("a joiner whose source falls silent does not settle for a part of the data", () => {
+  it("a joining node keeps waiting if the peer that it copies from becomes unresponsive midway", () => {
     const node = joining({}, peers({ n2: true, n3: false }))
     node.page({ messages: ["part"], ...leaving(1) })
     node.update(peers({ n2: "silent", n3: false }))
@@ -292,7 +298,7 @@ describe("catching up", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("after a long transfer, a joiner is ready once it has a fresh proof, or once its source has gone", () => {
+  it("after a long pull, a joining node is ready once its lease is renewed, or the copied peer has left", () => {
     const afterTransfer = () => {
       const node = joining({}, peers({ n2: true }), ["n1", "n2"])
       node.page({ messages: ["part"], ...leaving(1) })
@@ -310,17 +316,20 @@ describe("catching up", () => {
   it.each([
     { tookMs: 3000, readiness: "current" },
     { tookMs: 3001, readiness: "catching-up" }
-  ])("a joiner whose pull took $tookMs ms is $readiness, and current with the digest of any peer", (given) => {
-    const node = joining({}, peers({ n2: true, n3: true }))
-    node.page({ messages: ["first"], ...leaving(1) })
-    node.nowMs += given.tookMs
-    node.page({ messages: ["second"], ...leaving(1) })
-    node.page()
-    assert.strictEqual(node.readiness, given.readiness)
-    node.nowMs += 1000
-    node.compare("n3")
-    assert.strictEqual(node.readiness, "current")
-  })
+  ])(
+    "a joining node whose pull took $tookMs ms is $readiness, and any peer's equal digest makes it up to date",
+    (given) => {
+      const node = joining({}, peers({ n2: true, n3: true }))
+      node.page({ messages: ["first"], ...leaving(1) })
+      node.nowMs += given.tookMs
+      node.page({ messages: ["second"], ...leaving(1) })
+      node.page()
+      assert.strictEqual(node.readiness, given.readiness)
+      node.nowMs += 1000
+      node.compare("n3")
+      assert.strictEqual(node.readiness, "current")
+    }
+  )
 
   it("with repair switched off, a node pulls only for its initial sync", () => {
     const node = joining({ settings: { repair_interval_ms: 0 } })
@@ -334,7 +343,7 @@ describe("catching up", () => {
     { values: [], current: false, readiness: "catching-up" },
     { values: ["own"], current: true, readiness: "current" }
   ])(
-    "a node that began with $values and loses its source (current: $current) after a page is $readiness",
+    "a node that started with the values $values is $readiness if its peer (current: $current) goes in mid-pull",
     ({ current, readiness, values }) => {
       const node = joining({ store: setOf(values) }, peers({ n2: true }), ["n1", "n2"])
       node.page({ current, messages: ["part"], ...leaving(1) })
@@ -345,7 +354,7 @@ describe("catching up", () => {
     }
   )
 
-  it("a joiner that has all that its source had does not wait for it, though that has ceased to be current", () => {
+  it("a joining node does not wait for a departed peer that it copied fully, even if that peer was stale", () => {
     const node = joining({}, peers({ n2: true, n3: false }))
     node.page(leaving(1))
     node.page({ current: false })
@@ -365,7 +374,7 @@ describe("catching up", () => {
     assertMentions(node.health.notCurrent ?? "", "catching up", "n3")
   })
 
-  it("a set without room ends its pull at once, and pulls again only when it is asked to", () => {
+  it("a set that runs out of memory ends its pull at once, and pulls again only after a peer's offer", () => {
     const node = repairing({ options: { maxHeapBytes: 1000 } })
     assert.isEmpty(node.page({ messages: ["x".repeat(2000)], ...leaving(1) }))
     assert.deepStrictEqual([pulls(node, 10_000), node.readiness], [[], "out-of-memory"])
@@ -393,13 +402,13 @@ describe("a pull of a replica with removals", () => {
     assert.deepStrictEqual(keysAt(node), ["b", "c"])
   })
 
-  it("a set asks for no snapshot", () => {
+  it("a pull of the set does not ask the peer for a snapshot", () => {
     const node = repairing()
     node.page(leaving(1))
     assert.notProperty(node.request, "snapshot")
   })
 
-  it.each([0, 1, 2])("a pull whose page %i of three is torn removes nothing, and begins again", (tornPage) => {
+  it.each([0, 1, 2])("a pull whose snapshot is gone at response %i applies no removal, and starts over", (tornPage) => {
     const node = repairing({ store })
     const pages = [{ messages: [removal(0)], ...leaving(2) }, { covered: 1 }, {}]
     for (const [index, page] of pages.entries()) node.page({ ...page, torn: index === tornPage })
@@ -409,7 +418,7 @@ describe("a pull of a replica with removals", () => {
     assert.deepStrictEqual(keysAt(node), ["a"])
   })
 
-  it("removals are merged a thousand a step, also after the peer has left, and a repeated page does not disturb that", () => {
+  it("pulled removals are merged 1,000 per step, even if the peer leaves or a response is duplicated", () => {
     const node = repairing({ store: emptyTable })
     const messages = Arr.makeBy(2500, (index) => removal(2 * index))
     node.page({ messages })
@@ -422,14 +431,17 @@ describe("a pull of a replica with removals", () => {
   it.each([
     { why: "has no room for", page: { messages: [large] } },
     { why: "cannot be sent", page: { omitted: 1, omitted_labels: ["a"] } }
-  ])("a node keeps the old value of a key whose new one it $why, and applies the other removals", ({ page }) => {
-    const node = repairing(small)
-    node.page({ ...page, ...leaving(1) })
-    node.page({ messages: [removal(0, 2)] })
-    assert.deepStrictEqual(keysAt(node), ["a"])
-  })
+  ])(
+    "a pulling node keeps the old value of a key whose new value it $why, and applies the other removals",
+    ({ page }) => {
+      const node = repairing(small)
+      node.page({ ...page, ...leaving(1) })
+      node.page({ messages: [removal(0, 2)] })
+      assert.deepStrictEqual(keysAt(node), ["a"])
+    }
+  )
 
-  it("a node also keeps an old value that comes during the pull, after it has dropped the new one", () => {
+  it("a node without memory for a key's new value keeps an old value that arrives later in the pull", () => {
     const node = repairing(small)
     node.page({ messages: [put(5, "c", "x".repeat(20_000))], ...leaving(1) })
     node.receive("n3", { type: "gossip", kind: "forward", values: [put(2, "c")] })
@@ -440,25 +452,28 @@ describe("a pull of a replica with removals", () => {
   it.each([
     { pages: 1, restMs: 2000 },
     { pages: 30, restMs: 3000 }
-  ])("a node without room after $pages pages ignores offers, and looks again in $restMs ms", ({ pages, restMs }) => {
-    const node = repairing(small)
-    offer(node, "n3")
-    for (let page = 1; page < pages; page++) node.page(leaving(1))
-    assert.isEmpty([...node.page({ messages: [large] }), ...offer(node, "n3"), ...node.update()])
-    assert.deepStrictEqual([pulls(node, restMs), node.readiness], [[`${restMs} n2`], "out-of-memory"])
-    assert.deepStrictEqual(
-      [outline(node.page({ current: false })), node.readiness],
-      [["gossip_pull n3"], "catching-up"]
-    )
-  })
+  ])(
+    "a node that runs out of memory after $pages pull responses ignores offers, and retries in $restMs ms",
+    ({ pages, restMs }) => {
+      const node = repairing(small)
+      offer(node, "n3")
+      for (let page = 1; page < pages; page++) node.page(leaving(1))
+      assert.isEmpty([...node.page({ messages: [large] }), ...offer(node, "n3"), ...node.update()])
+      assert.deepStrictEqual([pulls(node, restMs), node.readiness], [[`${restMs} n2`], "out-of-memory"])
+      assert.deepStrictEqual(
+        [outline(node.page({ current: false })), node.readiness],
+        [["gossip_pull n3"], "catching-up"]
+      )
+    }
+  )
 
-  it("a node without room whose peer does not answer rests before it asks another", () => {
+  it("a node that is out of memory, and whose pull times out, backs off before it asks another peer", () => {
     const node = repairing(small)
     node.page({ messages: [large] })
     assert.deepStrictEqual(pulls(node, 5000), ["2000 n2", "5000 n3"])
   })
 
-  it("a reconnect does not prolong the rest of a node without room", () => {
+  it("a reconnect does not prolong the pull backoff of a node that is out of memory", () => {
     const node = repairing(small)
     node.page({ messages: [large] })
     node.wait(1500)
@@ -466,7 +481,7 @@ describe("a pull of a replica with removals", () => {
     assert.deepStrictEqual(pulls(node, 1000), ["500 n2"])
   })
 
-  it("a removal for which there is no room leaves the node out of memory", () => {
+  it("a node reports out-of-memory if the removals that it pulls exceed its memory limit", () => {
     const node = repairing(small)
     node.page({ messages: Arr.makeBy(100, (index) => removal(10 + 2 * index)) })
     assert.strictEqual(node.readiness, "out-of-memory")

@@ -30,7 +30,7 @@ describe("the node that is pulled from", () => {
     assert.deepStrictEqual(pull(node, { up_to: node.wallMs })["confirmed"], node.digest())
   })
 
-  it("a node that catches up, or has removals to apply, does not call its pages current", () => {
+  it("a node that is catching up, or has pending removals, answers pulls with current: false", () => {
     const store = emptyTable.merge([put(0), { range: ["w", 0, 1] }], Infinity).replica
     assert.deepStrictEqual([pull(joining())["current"], pull(caughtUp({ store }))["current"]], [false, false])
   })
@@ -38,10 +38,13 @@ describe("the node that is pulled from", () => {
   it.each([
     { own: 5000, theirs: 50_000 },
     { own: 50_000, theirs: 5000 }
-  ])("a value is left out if the smaller of the limits $own and $theirs cannot carry it", ({ own, theirs }) => {
-    const node = caughtUp({ store: setOf(["x".repeat(10_000)]) }, { maxBytes: own })
-    assert.deepInclude(pull(node, { max_bytes: theirs }), { messages: [], omitted: 1 })
-  })
+  ])(
+    "a pull response omits a value that exceeds the message limit of the sender ($own) or the puller ($theirs)",
+    ({ own, theirs }) => {
+      const node = caughtUp({ store: setOf(["x".repeat(10_000)]) }, { maxBytes: own })
+      assert.deepInclude(pull(node, { max_bytes: theirs }), { messages: [], omitted: 1 })
+    }
+  )
 
   it("values that fit the puller's limit only one by one come in several pages", () => {
     const node = caughtUp({ store: setOf(["x", "y"].map((letter) => letter.repeat(3000))) })
@@ -54,7 +57,7 @@ describe("the snapshots of a replica with removals", () => {
   const setup = { store, settings: { message_values: 4 } }
   const isTorn = (node: ScriptedNode, snapshot = store.digest) => pull(node, { snapshot })["torn"] === true
 
-  it("further pages come from the state of the first, for 20 seconds after each request", () => {
+  it("all responses of a pull come from one snapshot, which is kept for 20 s after each request", () => {
     const node = caughtUp(setup)
     pull(node)
     node.write(put(20))

@@ -76,7 +76,7 @@ describe("a comparison without a link", () => {
     assert.lengthOf(only("gossip_sketch", node.compare("n4", 1, 200)), 1)
   })
 
-  it("an answer is expected sooner where hosts wait for a shorter time", () => {
+  it("a node retries a reconciliation sooner if its meetings have measured a low latency", () => {
     const node = withoutLink([1])
     node.receive("n2", { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, needed: 38 })
     node.compare("n2", 1)
@@ -113,7 +113,7 @@ describe("a comparison without a link", () => {
     )
   })
 
-  it("a digest is as of the time whose lists have arrived, which is longer ago if hosts do not wait for all", () => {
+  it("a digest is dated back far enough for all lists to have arrived, and further with attendance below 1", () => {
     const [node, hasty] = [withoutLink([]), withoutLink([], { attendance: 0.5 })]
     node.receive("n2", { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, needed: 48 })
     assert.deepStrictEqual(
@@ -141,7 +141,7 @@ describe("a comparison without a link", () => {
     ])
   })
 
-  it("what the host with a different digest repairs was listed to all, so it goes to no meeting", () => {
+  it("values from a repair with a meeting's host are not sent to another meeting, since all nodes got its list", () => {
     const node = withoutLink([1])
     assert.deepInclude(hostList(node, "n2", 1)[0], {
       is: "gossip_sketch",
@@ -154,7 +154,7 @@ describe("a comparison without a link", () => {
     assert.deepStrictEqual([isBroughtToMeeting(node), times("compare", node.wait(999))], [false, []])
   })
 
-  it("what any other peer repairs goes to a meeting, and the next comparison comes early", () => {
+  it("values from a repair with a peer that is not the host go to a meeting, and hasten the next comparison", () => {
     const node = withoutLink([1])
     node.compare("n2", 1)
     repair(node, "n2", [1, 2])
@@ -165,7 +165,7 @@ describe("a comparison without a link", () => {
     )
   })
 
-  it("without meetings, what a peer repairs is forwarded", () => {
+  it("without meetings, a node forwards the values that it receives in a repair", () => {
     const kinds = repair(withoutLink([1], { meeting_ms: 0 }), "n2", [2], [1]).map(({ is }) => is)
     assert.deepStrictEqual(kinds, ["forward", "gossip_repair"])
   })
@@ -184,7 +184,7 @@ describe("the answer to a summary", () => {
     assert.deepStrictEqual([sent.map(({ want }) => want), node.state.statistics.gossipSent], [[[], [wanted]], 2])
   })
 
-  it("a request that does not fit beside the values has a message of its own", () => {
+  it("a repair asks for missing values in a separate message if its own values fill the first message", () => {
     const large = "x".repeat(3590)
     assert.deepStrictEqual(repairsOf(listHashes(withoutLink([large], { message_bytes: 4000 }), "n2", ["theirs"])), [
       ["n2", [large], []],
@@ -200,7 +200,7 @@ describe("the answer to a summary", () => {
     assert.isEmpty(listHashes(node, "n2", []))
   })
 
-  it("a host reconciles with the first of the peers that have one digest, and serves the others with the result", () => {
+  it("if several peers have the same digest, a host reconciles with the first, and reuses the result", () => {
     const node = withoutLink(["ours"])
     const confirmed = { up_to: node.wallMs - 500, count: 1, sum: wanted }
     assert.deepStrictEqual(repairsOf(listHashes(node, "n2", ["theirs"], { confirmed })), [["n2", ["ours"], [wanted]]])
@@ -216,15 +216,18 @@ describe("the answer to a summary", () => {
     { peer: "n3", afterMs: 625, count: 1, isAsked: true },
     { peer: "n3", afterMs: 0, count: 2, isAsked: true },
     { peer: "n2", afterMs: 0, count: 1, isAsked: true }
-  ])("$peer with a count of $count, $afterMs ms after n2 with 1, is asked for its values: $isAsked", (given) => {
-    const node = withoutLink([])
-    const confirmed = { up_to: node.wallMs, count: 1, sum: wanted }
-    listHashes(node, "n2", ["theirs"], { confirmed })
-    listHashes(node, "n4", ["theirs"], { confirmed: { ...confirmed, count: 9 } })
-    node.wait(given.afterMs)
-    const sent = listHashes(node, given.peer, ["theirs"], { confirmed: { ...confirmed, count: given.count } })
-    assert.lengthOf(sent, Number(given.isAsked))
-  })
+  ])(
+    "a host does not fetch n2's difference twice at once ($peer, count $count, after $afterMs ms, asked: $isAsked)",
+    (given) => {
+      const node = withoutLink([])
+      const confirmed = { up_to: node.wallMs, count: 1, sum: wanted }
+      listHashes(node, "n2", ["theirs"], { confirmed })
+      listHashes(node, "n4", ["theirs"], { confirmed: { ...confirmed, count: 9 } })
+      node.wait(given.afterMs)
+      const sent = listHashes(node, given.peer, ["theirs"], { confirmed: { ...confirmed, count: given.count } })
+      assert.lengthOf(sent, Number(given.isAsked))
+    }
+  )
 
   /** An IBLT of so many hashes that never decodes. */
   const undecodable = (count: number, cellCount: number) => Iblt.make(Arr.range(-count, -1).map(Digest.hash), cellCount)
@@ -237,7 +240,7 @@ describe("the answer to a summary", () => {
     { count: 10_000, cellCount: Iblt.largeCellCount, pulls: true, sent: "gossip_offer" },
     { count: 10_001, cellCount: Iblt.largeCellCount, pulls: true, sent: "gossip_pull" }
   ])(
-    "a node with 10,001 values answers $cellCount cells of $count others (pulls: $pulls) with a $sent",
+    "a node with 10,001 values answers an undecodable IBLT ($cellCount cells, $count values, pulls: $pulls) with $sent",
     ({ cellCount, count, pulls, sent }) => {
       const summary = {
         type: "gossip_sketch",
@@ -256,7 +259,7 @@ describe("the answer to a summary", () => {
     assert.deepStrictEqual(outline(sent), ["gossip_repair n2"])
   })
 
-  it("during a transfer a node answers only the summaries of parts", () => {
+  it("during a pull, a node answers a peer's hashes of a part of the set, but not of the whole set", () => {
     const node = caughtUp({ store: setOf(Arr.range(1, 20)) })
     node.receive("n2", { type: "gossip_offer" })
     node.page(leaving(1))
@@ -271,7 +274,7 @@ describe("a peer before 0.3.0", () => {
   const legacy = { legacyPeers: new Set(["n2"]) }
   const pair = ["n1", "n2"]
 
-  it("a joiner prefers a newer peer to one before 0.3.0, and tells no digest until it has caught up", () => {
+  it("a joining node prefers to pull from a peer of 0.3.0 or later, and sends no digest until it has caught up", () => {
     const node = joining({}, legacy)
     assert.deepStrictEqual([node.request.to, only("compare", node.wait(500))], ["n3", []])
     assert.isEmpty(node.compare("n2", 1))
@@ -283,7 +286,7 @@ describe("a peer before 0.3.0", () => {
     assert.isNotEmpty(only("compare", node.wait(2000)))
   })
 
-  it("a joiner draws an IBLT from a peer before 0.3.0, and has caught up when a whole one shows nothing new", () => {
+  it("a node has caught up with a peer older than 0.3.0 when that peer's full summary has nothing new", () => {
     const node = joining({}, legacy, pair)
     assert.deepInclude(node.sent[0], { to: "n2", confirmed: { up_to: node.wallMs, count: 0, sum: -1 } })
     listHashes(node, "n2", [], { parts: 2 })
@@ -295,13 +298,13 @@ describe("a peer before 0.3.0", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("an IBLT of a newer peer does not end a pull from one before 0.3.0", () => {
+  it("a summary from a peer of 0.3.0 or later does not end a joining node's catch-up", () => {
     const node = joining()
     listHashes(node, "n2", [])
     assert.strictEqual(node.readiness, "catching-up")
   })
 
-  it("a whole IBLT that lacks nothing acknowledges what the node has replayed", () => {
+  it("replayed data counts as delivered once a legacy peer's summary of its whole set includes it", () => {
     const node = joining({ store: setOf([1]) }, legacy, pair)
     const after = (values: ReadonlyArray<Value>, parts: number) => (
       listHashes(node, "n2", values, { parts }),
@@ -314,7 +317,7 @@ describe("a peer before 0.3.0", () => {
     { host: "n2", undelivered: 0 },
     { host: "n3", undelivered: 1 }
   ])(
-    "a peer before 0.3.0 is asked for no acknowledgement, and a list of $host leaves $undelivered undelivered",
+    "the legacy peer n2 is not asked to acknowledge a write; a list from $host leaves $undelivered undelivered",
     ({ host, undelivered }) => {
       const node = joining({}, legacy, pair)
       assert.notProperty(node.write("a")[0], "ack")
@@ -326,7 +329,7 @@ describe("a peer before 0.3.0", () => {
   )
 
   it.each([true, false])(
-    "a node hands its data to a peer before 0.3.0 only if that has not caught up: caught up %s",
+    "at shutdown, a node hands its data to a peer older than 0.3.0 only if that peer lacks it (caught up: %s)",
     (isEqual) => {
       const node = joining({ store: setOf([1]) }, {}, ["n1"])
       node.update({ ...legacy, ...peers({ n2: false }) }, pair)
@@ -342,7 +345,7 @@ describe("a peer before 0.3.0", () => {
     { isEqual: true, undelivered: 0 },
     { isEqual: false, undelivered: 1 }
   ])(
-    "if a new peer before 0.3.0 has shown an equal digest ($isEqual), a drain has $undelivered undelivered",
+    "a node that stops beside a new legacy peer (equal digest: $isEqual) has $undelivered undelivered writes",
     (given) => {
       const node = caughtUp()
       node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs, wait: 0 })

@@ -34,14 +34,16 @@ describe("a node that has learned 300,000 values since its last repair", () => {
       message: { type: "gossip", kind: "compare", confirmed: { up_to: 0, count: values.length - 1, sum: 1 } },
       answer: { type: "gossip_sketch", kind: "sketch" }
     }
-  ])("skips one $message.type and answers the next, also when the steps are repeated", ({ answer, message }) =>
-    Effect.gen(function* () {
-      const state = update(yield* initialState(), { store })
-      for (let round = 0; round < 2; round++) {
-        const first = receive(state, message)
-        assert.deepStrictEqual(sentBy(first), [])
-        assert.deepInclude(sentBy(receive(first.after, message))[0], answer)
-      }
-    })
+  ])(
+    "after learning 300,000 values, a node skips one $message.type and answers the next, repeatably",
+    ({ answer, message }) =>
+      Effect.gen(function* () {
+        const state = update(yield* initialState(), { store })
+        for (let round = 0; round < 2; round++) {
+          const first = receive(state, message)
+          assert.deepStrictEqual(sentBy(first), [])
+          assert.deepInclude(sentBy(receive(first.after, message))[0], answer)
+        }
+      })
   )
 })

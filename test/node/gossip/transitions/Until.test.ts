@@ -36,7 +36,7 @@ it.effect.each([
   { node: "may come too late to hosts", settings: { attendance: 0.5 }, hasMet: true, until: undefined },
   { node: "does not repair", settings: { repair_interval_ms: 0 }, hasMet: true, until: undefined },
   { node: "does not meet", settings: { meeting_ms: 0 }, hasMet: true, until: undefined }
-])("a node that $node forwards a broadcast to two peers, with until $until", ({ hasMet, settings, until }) =>
+])("a node that $node forwards a broadcast to two peers, with the deadline $until", ({ hasMet, settings, until }) =>
   Effect.gen(function* () {
     const fresh = yield* initialState({ meeting_ms: 150, ...settings })
     const state = hasMet ? receive(fresh, 20, "n2", list).after : fresh
@@ -44,7 +44,7 @@ it.effect.each([
   })
 )
 
-it.effect("a peer's value is forwarded with its until before its meeting begins", () =>
+it.effect("a peer's value that arrives before its `until` deadline is forwarded with the same deadline", () =>
   Effect.gen(function* () {
     assert.deepStrictEqual(ends(receive(yield* initialState(), 299, "n2", forward(1, 300))), [300, 300])
   })
@@ -66,7 +66,7 @@ it.effect("a node that does not meet forwards a peer's value however late it is"
   })
 )
 
-it.effect("values that share a message are forwarded for as long as any of them", () =>
+it.effect("a message that forwards several values carries the latest of their deadlines", () =>
   Effect.gen(function* () {
     const { after } = receive(yield* initialState(), 200, "n2", forward(1, 450), true)
     assert.deepStrictEqual(ends(receive(after, 200, "n2", forward(2, 300))), [450, 450])
