@@ -7,7 +7,7 @@ import { live } from "../process/Executable.ts"
 import { serve } from "../service/http/Sidecar.ts"
 
 describe("settings as people have them", () => {
-  it.live("a number, a choice, a switch and an address do what was meant, and a name is kept with a warning", () =>
+  it.live("quotes and line ends are stripped from variables, but a node name keeps its quotes and gets a warning", () =>
     live(
       Effect.gen(function* () {
         const metricsPort = yield* freePort

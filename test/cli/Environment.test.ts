@@ -32,26 +32,28 @@ describe("settings as people have them", () => {
     ["sh\u200Bop", "invisible"],
     ["shop # live", "comment"],
     ["$(CLUSTER)", "not expanded"]
-  ] as const)("the cluster %j is warned of, in a variable and in a flag", ([name, cause]) =>
-    live(
-      Effect.gen(function* () {
-        assertMentions(
-          (yield* run(["status"], { MAELSTROM_GOSSIP_CLUSTER: name })).stderr,
-          "WARN",
-          "MAELSTROM_GOSSIP_CLUSTER",
-          cause
-        )
-        assertMentions((yield* run(["status", `--cluster=${name}`])).stderr, "WARN", "--cluster", cause)
-        assertRefused(yield* run(["status", "--cluster", "shop"], { MAELSTROM_GOSSIP_CLUSTER: name }), "--nats")
-      })
-    )
+  ] as const)(
+    "the suspicious cluster name %j gets a warning, whether it comes from a variable or a flag",
+    ([name, cause]) =>
+      live(
+        Effect.gen(function* () {
+          assertMentions(
+            (yield* run(["status"], { MAELSTROM_GOSSIP_CLUSTER: name })).stderr,
+            "WARN",
+            "MAELSTROM_GOSSIP_CLUSTER",
+            cause
+          )
+          assertMentions((yield* run(["status", `--cluster=${name}`])).stderr, "WARN", "--cluster", cause)
+          assertRefused(yield* run(["status", "--cluster", "shop"], { MAELSTROM_GOSSIP_CLUSTER: name }), "--nats")
+        })
+      )
   )
 
   it.live.each([
     [["serve", "--standalone\r"], "--standalone has a line end"],
     [["serve", "--standalone", "--http-port", '"80"'], "--http-port has quotes"],
     [["status", "--cluster", "a", "--nats", '"nats://ann:secret@127.0.0.1"'], "--nats has quotes"]
-  ] as const)("the error about %j names the cause", ([args, cause]) =>
+  ] as const)("the usage error for %j points out the stray quotes or line end", ([args, cause]) =>
     live(
       Effect.map(run(args), (result) => {
         assertRefused(result, cause)
@@ -60,7 +62,7 @@ describe("settings as people have them", () => {
     )
   )
 
-  it.effect("the variables of NATS lose their quotes and line ends, except for a login", () =>
+  it.effect("quotes and line ends are stripped from the NATS variables, but not from the password", () =>
     Effect.gen(function* () {
       const env = { NATS_URL: '"tls://m1"\r', NATS_CA: "'/ca.pem'\n", NATS_TLSFIRST: "true\n", NATS_PASSWORD: '"x"' }
       const options = yield* Effect.provide(withEnvironment({}), ConfigProvider.layer(ConfigProvider.fromEnv({ env })))
@@ -68,7 +70,7 @@ describe("settings as people have them", () => {
     })
   )
 
-  it.live("an unknown variable is warned of with those like it, and one that Kubernetes has set is not", () =>
+  it.live("an unknown variable gets a warning that suggests a similar name, unless Kubernetes has set it", () =>
     live(
       Effect.gen(function* () {
         const env = {

@@ -70,7 +70,7 @@ describe("a wrong flag", () => {
 })
 
 it.live.each(["serve", "serve --cluster shop"])(
-  "%s is refused for lack of --nats, and does not point to the results of a test",
+  "%s is refused for lack of --nats, and the error does not mention --out",
   (line) =>
     live(
       Effect.gen(function* () {

@@ -43,7 +43,7 @@ const cellsOf = ({
   String(Readiness.isCurrent(readiness))
 ]
 
-it("the manual's table of states says what a node decides", () => {
+it("the table of node states in MAP.md matches Availability.decide", () => {
   const section = Fs.readFileSync("docs/MAP.md", "utf8").split("## States of a node")[1]?.split("\n#")[0] ?? ""
   const rows = (section.match(/^\|.*/gm) ?? []).slice(2).map((row) => row.split(/ *\| */).slice(1, -1))
   assert.deepStrictEqual(

@@ -56,7 +56,9 @@ it("the blocklist refuses an address until it is unblocked, or its time is over"
   assert.strictEqual(await status(), 200)
 })
 
-it("the blocklist keeps a block that expires until its node is current again", async ({ onTestFinished }) => {
+it("a block that expires while the node is not up to date stays in force until the node has caught up", async ({
+  onTestFinished
+}) => {
   const { close, map } = await join({ standalone: true })
   onTestFinished(close)
   const key = "block/127.0.0.1"
@@ -102,7 +104,7 @@ it("the request of a blocked client that hangs up at once does not reach the han
   assert.deepStrictEqual([await statusOf({ host, port }), handled], [403, 0])
 })
 
-it("the guard serves a Unix socket, takes a proxy's word, and lets exempt networks pass", async ({
+it("the blocklist guard works on a Unix socket, reads a proxy's address header, and obeys neverBlocked", async ({
   onTestFinished
 }) => {
   const { close, map } = await join({ standalone: true })
@@ -127,22 +129,25 @@ it.for([
   [403, ["192.0.2.7:50123", "[::ffff:192.0.2.7]:1", "[2001:db8::7]:443", "[2001:db8::7]", "2001:db8::7"]],
   [200, ["198.51.100.1:50123", "192.0.2.1:80", "[2001:db8::8]:7", "2001:db8::7:443"]],
   [400, ["", ":80", "192.0.2.7:", "192.0.2.7:http", "192.0.2:80", "example.com:80", "[2001:db8::7", "[]:80"]]
-] as const)("the guard answers %d if a gateway forwards one of %j", async ([status, clients], { onTestFinished }) => {
-  const { close, map } = await join({ standalone: true })
-  await Promise.all(["192.0.2.0/24", "2001:db8::7"].map((address) => block(map, address, "abuse", "1 hour")))
-  const listener = guard(map, (_, response) => response.end(), {
-    neverBlocked: ["192.0.2.1"],
-    addressOf: ({ headers }) => headers.from
-  })
-  const socketPath = `${tmpdir()}/${randomUUID()}`
-  const server = createServer(listener).listen(socketPath)
-  onTestFinished(() => void server.close())
-  onTestFinished(close)
-  for await (const from of clients) {
-    assert.strictEqual(await statusOf({ headers: { from }, socketPath }), status, from)
-    if (status === 403) assert.isTrue(await follow(map)(from), from)
+] as const)(
+  "the blocklist guard answers %d if a proxy reports any of the client addresses %j",
+  async ([status, clients], { onTestFinished }) => {
+    const { close, map } = await join({ standalone: true })
+    await Promise.all(["192.0.2.0/24", "2001:db8::7"].map((address) => block(map, address, "abuse", "1 hour")))
+    const listener = guard(map, (_, response) => response.end(), {
+      neverBlocked: ["192.0.2.1"],
+      addressOf: ({ headers }) => headers.from
+    })
+    const socketPath = `${tmpdir()}/${randomUUID()}`
+    const server = createServer(listener).listen(socketPath)
+    onTestFinished(() => void server.close())
+    onTestFinished(close)
+    for await (const from of clients) {
+      assert.strictEqual(await statusOf({ headers: { from }, socketPath }), status, from)
+      if (status === 403) assert.isTrue(await follow(map)(from), from)
+    }
   }
-})
+)
 
 it("the recipe's lines for WebSockets accept only a client that is known not to be blocked", async ({
   onTestFinished
@@ -204,7 +209,7 @@ it.for([
   }
 )
 
-it("a list that the recipe's command imports does not shorten a block by hand", async ({ onTestFinished }) => {
+it("a manual block stays when an imported entry for the same address is removed", async ({ onTestFinished }) => {
   const { close, map } = await join({ standalone: true })
   onTestFinished(close)
   const key = `${/--prefix (\S+)/.exec(recipe)?.[1]}192.0.2.7`
@@ -215,7 +220,7 @@ it("a list that the recipe's command imports does not shorten a block by hand", 
   assert.isTrue(await follow(map)("192.0.2.7"))
 })
 
-it.live("a node that is not current answers with the feature flags that it has, and calls no other one off", () =>
+it.live("a node that is not up to date evaluates the feature flags that it has, and answers error 11 for others", () =>
   Effect.gen(function* () {
     const [incoming, sent] = [yield* Queue.unbounded<string>(), yield* Queue.unbounded<object>()]
     const { members = Stream.empty } = yield* Effect.provide(Transport, StandaloneTransport.layer("n0"))
@@ -245,7 +250,7 @@ it.live("a node that is not current answers with the feature flags that it has, 
   })
 )
 
-it.effect("a malformed feature flag affects no flag whose name it begins with", () =>
+it.effect("a malformed feature flag checkout-v2 does not affect the flag checkout", () =>
   Effect.gen(function* () {
     const { ask } = yield* TestCluster
     yield* ask("n0", { type: "map_put", key: "flag/checkout-v2", value: "oops" })

@@ -33,7 +33,7 @@ describe("the commands on the map", () => {
   )
 
   it.live.each(["nats://127.0.0.1", "http://ann:secret@127.0.0.1", "http://127.0.0.1:1/secret@127.0.0.1", "http://"])(
-    "--url %s is refused, and not quoted",
+    "--url %s is refused, and the error shows no password",
     (url) =>
       live(
         Effect.map(run(["status", "--url", url]), (result) => {
@@ -63,7 +63,7 @@ describe("the commands on the map", () => {
     )
   )
 
-  it("a key is printed as it is, unless a reader of lines could mistake it", () => {
+  it("a key is printed as a JSON string only if it has control characters or looks quoted", () => {
     assert.deepStrictEqual(["a/é b", "a\nb", '"a"', "\u009B"].map(Output.key), [
       "a/é b",
       '"a\\nb"',

@@ -64,7 +64,7 @@ it.live("import takes a pipe of more than 256 MiB, and leaves no file behind eve
   )
 )
 
-it.live("without a temporary folder, import keeps a pipe in memory, and refuses one without an end", () =>
+it.live("without a temporary folder, import buffers a pipe in memory, and refuses more than 256 MiB", () =>
   live(
     Effect.gen(function* () {
       const [folder, { url }] = [`${yield* emptyFolder}/missing`, yield* standalone()]
@@ -77,7 +77,7 @@ it.live("without a temporary folder, import keeps a pipe in memory, and refuses 
   )
 )
 
-it.live("--skip-invalid imports the good lines and reports every other, unless the input is no list", () =>
+it.live("--skip-invalid imports the valid lines and reports the invalid ones, but refuses HTML or prose", () =>
   live(
     Effect.gen(function* () {
       const { url } = yield* standalone()
@@ -104,7 +104,7 @@ it.live("--skip-invalid imports the good lines and reports every other, unless t
   )
 )
 
-it.live("a list without entries gets a warning, and fails the command of the recipe", () =>
+it.live("importing an empty list warns, and fails with the flags of the blocklist recipe", () =>
   live(
     Effect.gen(function* () {
       const [fs, { url }] = [yield* FileSystem.FileSystem, yield* standalone()]
@@ -191,7 +191,7 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
   ]
 ]
 
-it.live("the refusal of another format names it, and a command whose output is imported", () =>
+it.live("import refuses an unsupported format by name, and prints a working command that converts it", () =>
   live(
     Effect.gen(function* () {
       const [fs, cwd, { url }] = [yield* FileSystem.FileSystem, yield* emptyFolder, yield* standalone()]
@@ -217,7 +217,7 @@ it.live("the refusal of another format names it, and a command whose output is i
 )
 
 describe("a list of addresses", () => {
-  it.effect("a column of remarks never adds a key in silence, and never removes one", () =>
+  it.effect("adding a comment column to a line removes none of its keys, and adds no key without a warning", () =>
     Effect.gen(function* () {
       const entries = [
         ...addresses,

@@ -56,7 +56,7 @@ describe("a list of addresses", () => {
     ['{"cidr":"192.0.2.0/24","sbl', "cidr"],
     ["\u001b[2J\u009b", "\\u001b", "\\u009b"],
     ['{"key":"a","value":1}', "key"]
-  ] as const)("the line %j is refused by its number", ([line, ...mentions]) =>
+  ] as const)("import refuses the line %j, and reports its line number", ([line, ...mentions]) =>
     Effect.map(read(`# list\r\n192.0.2.1\r\n${line}\r\n0.0.0.0 a.example`, template), (found) =>
       assertMentions(found[1], "Invalid", "line 3", ...mentions)
     )
@@ -173,7 +173,7 @@ describe("a list of addresses", () => {
     ["127.0.0.1 laptop localhost\n0.0.0.0 a.example", "a.example", "laptop"],
     ["0.0.0.0 a.example printer", "a.example", "printer"],
     ["::1 localhost\n192.168.0.2 nas.example\n0.0.0.0 a.example", "a.example", "nas.example"]
-  ] as const)("of %j, %s is imported and %s is named in a warning", ([input, key, leftOut]) =>
+  ] as const)("from the input %j, import takes %s, and warns that it skipped %s", ([input, key, leftOut]) =>
     Effect.map(read(input, template), (found) => {
       const warning = found.find((one) => one.startsWith("Warning"))
       assertMentions(warning, "line", leftOut)
@@ -184,7 +184,7 @@ describe("a list of addresses", () => {
   it.effect.each([
     ["one line does not make a hosts file", "192.0.2.1 ssh scanner\n127.0.0.1 a.example", "192.0.2.1 a.example"],
     [
-      "nor does it cost a list its loopback address",
+      "one hosts line does not remove a list's loopback address",
       "127.0.0.1\n::2\n::3\n0.0.0.0 a.example",
       "127.0.0.1 ::2 ::3 a.example"
     ],
@@ -193,7 +193,11 @@ describe("a list of addresses", () => {
       `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}:: a.example\n:: b.example`,
       "a.example b.example"
     ],
-    ["it may then block just one name", `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}0.0.0.0 a.example`, "a.example"],
+    [
+      "a hosts file with many real hosts may block just one name",
+      `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}0.0.0.0 a.example`,
+      "a.example"
+    ],
     ["a CSV keeps loopback addresses that have a domain", "127.0.0.1,app.example\n::1,app.example", "127.0.0.1 ::1"],
     ["a hosts line denies", "0.0.0.0 a.example\nb.example allow\nc.example allow", "a.example"],
     ["a system's hosts file has no entries", `${hostsPreamble}\n10.0.0.1 nas`, ""],
@@ -202,7 +206,7 @@ describe("a list of addresses", () => {
       "{-block}\na.example\n{+block}\nb.example\n[whitelist]\nc.example",
       "b.example"
     ]
-  ] as const)("the whole list decides: %s", ([, input, expected]) =>
+  ] as const)("import detects the format from all lines of a list: %s", ([, input, expected]) =>
     Effect.map(read(input, template), (found) => assert.strictEqual(keysOf(found).join(" "), expected))
   )
 
@@ -256,15 +260,15 @@ describe("a list of addresses", () => {
     ["a source that ends most rows", "+,blacklist\n+,blacklist\n~,blacklist,allow"],
     ["an empty cell in a wider row", "+,block\n+,block\n~,,allow"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
-  ])("a table has its action in one column, despite %s", assertMarked)
+  ])("import finds the allow/deny column of a table, despite %s", assertMarked)
 
-  it.effect("a warning of an address in a remark does not hide that the line may be allowed", () =>
+  it.effect("a line with both a second address and the word allow gets a warning that mentions both", () =>
     Effect.map(read("192.0.2.1,DROP,,\n192.0.2.2,DROP,,\n192.0.2.3,DROP,allow,a.example", template), (found) =>
       assertMentions(found.at(-1) ?? "", "line 3", "allowed", "a.example")
     )
   )
 
-  it.effect("only a clear word that allows, outside the action column, gets a warning", () =>
+  it.effect("outside the allow/deny column, the word allow gets a warning, and the ambiguous word relay does not", () =>
     Effect.map(read("192.0.2.1,DROP,\n192.0.2.2,DROP,relay\n192.0.2.3,DROP,allow", template), (found) => {
       assert.deepStrictEqual(found.slice(0, -1), ["b/192.0.2.1", "b/192.0.2.2", "b/192.0.2.3"])
       assertMentions(found.at(-1) ?? "", "Warning", "line 3", "allowed")
@@ -300,7 +304,7 @@ describe("a list of addresses", () => {
     ["", "reverse.example", 21, 2, true],
     ["127.0.0.1 localhost", "scanner", 30, 1, true]
   ] as const)(
-    "after %j, an address with %j on %i lines beside %i blocks is an entry only if the blocks are strays",
+    "import tells a hosts file from an address list: first line %j, text %j after %i addresses, %i lines of 0.0.0.0",
     ([head, name, addressCount, blockCount, isEntry]) => {
       const input = `${head}\n${`192.0.2.1 ${name}\n`.repeat(addressCount)}${"0.0.0.0 a.example\n".repeat(blockCount)}`
       return Effect.map(read(input, template, []), (found) => {
@@ -324,14 +328,14 @@ describe("a list of addresses", () => {
     ["192.0.2.1 192.0.2.9 192.0.2.0/24", ["192.0.2.1", "192.0.2.9", "192.0.2.0/24"]],
     ["192.0.2.1,192.0.2.9,192.0.2.4-192.0.2.7", ["192.0.2.1", "192.0.2.9", "192.0.2.4/30"]],
     ["The a.example Inc:192.0.2.4-192.0.2.7", ["192.0.2.4/30"]]
-  ] as const)("the line %j does not get a list of addresses refused", ([line, keys]) =>
+  ] as const)("import accepts a list of addresses that contains the odd line %j", ([line, keys]) =>
     Effect.map(read(`::7\n::8\n${line}`, template, []), (found) => {
       assert.notInclude(found.join(), "Invalid")
       assert.deepStrictEqual(keysOf(found), ["::7", "::8", ...keys])
     })
   )
 
-  it.effect("no line of a page of HTML counts, not even one that is an address", () =>
+  it.effect("import refuses every line of an HTML page, even a line that is an address", () =>
     Effect.map(read("<!DOCTYPE html>\n<pre>\n192.0.2.1\n192.0.2.2\n", template), (found) => {
       assert.lengthOf(found, 4)
       for (const message of found) assertMentions(message, "Invalid", "HTML")
@@ -379,7 +383,7 @@ describe("a list of addresses", () => {
       }).pipe(Random.withSeed(1))
   )
 
-  it.effect("a first line is no header if nothing follows it, or if an address is in its second column", () =>
+  it.effect("import does not skip a first line as a header if it is the only line, or has an address in column 2", () =>
     Effect.gen(function* () {
       assertMentions((yield* read("Too Many Requests\n", template))[0], "line 1")
       assertMentions((yield* read("deny 192.0.2.1;\n192.0.2.2\n", template))[0], "line 1")

@@ -27,14 +27,14 @@ it.live("a dry run prints each key once, and the warnings and the format on stan
   })
 )
 
-it.live("a dry run of a listing leaves out what an import would", () =>
+it.live("a dry run on the output of list skips announced keys, as a real import does", () =>
   Effect.map(dryRun(jsonLines({ key: "a", value: 1 }, { key: "b", value: 1, node: "n" }), []), ({ stderr, stdout }) => {
     assert.strictEqual(stdout, "a\n")
     assertMentions(stderr, "JSON", "announced")
   })
 )
 
-it.live("what is probably not meant is imported, and summed up with a count and an example", () => {
+it.live("suspicious entries, such as private networks, are imported, and reported with a count and an example", () => {
   const local = ["10.0.0.0/8", "0.0.0.0/0", "::ffff:127.0.0.1", "fe80::1%eth0"]
   const all = [...local, "192.0.2.7/24", "A.example", "b.example.", "172.32.0.0/16", "2001:DB8::/32"]
   return Effect.map(dryRun(all.join("\n")), ({ exitCode, stderr, stdout }) => {
@@ -43,17 +43,19 @@ it.live("what is probably not meant is imported, and summed up with a count and 
   })
 })
 
-it.live("a list that only allows is imported with a warning", () =>
+it.live("a list that has only allow rules is imported with a warning", () =>
   Effect.map(dryRun("192.0.2.1 allow"), ({ stderr }) => assertMentions(stderr, "warning", "allows", "1 key"))
 )
 
-it.live("a small hosts file with more machines than blocks is imported without the machines", () =>
-  Effect.map(dryRun("192.0.2.1 git.example\n192.0.2.2 wiki.example\n0.0.0.0 a.example"), ({ exitCode, stdout }) =>
-    assert.deepStrictEqual([exitCode, stdout], [0, "B/a.example\n"])
-  )
+it.live(
+  "from a small hosts file, import takes the blocked names and skips the real hosts, even if those are more",
+  () =>
+    Effect.map(dryRun("192.0.2.1 git.example\n192.0.2.2 wiki.example\n0.0.0.0 a.example"), ({ exitCode, stdout }) =>
+      assert.deepStrictEqual([exitCode, stdout], [0, "B/a.example\n"])
+    )
 )
 
-it.live("a remark that may allow its address gets a warning, and removes no key", () =>
+it.live("a line whose comment might mean allow, such as OK, is imported with a warning", () =>
   Effect.map(dryRun("a.example,spam\nb.example,OK"), ({ stderr }) => assertMentions(stderr, "line 2", "2 keys"))
 )
 
@@ -76,7 +78,7 @@ it.live.each<readonly [string, Buffer | string]>([
   ["rules in UTF-16", Buffer.from("\uFEFF||a.example^\n", "utf16le")],
   ["allowed networks in JSON", '{"deny":["192.0.2.0/24"],"allow":["192.0.2.0/28"]}'],
   ["addresses and their networks in JSON", '[{"ip":"192.0.2.1","route":"192.0.2.0/24"}]']
-])("a file with %s is refused without a command, since none is right for all of it", ([, input]) =>
+])("import refuses a file with %s, and suggests no command to convert it", ([, input]) =>
   Effect.map(dryRun(input), ({ exitCode, stderr, stdout }) => {
     assert.deepStrictEqual([exitCode, stdout], [2, ""])
     assert.notInclude(stderr, "FILE")

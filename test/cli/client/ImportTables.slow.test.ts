@@ -28,7 +28,7 @@ describe("the note on columns that differ", () => {
     ],
     ["--column", "Do,IP\nx,@1\ny,@2\nx,@3", "@1 @3", "x", ["--column", "ip"]]
   ])(
-    "the note's flag, with VALUE filled in, selects rows of a table with %s",
+    "the --where flag that import suggests, with VALUE filled in, selects rows of a table with %s",
     ([, input, keys, value = "x", flags = []]) =>
       Effect.gen(function* () {
         const advised = paste((yield* dryRun(input, ...flags)).note[0])
@@ -39,7 +39,7 @@ describe("the note on columns that differ", () => {
 })
 
 describe("--column and --where", () => {
-  it.live("a table on standard input reaches a node, and nothing of it does if it is refused at its end", () =>
+  it.live("import writes a table from standard input to a node, but writes nothing if the last row is malformed", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* standalone()

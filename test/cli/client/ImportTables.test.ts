@@ -45,7 +45,7 @@ describe("the note on columns that differ", () => {
     ["the tabs of a hosts file", "0.0.0.0\ta.example\n0.0.0.0 b.example\n127.0.0.1 c.example", 0],
     ["the commas of JSON", rows(4, (at) => `{"cidr":"@${at}/32","rir":"r${at % 2}"}`), 0],
     ["the commas of names in P2P", "A, Inc:@1-@1\nB:@2-@2\nC:@3-@3", 0]
-  ])("the number of notes on a list with %s", ([, input, count]) =>
+  ])("import prints the expected number of notes on columns that differ, for a list with %s", ([, input, count]) =>
     Effect.map(dryRun(input), ({ exitCode, note }) => assert.deepStrictEqual([exitCode, note.length], [0, count]))
   )
 
@@ -55,11 +55,16 @@ describe("the note on columns that differ", () => {
     )
   )
 
-  it.live("the note on a wide table is short, and begins with the column that has the fewest values", () =>
-    Effect.map(dryRun(rows(9, (at) => `@${at}${`,${"v".repeat(200)}${at % 3}`.repeat(300)},${at > 0}`)), ({ note }) => {
-      assertMentions(note[0], "column 302", "false (1)")
-      assert.isBelow(note.join().length, 2000)
-    })
+  it.live(
+    "import's note on the columns of a wide table is short, and begins with the column with the fewest values",
+    () =>
+      Effect.map(
+        dryRun(rows(9, (at) => `@${at}${`,${"v".repeat(200)}${at % 3}`.repeat(300)},${at > 0}`)),
+        ({ note }) => {
+          assertMentions(note[0], "column 302", "false (1)")
+          assert.isBelow(note.join().length, 2000)
+        }
+      )
   )
 
   it.live("the note escapes control characters, and gives the number of a column whose heading has any", () =>
@@ -69,7 +74,7 @@ describe("the note on columns that differ", () => {
     })
   )
 
-  it.live("the note warns that --where would import the allow rules that are now left out", () =>
+  it.live("when import suggests --where, it warns that the flag would also import the allow rules", () =>
     Effect.map(dryRun("@1,a,block\n@2,a,block\n@3,b,block\n@4,a,allow"), ({ stderr }) =>
       assertMentions(stderr, "--where 2=VALUE", "with --where", "allows")
     )
@@ -162,7 +167,7 @@ describe("--column and --where", () => {
 
   it.live.each<readonly [string, string, string, string]>([
     ["--column alone skips a row that allows", actions, "--column IP", "@1 @3"],
-    ["it does so before the address, and after a #", "x #1,deny,@1\nx #2,allow,@2\ny,deny,@3", "--column 3", "@1 @3"],
+    ["allow counts before the address, and after a #", "x #1,deny,@1\nx #2,allow,@2\ny,deny,@3", "--column 3", "@1 @3"],
     ["--where interprets no words", actions, "--column IP --where Who=a,b", "@1 @2 @3"],
     ["all conditions must hold", actions, "--column IP --where Who=a --where Action=allow,log", "@3"],
     ["a row that is not chosen may be invalid", "IP,Do\nn/a,no\n@1,yes", "--where Do=yes", "@1"],
@@ -175,7 +180,7 @@ describe("--column and --where", () => {
     ["a row may begin with a no-break space", "IP,Do\n\u00A0@1,x\n\u3000# @2,x", "--where Do=x", "@1"],
     ["; begins a comment or an empty cell", "Why;IP\n;@1\n; old ones\n;a;b\nx;@2", "--column IP", "@1 @2"],
     ["a number reaches a cell that few rows have", "@1\n@2,x", "--where 2=x", "@2"]
-  ])("%s", ([, input, flags, expected]) =>
+  ])("import selects from a table with --column and --where: %s", ([, input, flags, expected]) =>
     Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) =>
       assert.deepStrictEqual([exitCode, keys], [0, expected], stderr)
     )
@@ -228,7 +233,7 @@ describe("--column and --where", () => {
     })
   )
 
-  it.live("a user who gives too high a number for a table without a header is not told to give a number", () =>
+  it.live("if --column exceeds the width of a table without a header, the error does not advise a column number", () =>
     Effect.map(dryRun("@1,x\n@2,y", "--column", "3"), ({ stderr }) => {
       assertMentions(stderr, "--column", "3", "line 1")
       assert.notInclude(stderr, "number")
@@ -242,7 +247,7 @@ describe("--column and --where", () => {
     })
   )
 
-  it.effect("rows and their lines are the same wherever the chunks end", () =>
+  it.effect("CSV rows and their line numbers do not depend on how the input is split into chunks", () =>
     Effect.gen(function* () {
       const bytes = Buffer.from('ä,"b\r\n# ""c"""\r\n\r\n  // f,"g\r\n"d" ,e')
       for (const size of [2, 3, 100]) {
@@ -292,7 +297,7 @@ describe("the advice for a table that is refused", () => {
     ["a title", "Our list\n\nHost;Why\na.example;x\nb.example;y"],
     ["a title above a single column", "Our list\n\nHost\na.example\nb.example"],
     ["a line break in a cell", 'Host,Why\na.example,"seen\ntwice"\nb.example,y']
-  ])("for a table with %s, it is a flag that imports the addresses", ([, input]) =>
+  ])("when import refuses a table with %s, it suggests a flag that imports the addresses", ([, input]) =>
     Effect.gen(function* () {
       const { exitCode, stderr } = yield* dryRun(input)
       assert.strictEqual(exitCode, 2)
@@ -311,18 +316,20 @@ describe("the advice for a table that is refused", () => {
     ["columns that tabs align", "ALL:\t\ta.example\nsendmail:\tb.example", ["column 2", "awk"]],
     ["tabs in only some rows", "ALL:\ta.example\nALL: b.example", ["column 2", "awk"]],
     ["a row without an address", "1,@1\n2,@2\n3,@999", ["line 3", "--column 2"]]
-  ])("for a table with %s, it says what is in doubt", ([, input, mentions]) =>
+  ])("when import refuses a table with %s, it says what is ambiguous", ([, input, mentions]) =>
     Effect.map(dryRun(input), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 2)
       assertMentions(stderr.trimEnd().split("\n").at(-1), ...mentions)
     })
   )
 
-  it.live("for a table of ranges, it is the command that joins their ends, and names no column", () =>
-    Effect.map(dryRun("Start,End\n@1,@8\n@16,@31"), ({ stderr }) => {
-      assert.match(stderr, /range.*awk .* FILE$/m)
-      assert.notInclude(stderr, "--column Start")
-    })
+  it.live(
+    "when import refuses a table of ranges, it suggests an awk command that joins start and end, not --column",
+    () =>
+      Effect.map(dryRun("Start,End\n@1,@8\n@16,@31"), ({ stderr }) => {
+        assert.match(stderr, /range.*awk .* FILE$/m)
+        assert.notInclude(stderr, "--column Start")
+      })
   )
 
   it.live.each([
@@ -332,7 +339,7 @@ describe("the advice for a table that is refused", () => {
     "id,source.ip\n1,@1\n2,@2",
     "1,a.example,c.example\n2,b..example,d.example",
     "@1,x\n@2,y\n@999,z"
-  ])("it names no column that may not be the list's: %j", (input) =>
+  ])("import suggests no column if it cannot be sure which column has the addresses: %j", (input) =>
     Effect.map(dryRun(input), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 2)
       assert.notMatch(stderr, /--column \S|FILE/)

@@ -44,7 +44,7 @@ const relay = Effect.fnUntraced(function* (port: number, maxBytes = Infinity) {
 })
 
 describe("the commands at a node's HTTP port", () => {
-  it.live("a key or a text that looks like a flag from a web page, or like a command, stays as it is", () =>
+  it.live("put does not alter a key or value that begins with a typographic dash, or is the name of a command", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* standalone()
@@ -97,7 +97,7 @@ describe("the commands at a node's HTTP port", () => {
       )
   )
 
-  it.live("import loads a list of addresses, and loading it again renews those that it still has", () =>
+  it.live("importing a list again renews the TTL only of the addresses that are still on the list", () =>
     live(
       Effect.gen(function* () {
         const { get, url } = yield* standalone()
@@ -149,7 +149,7 @@ describe("the commands at a node's HTTP port", () => {
   )
 
   it.live.each(["today", "0.3.0"])(
-    "import sets keys, remove counts them and names what stays, and status shows the node: %s",
+    "import, remove and status work over HTTP, and remove reports the announced keys that stay (node version: %s)",
     (version) =>
       live(
         Effect.gen(function* () {
@@ -229,7 +229,7 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
-  it.live("broadcast restores a large float as read prints it, and refuses an id that no float prints as", () =>
+  it.live("broadcast accepts a large float as read prints it, and refuses an integer that would lose digits", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* standalone()

@@ -12,38 +12,42 @@ import { serve } from "../../service/http/Sidecar.ts"
 import { ask, jsonLines, numbered, outputOf } from "./Ask.ts"
 
 describe("the commands at a node's HTTP port", () => {
-  it.live.each([503, 504])("a write that gets %i is sent once, and may have been carried out", (status) =>
-    live(
-      Effect.gen(function* () {
-        const port = yield* freePort
-        let puts = 0
-        const proxy = createServer(({ method }, response) => {
-          if (method === "GET") return void response.end('{"node":"n","members":["n"]}')
-          puts++
-          response.writeHead(status).end()
-        }).listen(port, "127.0.0.1")
-        yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
-        assertMentions((yield* ask(`http://127.0.0.1:${port}`, ["put", "k", "1"])).stderr, "may have been")
-        assert.strictEqual(puts, 1)
-      })
-    )
+  it.live.each([503, 504])(
+    "a write that gets HTTP status %i is not retried, and is reported as possibly carried out",
+    (status) =>
+      live(
+        Effect.gen(function* () {
+          const port = yield* freePort
+          let puts = 0
+          const proxy = createServer(({ method }, response) => {
+            if (method === "GET") return void response.end('{"node":"n","members":["n"]}')
+            puts++
+            response.writeHead(status).end()
+          }).listen(port, "127.0.0.1")
+          yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
+          assertMentions((yield* ask(`http://127.0.0.1:${port}`, ["put", "k", "1"])).stderr, "may have been")
+          assert.strictEqual(puts, 1)
+        })
+      )
   )
 
-  it.live("a missing token is named, and is no missing key", () =>
-    live(
-      Effect.gen(function* () {
-        const file = `${yield* emptyFolder}/token`
-        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, "secret\r\n"))
-        const { url } = yield* serve(["--standalone", "--http-token-file", file], {
-          headers: { authorization: "Bearer secret" }
+  it.live(
+    "get without the required token names --http-token-file, and exits with 3, not with the 1 of a missing key",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const file = `${yield* emptyFolder}/token`
+          yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, "secret\r\n"))
+          const { url } = yield* serve(["--standalone", "--http-token-file", file], {
+            headers: { authorization: "Bearer secret" }
+          })
+          const denied = yield* ask(url, ["get", "k"])
+          assert.strictEqual(denied.exitCode, 3)
+          assertMentions(denied.stderr, "401", "--http-token-file")
+          assert.strictEqual((yield* ask(url, ["get", "k", "--http-token-file", file])).exitCode, 1)
+          yield* outputOf(url, ["import", "-", "--http-token-file", file], { input: jsonLines(...numbered(1)) })
+          assert.strictEqual((yield* ask(`${url}/wrong`, ["get", "k", "--http-token-file", file])).exitCode, 3)
         })
-        const denied = yield* ask(url, ["get", "k"])
-        assert.strictEqual(denied.exitCode, 3)
-        assertMentions(denied.stderr, "401", "--http-token-file")
-        assert.strictEqual((yield* ask(url, ["get", "k", "--http-token-file", file])).exitCode, 1)
-        yield* outputOf(url, ["import", "-", "--http-token-file", file], { input: jsonLines(...numbered(1)) })
-        assert.strictEqual((yield* ask(`${url}/wrong`, ["get", "k", "--http-token-file", file])).exitCode, 3)
-      })
-    )
+      )
   )
 })

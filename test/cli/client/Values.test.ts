@@ -23,7 +23,7 @@ describe("the value of broadcast", () => {
     ["1e-400", "VALUE: a 64-bit float cannot hold the number to its last digit"],
     ['{"a": [9007199254740993]}', "VALUE.a.0: the integer is beyond ±(2^53 − 1)"],
     ["it's", `VALUE: must be JSON, quoted for the shell; a text is written as '"it'\\''s"'`]
-  ])("the value of broadcast is refused if a node would get another one: %s", ([text, message]) =>
+  ])("broadcast refuses an argument that is not JSON, or whose number would be rounded: %s", ([text, message]) =>
     Effect.gen(function* () {
       assert.strictEqual((yield* Effect.flip(parseArgument(text))).message, message)
     })
@@ -49,7 +49,7 @@ describe("values as lines", () => {
     { arbitrary: { runs: 200, seed: 1 } }
   )
 
-  it.effect("no fragment of an indented value is taken, wherever it is cut off or damaged", () =>
+  it.effect("no part of a truncated or damaged multi-line JSON value is read as a value of its own", () =>
     Effect.gen(function* () {
       const pretty = JSON.stringify({ ports: [80, [443], {}], hosts: ["a", "]"], on: [true] }, null, 2)
       for (const lines of [pretty.split("\n"), pretty.split("\n").map((line) => line.trim())]) {
@@ -65,7 +65,7 @@ describe("values as lines", () => {
   )
 
   it.effect.each(["[\n1\n2\n3\n]", '{\n  "a": [ // ]]\n    1\n  ]\n}', '"a": [\n  0\n],\n  [\n]]]\n  1\n]'])(
-    "no fragment is taken where commas are missing or brackets mislead: %j",
+    "no part of a JSON value with missing commas or stray brackets is read as a value of its own: %j",
     (damaged) =>
       Effect.map(read(`${damaged}\n7`), (found) =>
         assert.deepStrictEqual(
@@ -90,7 +90,7 @@ describe("values as lines", () => {
     })
   )
 
-  it.effect("a value beyond the limit is refused as one, and its indentation does not count", () =>
+  it.effect("a multi-line value above the size limit gets a single error, and indentation does not count as size", () =>
     Effect.gen(function* () {
       const [fits, large] = [Array(40_000).fill(1), Array(60_000).fill(1)]
       const input = [fits, large, 2].map((value) => JSON.stringify(value, null, 4)).join("\n")
@@ -98,7 +98,7 @@ describe("values as lines", () => {
     })
   )
 
-  it.effect("every power of two is read as read prints it, and as get prints it", () =>
+  it.effect("every power of two, as printed by the commands read and get, is parsed back to the same number", () =>
     Effect.gen(function* () {
       const powers = Array.from({ length: 1074 + 1024 }, (_, index) => 2 ** (index - 1074))
       const both = powers.flatMap((power) => [power, -power])
@@ -108,7 +108,7 @@ describe("values as lines", () => {
   )
 
   it.effect(
-    "a large integer is taken as read prints it, refused if digits would be lost, and left alone in a string",
+    "a large integer in the input is refused only if parsing would lose digits, and never inside a string",
     () =>
       Effect.gen(function* () {
         const value = [1.798e18, -123456789012345680000, '\\" 1798000000000000000']

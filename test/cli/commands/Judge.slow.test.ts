@@ -14,7 +14,7 @@ import { run, simulate } from "../CommandLine.ts"
 import { judge, right } from "./Judging.ts"
 
 describe("the executable's judge", () => {
-  it.live("says how to get more memory when a history outgrows the heap", () =>
+  it.live("judge says how to get more memory when a history outgrows the heap", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -27,7 +27,7 @@ describe("the executable's judge", () => {
     )
   )
 
-  it.live("reads standard input, gzipped or not, and names it in errors", () =>
+  it.live("judge reads standard input, gzipped or not, and names it in errors", () =>
     live(
       Effect.gen(function* () {
         const history = maelstromHistory("lin-kv-54")
@@ -39,7 +39,7 @@ describe("the executable's judge", () => {
     )
   )
 
-  it.live("reads a pipe that is given by its path", () =>
+  it.live("judge reads a pipe that is given by its path", () =>
     live(
       Effect.gen(function* () {
         const script = 'echo "$1" | "$0" "$2"/maelstrom-gossip.cjs judge /dev/stdin'
@@ -73,21 +73,23 @@ describe("judge", () => {
 })
 
 describe("judge on folders", () => {
-  it.live.each(["echo", "lin-kv"])("the empty history of %s at --rate 0 gets the verdict of test", (workload) =>
-    live(
-      Effect.gen(function* () {
-        const out = `${yield* emptyFolder}/run`
-        const bin = `${Executable.root}/test/harness/drivers/process/nodes/echo.cjs`
-        const flags = `test -w ${workload} --node-count 1 --rate 0 --time-limit 0.1 --json`.split(" ")
-        const tested = yield* run([...flags, "--bin", bin, "--out", out])
-        const { valid } = JSON.parse(tested.lines[0] ?? "")
-        for (const path of [out, `${out}/operations.jsonl`]) {
-          const judged = yield* run(["judge", "--json", path])
-          assert.deepInclude(JSON.parse(judged.stdout), { workload, valid })
-          assert.strictEqual(judged.exitCode, tested.exitCode)
-        }
-        assertRefused(yield* judge("", ""), "FILE", "-w")
-      })
-    )
+  it.live.each(["echo", "lin-kv"])(
+    "judge and test give the same verdict on the empty history of %s at --rate 0",
+    (workload) =>
+      live(
+        Effect.gen(function* () {
+          const out = `${yield* emptyFolder}/run`
+          const bin = `${Executable.root}/test/harness/drivers/process/nodes/echo.cjs`
+          const flags = `test -w ${workload} --node-count 1 --rate 0 --time-limit 0.1 --json`.split(" ")
+          const tested = yield* run([...flags, "--bin", bin, "--out", out])
+          const { valid } = JSON.parse(tested.lines[0] ?? "")
+          for (const path of [out, `${out}/operations.jsonl`]) {
+            const judged = yield* run(["judge", "--json", path])
+            assert.deepInclude(JSON.parse(judged.stdout), { workload, valid })
+            assert.strictEqual(judged.exitCode, tested.exitCode)
+          }
+          assertRefused(yield* judge("", ""), "FILE", "-w")
+        })
+      )
   )
 })

@@ -41,7 +41,7 @@ const saved = (workload: string, name: string): string => {
 }
 
 describe("judge", () => {
-  it.live("judge refers a history of the map to simulate", () =>
+  it.live("judge refuses a history of the map workload, and points to simulate", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr } = yield* judge("", echo({ f: "map_get", request: { key: "a" }, reply: {} }))
@@ -169,7 +169,7 @@ describe("judge on large integers", () => {
         line("write", 1798223268526000002n, '"key":0,"value":2', "") +
         line("read", 1798223268526000003n, '"key":0', '"value":1')
     }
-  ])("$what: valid is $valid", ({ history, valid }) =>
+  ])("judge compares large integers exactly: a history with $what has valid: $valid", ({ history, valid }) =>
     live(Effect.map(judge("--json", history), ({ stdout }) => assert.strictEqual(JSON.parse(stdout).valid, valid)))
   )
 
@@ -213,7 +213,7 @@ describe("judge on Maelstrom's histories", () => {
     )
   )
 
-  it.live("the wrong -w is answered with the right one", () =>
+  it.live("judge refuses a -w that does not match the history, and suggests the right workload", () =>
     live(
       Effect.map(judge("-w g-set", maelstromHistory("g-counter-26")), (result) =>
         assertRefused(result, "FILE: line ", "-w g-counter")
@@ -234,7 +234,7 @@ describe("judge on folders", () => {
   const neverWritten = event(0, "invoke", "write", "[0 1]") + event(0, "fail", "write", "[0 1]")
   const halfAvailable = neverWritten + ok(0, "write", "[0 2]")
 
-  it.live("Maelstrom's store leads to its latest run, whose log gives the nodes and the consistency models", () =>
+  it.live("given Maelstrom's store folder, judge takes the latest run, and reads nodes and models from its log", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -276,37 +276,41 @@ describe("judge on folders", () => {
     { what: "half succeeded, and all had to", history: halfAvailable, availability: ":total", valid: false },
     { what: "half succeeded, and 2/3 had to", history: halfAvailable, availability: "2/3", valid: false },
     { what: "half succeeded, and 0.5 had to", history: halfAvailable, availability: "0.5", valid: true }
-  ])("a run in which $what: valid is $valid, though its history alone is valid", ({ availability, history, valid }) =>
-    live(
-      Effect.gen(function* () {
-        const folder = yield* folderWith({
-          "history.edn": history,
-          "jepsen.log": jepsenLog(`:availability ${availability}`)
+  ])(
+    "judge checks the availability of a run's folder, not of a bare history: if $what, valid is $valid",
+    ({ availability, history, valid }) =>
+      live(
+        Effect.gen(function* () {
+          const folder = yield* folderWith({
+            "history.edn": history,
+            "jepsen.log": jepsenLog(`:availability ${availability}`)
+          })
+          const { problems, ...verdict } = JSON.parse((yield* run(["judge", "--json", folder])).stdout)
+          assert.deepStrictEqual([verdict.valid, problems.length], [valid, valid ? 0 : 1])
+          const alone = yield* run(["judge", `${folder}/history.edn`])
+          assert.deepStrictEqual([alone.exitCode, alone.stderr.includes("warning")], [0, history === neverWritten])
         })
-        const { problems, ...verdict } = JSON.parse((yield* run(["judge", "--json", folder])).stdout)
-        assert.deepStrictEqual([verdict.valid, problems.length], [valid, valid ? 0 : 1])
-        const alone = yield* run(["judge", `${folder}/history.edn`])
-        assert.deepStrictEqual([alone.exitCode, alone.stderr.includes("warning")], [0, history === neverWritten])
-      })
-    )
+      )
   )
 
-  it.live("the signature of a folder is that of its run, and a file has that of its checker", () =>
-    live(
-      Effect.gen(function* () {
-        const out = `${yield* emptyFolder}/run`
-        const flags = "-w lin-kv --time-limit 3 --rate 20 --availability total --json"
-        const { signature } = JSON.parse((yield* simulate(flags, "--out", out)).stdout)
-        const signatureOf = ({ stdout }: { readonly stdout: string }) => JSON.parse(stdout).signature
-        assert.isNotEmpty(signature)
-        assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", out])), signature)
-        assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", `${out}/operations.jsonl`])), [])
-        assert.include(signatureOf(yield* judge("--json", saved("txn-list-append", "lost-update"))), "lost-update")
-      })
-    )
+  it.live(
+    "judge reports the run's whole failure signature for a folder, and only the checker's findings for a file",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const out = `${yield* emptyFolder}/run`
+          const flags = "-w lin-kv --time-limit 3 --rate 20 --availability total --json"
+          const { signature } = JSON.parse((yield* simulate(flags, "--out", out)).stdout)
+          const signatureOf = ({ stdout }: { readonly stdout: string }) => JSON.parse(stdout).signature
+          assert.isNotEmpty(signature)
+          assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", out])), signature)
+          assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", `${out}/operations.jsonl`])), [])
+          assert.include(signatureOf(yield* judge("--json", saved("txn-list-append", "lost-update"))), "lost-update")
+        })
+      )
   )
 
-  it.live("the validity of a run that virtual time gave up is unknown", () =>
+  it.live("judge gives the verdict unknown to a run whose node did something that virtual time does not support", () =>
     live(
       Effect.gen(function* () {
         const failures = [{ node: "n1", at: 3, text: "starts a worker thread", hasRun: false, isUnsupported: true }]
@@ -349,17 +353,22 @@ describe("judge on folders", () => {
     { command: "simulate --workload txn-rw-register --seed 1", models: ["read-committed"] },
     { command: "test --bin ./simulate --workload txn-rw-register --seed 1", models: ["strict-serializable"] },
     { command: "test --bin a --consistency-models read-atomic,serializable", models: ["read-atomic", "serializable"] }
-  ])("a run of $command from before 0.3.0 gets its consistency models from its page", ({ command, models }) =>
-    live(
-      Effect.gen(function* () {
-        const folder = yield* folderWith({
-          "operations.jsonl": "",
-          "results.json": '{"workload": "txn-rw-register"}',
-          "index.html": `<h1>A run</h1>\n<pre>dist/maelstrom-gossip.cjs ${command}</pre>`
+  ])(
+    "for a run of $command from before 0.3.0, judge reads the consistency models from the HTML report",
+    ({ command, models }) =>
+      live(
+        Effect.gen(function* () {
+          const folder = yield* folderWith({
+            "operations.jsonl": "",
+            "results.json": '{"workload": "txn-rw-register"}',
+            "index.html": `<h1>A run</h1>\n<pre>dist/maelstrom-gossip.cjs ${command}</pre>`
+          })
+          assert.deepStrictEqual(
+            JSON.parse((yield* run(["judge", "--json", folder])).stdout).consistency_models,
+            models
+          )
         })
-        assert.deepStrictEqual(JSON.parse((yield* run(["judge", "--json", folder])).stdout).consistency_models, models)
-      })
-    )
+      )
   )
 
   it.live.each([

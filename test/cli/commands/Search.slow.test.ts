@@ -23,7 +23,7 @@ describe("search and --shrink", () => {
     )
   )
 
-  it.live("total availability is searched for, and its script needs one request and its fault", () =>
+  it.live("search --availability total finds a failure, and shrinks it to one request and one fault", () =>
     live(
       Effect.gen(function* () {
         const command = "search -w echo --nemesis crash --availability total --jobs 1 --json"

@@ -5,7 +5,7 @@ import { emptyFolder, file, live } from "../../process/Executable.ts"
 import { neverRetries, run, simulate } from "../CommandLine.ts"
 
 describe("search and --shrink", () => {
-  it.live("a fate whose message is sent after the time limit gets a warning that names the limit", () =>
+  it.live("a scripted fault of a message that is sent after the time limit gets a warning that names time_limit", () =>
     live(
       Effect.gen(function* () {
         const path = `${yield* emptyFolder}/script.json`
@@ -37,7 +37,7 @@ describe("search and --shrink", () => {
     )
   )
 
-  it.live("a search that completes no run claims nothing, and exits with 3", () =>
+  it.live("a search that completes no run exits with 3, and does not say that it found no failure", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* run("search -w echo --budget 0".split(" "))

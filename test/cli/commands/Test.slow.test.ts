@@ -33,11 +33,11 @@ describe.concurrent("Maelstrom's command lines", () => {
     ["--log-net-send --log-net-recv --log-stderr", ""],
     ["first second", " -- first second"],
     ["-- -nx -wy", " -- -nx -wy"]
-  ] as const)("%s is taken", ([flags, expected]) =>
+  ] as const)("test understands Maelstrom's arguments %s", ([flags, expected]) =>
     live(Effect.map(understood(flags), (found) => assert.strictEqual(found, expected)))
   )
 
-  it.live("--nodes-file names nodes, before those of other flags", () =>
+  it.live("the nodes of --nodes-file come before the nodes of -n", () =>
     live(
       Effect.gen(function* () {
         const path = `${yield* emptyFolder}/nodes`
@@ -63,7 +63,7 @@ describe("--script in real time", () => {
     return yield* run(["test", "--bin", "test/harness/drivers/process/nodes/shell.sh", "--script", path, "--json"])
   })
 
-  it.live("makes the script's requests under the script's faults", () =>
+  it.live("test --script sends the script's requests and injects its faults, in real time", () =>
     live(
       Effect.gen(function* () {
         const { latencies, ops, valid } = JSON.parse((yield* replay({ _tag: "Pause", nodes: ["a"] })).stdout)
@@ -73,7 +73,7 @@ describe("--script in real time", () => {
     )
   )
 
-  it.live("refuses a script with a wrong clock, and names --virtual-time", () =>
+  it.live("test in real time refuses a script with a clock fault, and suggests --virtual-time", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr } = yield* replay({ _tag: "Clock", errors: [["a", { _tag: "Offset", offset: 5 }]] })

@@ -17,7 +17,7 @@ describe("a --bin that is a command", () => {
     { args: ["--bin", "sh", script], says: ["PATH"], flags: `--bin /bin/sh -- ${absolute}` },
     { args: ["--bin", "/bin/sh", script], says: ["empty folder"], flags: `--bin /bin/sh -- ${absolute}` },
     { args: ["--bin", `${script} --loud`], says: ["one executable"], flags: `--bin ${script} -- --loud` }
-  ])("$args gets flags that work instead, exit code 3", ({ args, flags, says }) =>
+  ])("test cannot start $args as a node, suggests flags that work, and exits with 3", ({ args, flags, says }) =>
     live(
       Effect.gen(function* () {
         const common = "test -w lin-kv -n a --time-limit 0".split(" ")
@@ -46,7 +46,7 @@ describe("a program of the wrong kind", () => {
       content: "#!/bin/sh -u\necho $MAELSTROM_LOCKSTEP_SEED",
       use: "use --lockstep"
     }
-  ])("$command --bin $name is told to use $use", ({ command, content, name, use }) =>
+  ])("$command refuses --bin $name, and its advice says $use", ({ command, content, name, use }) =>
     live(
       Effect.gen(function* () {
         const path = `${yield* emptyFolder}/${name}`

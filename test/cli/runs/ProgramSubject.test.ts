@@ -4,7 +4,7 @@ import * as ProgramSubject from "../../../src/cli/runs/ProgramSubject.ts"
 const program = { bin: "./node", file: "/node", args: [], launch: undefined, speaksLockstep: false }
 
 it.each([1, 4, 7, 10])(
-  "the replay command of a failure that repeated %i times in 10 sees it 99 times in 100",
+  "if a failure recurred in %i of 10 replays, the printed --tries reproduces it with a probability of 0.99",
   (failed) => {
     const command = ProgramSubject.make(program, { workload: "echo", options: {} }).replayCommand("script.json", {
       failed,

@@ -70,12 +70,14 @@ describe("progress", () => {
   it.effect.each([
     [false, 4],
     [true, 0]
-  ] as const)("if stderr is a terminal (%s), a minute of a search logs %i lines", ([isTerminal, count]) =>
-    Effect.gen(function* () {
-      yield* Progress.showOrLogLine(Effect.succeed("searching"))
-      yield* TestClock.adjust("1 minute")
-      assert.lengthOf(yield* TestConsole.errorLines, count)
-    }).pipe(Effect.provide(Stdio.layerTest({ stderrIsTerminal: Effect.succeed(isTerminal) })))
+  ] as const)(
+    "search logs progress lines only without a terminal (terminal: %s, lines in a minute: %i)",
+    ([isTerminal, count]) =>
+      Effect.gen(function* () {
+        yield* Progress.showOrLogLine(Effect.succeed("searching"))
+        yield* TestClock.adjust("1 minute")
+        assert.lengthOf(yield* TestConsole.errorLines, count)
+      }).pipe(Effect.provide(Stdio.layerTest({ stderrIsTerminal: Effect.succeed(isTerminal) })))
   )
 
   it.effect("progress is not shown without a terminal", () =>

@@ -57,7 +57,7 @@ const search = Effect.fnUntraced(
   TestClock.withLive
 )
 
-it.effect("a failure that was found is reported although virtual time cannot make another run", () =>
+it.effect("a search reports the failure of one run, even if virtual time does not support another run", () =>
   Effect.gen(function* () {
     const unsupported = new Unsupported({ subject: "n0", reason: "starts a child process", advice: undefined })
     const trial = ({ seed }: Script) =>
@@ -69,17 +69,19 @@ it.effect("a failure that was found is reported although virtual time cannot mak
 it.effect.each([
   { name: "does not end in time", recheck: Effect.never },
   { name: "passes", recheck: Effect.undefined }
-])("a search whose recheck $name has no result, and shows and saves what it saw", ({ recheck }) =>
-  Effect.gen(function* () {
-    const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
-    const { error, saved } = yield* search({ trial, guard: { trial, recheck: () => recheck } }, 200)
-    assert.strictEqual(error?._tag, "NoResult")
-    assert.include((yield* TestConsole.errorLines).join(), "value 7 is lost")
-    assert.deepStrictEqual(saved, script)
-  })
+])(
+  "if the replay of a suspected failure $name, the search is inconclusive, but prints and saves the run",
+  ({ recheck }) =>
+    Effect.gen(function* () {
+      const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
+      const { error, saved } = yield* search({ trial, guard: { trial, recheck: () => recheck } }, 200)
+      assert.strictEqual(error?._tag, "NoResult")
+      assert.include((yield* TestConsole.errorLines).join(), "value 7 is lost")
+      assert.deepStrictEqual(saved, script)
+    })
 )
 
-it.effect("a search whose failure stays in doubt still names the condition that it needs", () =>
+it.effect("an inconclusive search still names the setting that the suspected failure depends on", () =>
   Effect.gen(function* () {
     const draw = ({ latency = 50 }): Script => ({ ...script, workload: "kafka", nodes: ["n0", "n1"], latency })
     const trial = (one: Script) =>
@@ -99,7 +101,7 @@ it.effect("a search whose failure stays in doubt still names the condition that 
   })
 )
 
-it.effect("a search says so if it has no time to try other conditions, and says nothing of the challenge", () =>
+it.effect("a search without time to try other settings names --budget, and cites no Gossip Glomers challenge", () =>
   Effect.gen(function* () {
     const draw = ({ latency = 50 }): Script => ({ ...script, workload: "kafka", latency })
     const trial = (one: Script) =>
@@ -110,7 +112,7 @@ it.effect("a search says so if it has no time to try other conditions, and says 
   })
 )
 
-it.effect("in real time, a failure that is not the one to be shrunk is shown too", () =>
+it.effect("a search in real time that finds two kinds of failure prints both, though it shrinks only one", () =>
   Effect.gen(function* () {
     const crash = { ...failure, kind: "node-failed", evidence: ["concurrent map writes"] }
     const trial = ({ seed }: Script) =>
@@ -121,7 +123,7 @@ it.effect("in real time, a failure that is not the one to be shrunk is shown too
   })
 )
 
-it.effect("a search that is interrupted shows and saves a run in progress that has gone wrong", () =>
+it.effect("an interrupted search prints and saves an unfinished run that has a suspected failure", () =>
   Effect.gen(function* () {
     const isWrong = yield* Deferred.make<void>()
     const trial: Trial<never, never> = (_script, monitor) => {
@@ -137,27 +139,29 @@ it.effect("a search that is interrupted shows and saves a run in progress that h
 it.effect.each([
   [15_000, true],
   [Infinity, false]
-] as const)("nodes that need %d ms of quiet for a value are said to be only slow: %s", ([neededMs, isSaid]) =>
-  Effect.gen(function* () {
-    const trial = (one: Script) =>
-      Effect.succeed(outcomeOf(toScenario(one).quiet < neededMs ? { ...failure, script: one } : undefined))
-    const fs = yield* FileSystem.FileSystem
-    const subject = {
-      start: () => Effect.succeed({ trial }),
-      simplify: () => [],
-      writeRun: () => Effect.void,
-      replayCommand: String
-    }
-    const options = {
-      scriptOf: () => script,
-      runs: 1,
-      jobs: 1,
-      folder: yield* fs.makeTempDirectoryScoped(),
-      isJson: false
-    }
-    yield* Effect.flip(Searches.shrinkFirstFailure(subject, options))
-    assert.strictEqual((yield* TestConsole.logLines).join().includes("slow"), isSaid)
-  }).pipe(Effect.provide(NodeServices.layer))
+] as const)(
+  "a search calls nodes slow only if more quiet time lets them pass (ms needed: %d, called slow: %s)",
+  ([neededMs, isSaid]) =>
+    Effect.gen(function* () {
+      const trial = (one: Script) =>
+        Effect.succeed(outcomeOf(toScenario(one).quiet < neededMs ? { ...failure, script: one } : undefined))
+      const fs = yield* FileSystem.FileSystem
+      const subject = {
+        start: () => Effect.succeed({ trial }),
+        simplify: () => [],
+        writeRun: () => Effect.void,
+        replayCommand: String
+      }
+      const options = {
+        scriptOf: () => script,
+        runs: 1,
+        jobs: 1,
+        folder: yield* fs.makeTempDirectoryScoped(),
+        isJson: false
+      }
+      yield* Effect.flip(Searches.shrinkFirstFailure(subject, options))
+      assert.strictEqual((yield* TestConsole.logLines).join().includes("slow"), isSaid)
+    }).pipe(Effect.provide(NodeServices.layer))
 )
 
 it.effect("a search without a failure shows each kind of warning once", () =>
@@ -188,16 +192,18 @@ const searchCounter = Effect.fnUntraced(function* (
 
 const tooSlow = { ...failure, kind: "final-read-failed: timeout" }
 
-it.effect("a search cites the challenge once its command has passed", () =>
+it.effect("a search cites the Gossip Glomers challenge if the node passes a run with that challenge's flags", () =>
   Effect.map(searchCounter(tooSlow, Effect.succeed(outcomeOf())), (text) =>
     assertMentions(text, "--latency 0", "EVIDENCE", "challenge 4", "--rate 100", "--nemesis partition")
   )
 )
 
-it.effect("the JSON of a search is one object, whose cause cites the challenge", () =>
-  Effect.map(searchCounter({}, Effect.succeed(outcomeOf()), true), (text) =>
-    assertMentions(JSON.parse(text).cause, "--latency 0", "challenge 4")
-  )
+it.effect(
+  "search --json prints one object, whose `cause` cites the Gossip Glomers challenge that the node passed",
+  () =>
+    Effect.map(searchCounter({}, Effect.succeed(outcomeOf()), true), (text) =>
+      assertMentions(JSON.parse(text).cause, "--latency 0", "challenge 4")
+    )
 )
 
 const printed = Effect.map(Effect.all([TestConsole.logLines, TestConsole.errorLines]), (lines) => lines.join())
@@ -206,7 +212,7 @@ it.effect.each<{ what: string; found: Partial<Failure>; facts: ReadonlyArray<str
   { what: "a failure", found: {}, facts: ["script.json", "index.html"], tag: "RunFailed" },
   { what: "a run in doubt", found: { isDoubtful: true }, facts: ["script.json"], tag: "NoResult" },
   { what: "a node that does not start", found: { hasRun: false, cause: "exit" }, facts: [], tag: "NoResult" }
-])("a search shows $what before it runs the challenge", ({ facts, found, tag }) =>
+])("a search prints $what before it tries the flags of the Gossip Glomers challenge", ({ facts, found, tag }) =>
   Effect.gen(function* () {
     const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
     const wrong = { ...failure, ...found, evidence: ["EVIDENCE"] }
@@ -228,20 +234,22 @@ it.effect.each<{ what: string; found: Partial<Failure>; facts: ReadonlyArray<str
   })
 )
 
-it.effect.each([false, true])("an interrupted challenge leaves one finding and exit code 1 (JSON: %s)", (isJson) =>
-  Effect.gen(function* () {
-    yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
-    process.exitCode = undefined
-    const isRunning = yield* Deferred.make<void>()
-    const challenge = Effect.andThen(Deferred.succeed(isRunning, undefined), Effect.never)
-    const text = yield* searchCounter({}, challenge, isJson, Deferred.await(isRunning))
-    assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
-    assertMentions(isJson ? JSON.parse(text).cause : text, "--rate 100", "interrupted")
-  })
+it.effect.each([false, true])(
+  "a search interrupted in its Gossip Glomers run prints its failure once, and exits with 1 (JSON: %s)",
+  (isJson) =>
+    Effect.gen(function* () {
+      yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
+      process.exitCode = undefined
+      const isRunning = yield* Deferred.make<void>()
+      const challenge = Effect.andThen(Deferred.succeed(isRunning, undefined), Effect.never)
+      const text = yield* searchCounter({}, challenge, isJson, Deferred.await(isRunning))
+      assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
+      assertMentions(isJson ? JSON.parse(text).cause : text, "--rate 100", "interrupted")
+    })
 )
 
 it.effect.each([false, true])(
-  "a search writes the files of its run before it runs the challenge (JSON: %s)",
+  "a search saves the failing run before it tries the flags of the Gossip Glomers challenge (JSON: %s)",
   (isJson) =>
     Effect.gen(function* () {
       const steps: Array<string> = []
@@ -251,27 +259,31 @@ it.effect.each([false, true])(
     })
 )
 
-it.effect.each([false, true])("an interruption of the files leaves one finding and exit code 1 (JSON: %s)", (isJson) =>
-  Effect.gen(function* () {
-    yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
-    process.exitCode = undefined
-    const isWriting = yield* Deferred.make<void>()
-    const writeRun = Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never)
-    const text = yield* searchCounter({}, Effect.never, isJson, Deferred.await(isWriting), writeRun)
-    assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
-  })
+it.effect.each([false, true])(
+  "a search interrupted while it writes files prints its failure once, and exits with 1 (JSON: %s)",
+  (isJson) =>
+    Effect.gen(function* () {
+      yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
+      process.exitCode = undefined
+      const isWriting = yield* Deferred.make<void>()
+      const writeRun = Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never)
+      const text = yield* searchCounter({}, Effect.never, isJson, Deferred.await(isWriting), writeRun)
+      assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
+    })
 )
 
-it.effect.each([false, true])("the saved script is the shrunk one, not its recording (interrupted: %s)", (interrupts) =>
-  Effect.gen(function* () {
-    yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
-    const isWriting = yield* Deferred.make<void>()
-    const writeRun = interrupts ? Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never) : Effect.void
-    const trial = (one: Script) => Effect.succeed(outcomeOf({ ...failure, script: one }))
-    const { saved } = yield* search({ trial }, Infinity, Deferred.await(isWriting), {}, Effect.undefined, writeRun)
-    assert.isDefined(saved)
-    assert.notStrictEqual(saved.seed, recordingSeed)
-  })
+it.effect.each([false, true])(
+  "a search saves the shrunk script, not the script that its replay records (interrupted: %s)",
+  (interrupts) =>
+    Effect.gen(function* () {
+      yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
+      const isWriting = yield* Deferred.make<void>()
+      const writeRun = interrupts ? Effect.andThen(Deferred.succeed(isWriting, undefined), Effect.never) : Effect.void
+      const trial = (one: Script) => Effect.succeed(outcomeOf({ ...failure, script: one }))
+      const { saved } = yield* search({ trial }, Infinity, Deferred.await(isWriting), {}, Effect.undefined, writeRun)
+      assert.isDefined(saved)
+      assert.notStrictEqual(saved.seed, recordingSeed)
+    })
 )
 
 it.effect.each([false, true])("a search prints its finding although the files cannot be written (JSON: %s)", (isJson) =>
@@ -282,11 +294,13 @@ it.effect.each([false, true])("a search prints its finding although the files ca
   })
 )
 
-it.effect("a search says which run passed without the condition, and claims neither cure nor concealment", () =>
-  Effect.map(searchCounter({ category: "safety" }, Effect.undefined), (text) => {
-    assertMentions(text, "fails", "50 ms", "--latency 0", "passed a run")
-    assert.notMatch(text, /cure|hid|expose/)
-  })
+it.effect(
+  "a search says that a run with --latency 0 passed, without claiming that the flag cures or hides the bug",
+  () =>
+    Effect.map(searchCounter({ category: "safety" }, Effect.undefined), (text) => {
+      assertMentions(text, "fails", "50 ms", "--latency 0", "passed a run")
+      assert.notMatch(text, /cure|hid|expose/)
+    })
 )
 
 const challengeEndings = [
@@ -304,7 +318,7 @@ const challengeEndings = [
 ]
 
 it.effect.each(challengeEndings.flatMap((ending) => [false, true].map((isJson) => ({ ...ending, isJson }))))(
-  "a search reports a challenge's run that $what, and does not cite the challenge (JSON: $isJson)",
+  "if the run with the Gossip Glomers flags $what, a search says so, and cites no challenge (JSON: $isJson)",
   ({ facts, isJson, outcome }) =>
     Effect.map(searchCounter({}, Effect.succeed(outcome), isJson), (text) => {
       assertMentions(isJson ? JSON.parse(text).cause : text, "--latency 0", ...facts)
@@ -312,7 +326,7 @@ it.effect.each(challengeEndings.flatMap((ending) => [false, true].map((isJson) =
     })
 )
 
-it.effect("a search does not wait for a challenge beyond its budget, says so, and does not cite it", () =>
+it.effect("a search ends its Gossip Glomers run when --budget is used up, says so, and cites no challenge", () =>
   Effect.gen(function* () {
     const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
     const trial = (one: Script) =>
@@ -324,10 +338,12 @@ it.effect("a search does not wait for a challenge beyond its budget, says so, an
   })
 )
 
-it.effect.each(["safety", "convergence"] as const)("a wrong answer (%s) comes before its condition", (category) =>
-  Effect.map(searchCounter({ category }, Effect.succeed(outcomeOf())), (text) =>
-    assertMentions(text, "EVIDENCE", "--latency 0", "repeats")
-  )
+it.effect.each(["safety", "convergence"] as const)(
+  "a search prints the evidence of a %s failure before the setting that the failure depends on",
+  (category) =>
+    Effect.map(searchCounter({ category }, Effect.succeed(outcomeOf())), (text) =>
+      assertMentions(text, "EVIDENCE", "--latency 0", "repeats")
+    )
 )
 
 it.effect("a script that was never replayed is not said to repeat its failure", () =>
@@ -379,12 +395,14 @@ it.effect("a search does not announce one run and then report another", () =>
   })
 )
 
-it.effect.each([true, false])("a search announces a doubtful failure only if its replay confirms it: %s", (confirms) =>
-  Effect.gen(function* () {
-    const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true }))
-    yield* search({ trial, guard: { trial, recheck: () => Effect.succeed(confirms ? failure : undefined) } }, 60_000)
-    assert.strictEqual((yield* TestConsole.errorLines).join().includes("Ctrl-C"), confirms)
-  })
+it.effect.each([true, false])(
+  "a search announces a suspected failure only if a replay confirms it (confirmed: %s)",
+  (confirms) =>
+    Effect.gen(function* () {
+      const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true }))
+      yield* search({ trial, guard: { trial, recheck: () => Effect.succeed(confirms ? failure : undefined) } }, 60_000)
+      assert.strictEqual((yield* TestConsole.errorLines).join().includes("Ctrl-C"), confirms)
+    })
 )
 
 it.effect("a search does not name a condition that shrinking has removed from the failing run", () =>
