@@ -33,3 +33,6 @@ export const paste = (message = ""): Flags => {
 export const table = 'Owner,IP,Blocked,Why\nops,@1,Yes,"a,\n""b"""\nops,@2,no,office\nweb,@3,yes,\n'
 
 export const withTop = (top: string): string => top + table
+
+export const rows = (count: number, row: (index: number) => string): string =>
+  Array.from({ length: count }, (_, index) => `${row(index)}\n`).join("")

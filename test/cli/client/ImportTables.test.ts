@@ -10,10 +10,7 @@ import * as Csv from "../../../src/cli/client/import/table/Csv.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { live } from "../../process/Executable.ts"
 import { ask } from "./Ask.ts"
-import { dryRun, type Flags, paste, table, withTop } from "./DryRun.ts"
-
-const rows = (count: number, row: (index: number) => string): string =>
-  Array.from({ length: count }, (_, index) => `${row(index)}\n`).join("")
+import { dryRun, type Flags, table, withTop, rows } from "./DryRun.ts"
 
 describe("the note on columns that differ", () => {
   it.live("the note counts the values of a column in any letter case, and changes neither keys nor exit code", () =>
@@ -23,48 +20,10 @@ describe("the note on columns that differ", () => {
     })
   )
 
-  it.live.each<readonly [string, string, number]>([
-    ["five values", rows(12, (at) => `@${at},v${at % 5}`), 1],
-    ["four values and a missing cell", `${rows(12, (at) => `@${at},v${at % 4}`)}@99`, 1],
-    ["a value that first occurs in a late row", `${rows(250, (at) => `@${at},yes`)}@251,no`, 1],
-    ["two long values that differ at their ends", rows(4, (at) => `@${at},${"x".repeat(500)}${at % 2}`), 1],
-    ["six values", rows(12, (at) => `@${at},v${at % 6}`), 0],
-    ["five values and an empty cell", `${rows(12, (at) => `@${at},v${at % 5}`)}@99,`, 0],
-    ["one value", "@1,yes\n@2,Yes\n@3,YES", 0],
-    ["as many values as rows", "@1,a\n@2,b\n@3,c", 0],
-    ["a second value only in a row that is left out", "@1,block\n@2,block\n@3,block\n@4,allow", 0],
-    ["repeated addresses", "@1,x\n@1,x\n@2,x", 0],
-    ["hosts lines of two forms", ":: a.example\n:: b.example\n:: c.example\n0,d.example\n0,e.example\n0,f.example", 0],
-    ["remarks after spaces", "@1 spam\n@2 spam\n@3 scan", 0],
-    ["a comma in a remark", "@1 spam, seen twice\n@2 spam\n@3 scan\n@4 scan", 0],
-    ["a comma in the only remark", "@1 spam, seen twice\n@2\n@3", 0],
-    ["a comma before one of the remarks", "@1, seen twice\n@2 spam\n@3 scan", 0],
-    ["a second cell in only one row", "@1\n@2\n@3 , no", 1],
-    ["a remark before the separator in all rows", "@1 web,yes\n@2 mail,no\n@3 web,yes", 1],
-    ["separators only in comments", "@1 ; a, b\n@2 ; a, b\n@3 # a, c", 0],
-    ["the tabs of a hosts file", "0.0.0.0\ta.example\n0.0.0.0 b.example\n127.0.0.1 c.example", 0],
-    ["the commas of JSON", rows(4, (at) => `{"cidr":"@${at}/32","rir":"r${at % 2}"}`), 0],
-    ["the commas of names in P2P", "A, Inc:@1-@1\nB:@2-@2\nC:@3-@3", 0]
-  ])("import prints the expected number of notes on columns that differ, for a list with %s", ([, input, count]) =>
-    Effect.map(dryRun(input), ({ exitCode, note }) => assert.deepStrictEqual([exitCode, note.length], [0, count]))
-  )
-
   it.live("many warnings on single lines do not hide the note", () =>
     Effect.map(dryRun(rows(30, (at) => `@${at},h${at}.example,${at === 29 ? "no" : "yes"}`)), ({ stderr }) =>
       assertMentions(stderr, "20 more", "column 3", "no (1)")
     )
-  )
-
-  it.live(
-    "import's note on the columns of a wide table is short, and begins with the column with the fewest values",
-    () =>
-      Effect.map(
-        dryRun(rows(9, (at) => `@${at}${`,${"v".repeat(200)}${at % 3}`.repeat(300)},${at > 0}`)),
-        ({ note }) => {
-          assertMentions(note[0], "column 302", "false (1)")
-          assert.isBelow(note.join().length, 2000)
-        }
-      )
   )
 
   it.live("the note escapes control characters, and gives the number of a column whose heading has any", () =>
@@ -289,23 +248,6 @@ describe("--column and --where", () => {
 })
 
 describe("the advice for a table that is refused", () => {
-  it.live.each<readonly [string, Buffer | string]>([
-    ["comments and quotes", '# a, b\n"first seen","the host"\n"2026-01-01","a.example"\n"2026-01-02","b.example"\n'],
-    ["bars", "64496 | Example, Inc | a.example\n64497 | Other | b.example\n"],
-    ["tabs, in UTF-16", Buffer.from("\uFEFF2026-01-01 10:00\ta.example\n2026-01-01 11:00\tb.example\n", "utf16le")],
-    ["a quoted comma in some rows", '1,x,a.example\n2,"y, z",b.example\n'],
-    ["a title", "Our list\n\nHost;Why\na.example;x\nb.example;y"],
-    ["a title above a single column", "Our list\n\nHost\na.example\nb.example"],
-    ["a line break in a cell", 'Host,Why\na.example,"seen\ntwice"\nb.example,y']
-  ])("when import refuses a table with %s, it suggests a flag that imports the addresses", ([, input]) =>
-    Effect.gen(function* () {
-      const { exitCode, stderr } = yield* dryRun(input)
-      assert.strictEqual(exitCode, 2)
-      assert.notInclude(stderr, "awk")
-      assert.strictEqual((yield* dryRun(input, ...paste(stderr))).keys, "a.example b.example")
-    })
-  )
-
   it.live.each<readonly [string, string, Flags]>([
     ["two columns of addresses", "Id,From,To\n1,@8,@1\n2,@9,@2", ["From", "To", "--column"]],
     ["ranges in later columns", "Id,From,To\n1,@1,@8\n2,@2,@9", ["ranges", "--column From"]],

@@ -1,7 +1,7 @@
 /** Pulls that break, and nodes that catch up at their memory limit. */
 import { assert, describe, it } from "@effect/vitest"
-import { MapCluster } from "./MapCluster.ts"
 import { stateAt } from "./FormedCluster.ts"
+import { MapCluster } from "./MapCluster.ts"
 import { afterMissing, isFor, keys, limit, overwriteHalf, reconnect, sizeAt } from "./MissedWrites.ts"
 
 describe("a pull", () => {
@@ -16,6 +16,18 @@ describe("a pull", () => {
     cluster.filter = () => true
     cluster.advance(20_000, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
     assert.deepStrictEqual(cluster.shown("b"), cluster.shown("a"))
+  })
+
+  it("keys that are overwritten during a pull do not vanish, though the puller misses these writes too", () => {
+    const cluster = afterMissing(overwriteHalf)
+    cluster.filter = ({ to, type }) => {
+      if (type === "gossip_page" && to === "b")
+        for (const key of keys.slice(0, 60)) cluster.put("a", key, cluster.nowMs)
+      return to !== "b" || type !== "gossip"
+    }
+    reconnect(cluster)
+    cluster.advance(1500, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
+    assert.strictEqual(cluster.shown("b")["key/298"], "new")
   })
 })
 

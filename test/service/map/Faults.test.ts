@@ -5,21 +5,9 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import { MapCluster } from "./MapCluster.ts"
 import { stateAt } from "./FormedCluster.ts"
-import { afterMissing, isFor, keys, limit, overwriteHalf, reconnect, sizeAt } from "./MissedWrites.ts"
+import { afterMissing, isFor, limit, reconnect } from "./MissedWrites.ts"
 
 describe("a pull", () => {
-  it("keys that are overwritten during a pull do not vanish, though the puller misses these writes too", () => {
-    const cluster = afterMissing(overwriteHalf)
-    cluster.filter = ({ to, type }) => {
-      if (type === "gossip_page" && to === "b")
-        for (const key of keys.slice(0, 60)) cluster.put("a", key, cluster.nowMs)
-      return to !== "b" || type !== "gossip"
-    }
-    reconnect(cluster)
-    cluster.advance(1500, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
-    assert.strictEqual(cluster.shown("b")["key/298"], "new")
-  })
-
   it("a node that cannot pull an oversized value logs its key, keeps the old value, and applies removals", () => {
     const cluster = afterMissing((changed) => {
       changed.put("a", "key/1", "x".repeat(20_000))
