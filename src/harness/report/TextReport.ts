@@ -235,7 +235,7 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
     ...entry(
       "stable        ",
       latencies === null
-        ? `no value${report.history.operations.some(({ ending, final }) => final && ending === "ok") ? ": the last reads show none" : ""}`
+        ? "no value"
         : `${plural(set.stable_count, "value", "values")}; stable latency ${formatQuantiles(latencies)}: ` +
             "the time from the acknowledgement to the last read without the value"
     ),
@@ -329,7 +329,7 @@ export const verdictOf = (valid: boolean | "unknown", complete: boolean): string
 const whyUnknown = ({ history, scenario }: Report.Report): string => {
   const isIdle = history.failures?.[0] === undefined && ScenarioText.countWorkloadRequests(history) === 0
   if (isIdle && scenario.time_limit === 0) return "clients had no time"
-  return isIdle && scenario.rate === 0 ? "the rate was 0" : "no answer shows it"
+  return isIdle && scenario.rate === 0 ? "the workload was empty" : "no answer shows it"
 }
 
 const heading = ({ history, scenario }: Report.Report): string =>
