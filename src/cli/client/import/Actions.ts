@@ -95,3 +95,11 @@ const anyAllowWord = new RegExp(String.raw`^(?:${vagueAllowWords}|\+d|direct|res
 /** Whether a field might mean "allow". This affects only advice and warnings, so it takes more words than `ofText`. */
 export const mayAllow = (field: string): boolean =>
   anyAllowWord.test(field) || (/^[\w:=-]+$/.test(field) && isAllowHeading(field))
+
+const lastAction = new RegExp(String.raw`\b(?:un)?(?:${vagueAllowWords}|${denyWords}|trusted)\W?(?:$|\()`, "i")
+
+/**
+ * Whether a heading or a value ends with a word for allowing or denying, as `Do not block` and `AlertAndAllow` do. An
+ * earlier word does not count, because a column such as `Block reason` or `reject_media` only gives details.
+ */
+export const endsWithAction = (text: string): boolean => lastAction.test(text.replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, " "))

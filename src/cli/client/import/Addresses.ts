@@ -128,16 +128,6 @@ export const isAddress = (text: string): boolean => kindOf(text) !== undefined
 /** Whether the first word of a text is an address. */
 export const beginsWithAddress = (text: string): boolean => isAddress(/^'?([^\s,;|']*)/.exec(text)?.[1] ?? "")
 
-/** A dot, a colon or an at sign in brackets, perhaps spelt out. */
-const defangedMark = / ?[[({](?:(\.|dot)|(@|at)|:)[\])}] ?/gi
-
-/** Whether a text has an address or a URL that is defanged, as threat reports write them: `a[.]example`, `hxxp://`. */
-export const hasDefanged = (text: string): boolean => {
-  const restored = text.replaceAll(defangedMark, (_, dot?: string, at?: string) => (dot ? "." : at ? "@" : ":"))
-  const countAddresses = (words: string): number => words.split(/[\s,;|"'/]|(?<=\.\w{1,63}):/).filter(isAddress).length
-  return /\bhxxps?\[?:/i.test(text) || (restored !== text && countAddresses(restored) > countAddresses(text))
-}
-
 /** What an address is stored as: a range as its networks, and any other as it is written. */
 export const expand = (address: string): ReadonlyArray<string> => {
   const networks = networksIn(address)

@@ -10,17 +10,8 @@ import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
 import * as ActionColumn from "./ActionColumn.ts"
 import * as Actions from "./Actions.ts"
-import {
-  addressLike,
-  encloses,
-  hasDefanged,
-  isAddress,
-  isNetwork,
-  isRange,
-  kindOf,
-  networksIn,
-  p2pRangeOf
-} from "./Addresses.ts"
+import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
+import { hasDefanged } from "./Defanged.ts"
 import * as Hosts from "./Hosts.ts"
 import { type Layout, word } from "./Layout.ts"
 import { columnSeparator, fieldsOf, type Line } from "./Lines.ts"
@@ -47,12 +38,6 @@ const accept = (addresses: Fields, warning?: string): Outcome => Result.succeed(
 
 const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Outcome =>
   Result.fail(`${quote(text)} is ${what}`)
-
-/** Refuses a field that is no address. If its line has a defanged address, that is the likely cause. */
-const refuseField = (field: string, { text }: Line): Outcome =>
-  Result.mapError(refuse(field), (reason) =>
-    hasDefanged(text) ? `${reason}; this line has a defanged address, so restore its usual spelling first` : reason
-  )
 
 /** Accepts `addresses`, with a warning that `fields` are not imported, if there are any. */
 export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Outcome =>
@@ -99,7 +84,7 @@ const readHosts: Form = (line, { format }) => {
   const names = Arr.takeWhile(fieldsOf(column).filter(Hosts.isForeign), isAddress)
   const remark = rest.filter(Hosts.isForeign).slice(names.length)
   const [next = "-"] = remark
-  if (names.length === 0 && next !== "-" && !word.test(next) && !isAddress(next)) return refuseField(next, line)
+  if (names.length === 0 && next !== "-" && !word.test(next) && !isAddress(next)) return refuse(next)
   if (remark.length > 0) return leaveOut(names, remark)
   if (format !== "hosts")
     return accept(names, `${quote(line.text)} is read as in a hosts file, though the list is none`)
@@ -170,8 +155,7 @@ export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 /** Matches a line's end that may be the detached rest of a range or a network, such as `- 20` or `/24`. */
 const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
 
-/** Reads the addresses of a line, whether the line allows or denies them. */
-export const read = (line: Line, layout: Layout): Outcome => {
+const readAnyForm = (line: Line, layout: Layout): Outcome => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
   // Refuse every line of an HTML page, even a line that happens to be just an address.
   if (layout.format === "html") return refuse(text, "HTML")
@@ -183,9 +167,21 @@ export const read = (line: Line, layout: Layout): Outcome => {
   }
   if (!isAddress(first)) {
     const isOwnName = Hosts.ownName.test(first) && remark.every((field) => field === "-")
-    return isOwnName ? leaveOut([], [first], "is no domain") : refuseField(first || text, line)
+    return isOwnName ? leaveOut([], [first], "is no domain") : refuse(first || text)
   }
   return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
+}
+
+/** Reads the addresses of a line, whether the line allows or denies them. */
+export const read = (line: Line, layout: Layout): Outcome => {
+  const outcome = readAnyForm(line, layout)
+  if (!hasDefanged(line.text)) return outcome
+  const hint = "this line has a defanged address, so restore its usual spelling first"
+  if (Result.isFailure(outcome)) return Result.fail(`${outcome.failure}; ${hint}`)
+  // `0.0.0.0 a[.]example` is valid as the address `0.0.0.0` with a remark, but its author meant the domain.
+  const { addresses, warning } = outcome.success
+  if (addresses.some((address) => !Hosts.sink.test(address))) return outcome
+  return accept(addresses, warning === undefined ? hint : `${warning}; ${hint}`)
 }
 
 /** Makes a filter that skips allow rules, with a warning. Call it for every line in order: it tracks sections. */

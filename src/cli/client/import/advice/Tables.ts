@@ -9,6 +9,7 @@ import * as Shell from "../../../../node/text/Shell.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Actions from "../Actions.ts"
 import { beginsWithAddress, isAddress, isRange, kindOf } from "../Addresses.ts"
+import { hasDefanged } from "../Defanged.ts"
 import { type Line, withoutComment } from "../Lines.ts"
 import type { TableView } from "../List.ts"
 import * as Columns from "../table/Columns.ts"
@@ -116,7 +117,8 @@ export const adviseColumn = Effect.fnUntraced(function* ({
   let [rowCount, laterColumnCount] = [0, 0]
   // The header is a guess, so it counts among the rows without an address.
   let otherCount = shape.header === undefined ? 0 : 1
-  let badLine: number | undefined
+  // A header with a defanged address is really an invalid row, which `--column` would skip.
+  let badLine = shape.header?.cells.some(hasDefanged) ? shape.header.firstLine : undefined
   let hasRange = false
   const add = (row: Row): void => {
     const [{ cells, firstLine }, line] = [row, asLine(row)]

@@ -5,6 +5,7 @@ import * as Result from "effect/Result"
 import { printable, shorten } from "../../../../harness/report/PlainText.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Output from "../../Output.ts"
+import { hasDefanged } from "../Defanged.ts"
 import { cleanHeading, isNumber, isSameHeading, type Shape } from "./Shape.ts"
 
 /** The longest heading or value that a message shows in full. */
@@ -51,10 +52,11 @@ export const find = (shape: Shape, name: string): Result.Result<number, string> 
   return Result.fail(`columns ${numbers} have the heading ${show(name)}; give the number of the one that you mean`)
 }
 
-/** The heading of a column, unless it is empty or would mean another column. */
+/** The heading of a column, unless it is empty, is really a defanged address, or would mean another column. */
 const uniqueHeadingOf = (shape: Shape, index: number): string | undefined => {
   const heading = cleanHeading(shape.header?.cells[index] ?? "")
-  return heading !== "" && Result.getOrUndefined(find(shape, heading)) === index ? heading : undefined
+  if (heading === "" || hasDefanged(heading)) return undefined
+  return Result.getOrUndefined(find(shape, heading)) === index ? heading : undefined
 }
 
 /** The label of a column in a message: its quoted heading, such as `"Blocked"`, or else its number. */

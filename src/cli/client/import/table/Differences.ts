@@ -2,8 +2,8 @@
  * The note on columns that differ. A column with only a few different values may say which rows are meant, in words
  * that `import` does not know. The note shows such columns to the user, and needs no vocabulary.
  *
- * With `--where`, the user has chosen the rows, and allow rules are imported too. The note then shows only the columns
- * in which an imported row says `allow` or the like, unless a condition is about that column.
+ * With `--where`, the user has chosen the rows, and allow rules are imported too. The note then shows only columns that
+ * no condition is about, and whose heading or values have a word for allowing or denying.
  */
 import { createHash } from "node:crypto"
 import * as Result from "effect/Result"
@@ -50,8 +50,9 @@ const showValue = ({ count, text }: Counted): string => {
   return `${isPlain ? text : Columns.show(text)} (${Words.number(count)})`
 }
 
-/** The comma marks the start of a column. Without it, the first word of the cell would be skipped as an address. */
-const mayAllow = (cell: string): boolean => Actions.mayAllow(cell) || (Actions.ofText(`,${cell}`) ?? "deny") !== "deny"
+/** Whether a cell may allow its row. `ofText` skips the first word as an address, unless a comma comes before it. */
+const mayAllow = (cell: string, hasAddress = false): boolean =>
+  Actions.mayAllow(cell) || (Actions.ofText(hasAddress ? cell : `,${cell}`) ?? "deny") !== "deny"
 
 /** Counts the values in each column of the imported rows. Mutable. */
 export class Differences {
@@ -82,7 +83,7 @@ export class Differences {
     for (let index = 0; index < Math.min(cells.length, maxColumns); index++) {
       const [values, cell = ""] = [(this.#columns[index] ??= new Map<string, Counted>()), cells[index]]
       const isUnfiltered = this.#whereIndices.length > 0 && !this.#whereIndices.includes(index)
-      if (isUnfiltered && !this.#allowValues.has(index) && mayAllow(cell)) {
+      if (isUnfiltered && !this.#allowValues.has(index) && mayAllow(cell, index === addressIndex)) {
         this.#allowValues.set(index, copy(cell.slice(0, maxKeptLength)))
       }
       if (values.size > maxValues || cell === "") continue
@@ -111,12 +112,15 @@ export class Differences {
 
   #findDiffering(): ReadonlyArray<Differing> {
     return this.#columns.flatMap((counts, index) => {
-      if (2 * (this.#addressCounts.get(index) ?? 0) >= this.#rowCount) return []
       const filled = [...counts.values()]
       const empty = { text: "", count: filled.reduce((rest, { count }) => rest - count, this.#rowCount) }
       const values = (empty.count > 0 ? [...filled, empty] : filled).toSorted((a, b) => b.count - a.count)
-      if (this.#whereIndices.length > 0) return this.#allowValues.has(index) ? { index, values } : []
-      return values.length > 1 && values.length <= maxValues && values.length < this.#rowCount ? { index, values } : []
+      if (this.#allowValues.has(index)) return { index, values }
+      if (2 * (this.#addressCounts.get(index) ?? 0) >= this.#rowCount) return []
+      if (values.length < 2 || values.length > maxValues || this.#whereIndices.includes(index)) return []
+      if (this.#whereIndices.length === 0) return values.length < this.#rowCount ? { index, values } : []
+      const texts = [this.#shape.header?.cells[index] ?? "", ...values.map(({ text }) => text)]
+      return texts.some((text) => mayAllow(text) || Actions.endsWithAction(text)) ? { index, values } : []
     })
   }
 

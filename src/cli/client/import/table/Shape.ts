@@ -8,6 +8,7 @@ import * as Order from "effect/Order"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../../Process.ts"
 import { addressLike, beginsWithAddress, kindOf } from "../Addresses.ts"
+import { hasDefanged } from "../Defanged.ts"
 import * as Lines from "../Lines.ts"
 import type { Source } from "../Source.ts"
 import * as Csv from "./Csv.ts"
@@ -104,6 +105,30 @@ const findData = (rows: ReadonlyArray<Csv.Row>): ReadonlyArray<Csv.Row> => {
   return addressed.slice(Math.max(0, ...titleCounts))
 }
 
+const hasAddressAt = ({ cells }: Csv.Row, index: number): boolean =>
+  beginsWithAddress(cells[index] ?? "") || hasDefanged(cells[index] ?? "")
+
+/**
+ * A heading such as `S.No` looks like a domain, so its row passes for the first row of data. Returns that row if it is
+ * the header after all: in the column to import, it has a heading with an address below. If a different row with the
+ * user's names passes this test too, either row may be a title such as `Domain,corp.example`, so none is returned.
+ */
+const findHeaderInData = (
+  rows: ReadonlyArray<Csv.Row>,
+  [first, second]: ReadonlyArray<Csv.Row>,
+  names: ReadonlyArray<string>,
+  column = `${(second?.cells.findIndex(beginsWithAddress) ?? 0) + 1}`
+): Csv.Row | undefined => {
+  const candidates = rows.filter((row, at) => {
+    if (countNames(row, names) < Math.max(1, countNames(first, names))) return false
+    const index = isNumber(column) ? Number(column) - 1 : row.cells.findIndex((cell) => isSameHeading(column, cell))
+    const hasAddressBelow = rows.slice(at + 1).some((below) => hasAddressAt(below, index))
+    const isHeading = kindOf(column) === "domain" || !hasAddressAt(row, index)
+    return isHeading && (hasAddressBelow || rows.length === 1)
+  })
+  return candidates.every(({ raw }) => raw === first?.raw) ? candidates[0] : undefined
+}
+
 /**
  * The header is the row with the most of the user's names. Failing that, it is the row above the first address that has
  * the most headings, since a title has few. It may be a comment, as `#domain,#severity` is.
@@ -115,7 +140,8 @@ const findHeader = (
   rows: ReadonlyArray<Csv.Row>,
   data: ReadonlyArray<Csv.Row>,
   names: ReadonlyArray<string>,
-  lines: ReadonlyArray<string>
+  lines: ReadonlyArray<string>,
+  headerInData: Csv.Row | undefined
 ): Csv.Row | undefined => {
   const [first, second] = data
   const isAbove = (row: Csv.Row): boolean => row.firstLine < (first?.firstLine ?? 0)
@@ -129,24 +155,12 @@ const findHeader = (
     const hasFittingWidth = !isComment(row) || (row.cells.length > 1 && row.cells.length === first.cells.length)
     return isAbove(row) && countHeadings(row) > 0 && hasFittingWidth && !hasMistypedAddress
   }
-  // A heading such as `S.No` looks like a domain, so its row passes for the first row of data until the user names one
-  // of its headings. But the user may have named a value by mistake, so a row that is clearly data remains data.
-  const isClearlyData = (row: Csv.Row): boolean =>
-    (second ?? row).cells.every(
-      (cell, index) => !beginsWithAddress(cell) || beginsWithAddress(row.cells[index] ?? "")
-    ) &&
-    (rows.some(looksLikeHeader) || countHeadings(row, data.slice(1)) === 0)
-  // A title such as `Domain,corp.example` may contain a heading that the user gave. The true header then follows it.
-  const isTitle = (row: Csv.Row): boolean =>
-    rows
-      .filter(({ firstLine }) => firstLine > row.firstLine && firstLine <= (second?.firstLine ?? Infinity))
-      .some((next) => countNames(next, names) > 0 && (!hasAddress(next) || next.cells.length > row.cells.length))
+  // A row with a domain can be the header if IP addresses follow it, or if the user names a heading like `source.ip`.
   const mayBeNamed = (row: Csv.Row): boolean =>
     isAbove(row) ||
     !hasAddress(row) ||
-    (row === first &&
-      !hasIp(row) &&
-      (hasIp(second) || names.some(beginsWithAddress) || !(isClearlyData(row) || isTitle(row))))
+    row === headerInData ||
+    (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress)))
   // A title may have another width than the table, the commas of a sentence, or empty rows below it.
   const countTitleSigns = (row: Csv.Row): number =>
     first === undefined
@@ -159,6 +173,7 @@ const findHeader = (
     (row) => [
       countNames(row, names),
       isAbove(row),
+      row === headerInData,
       Math.min(countHeadings(row, data), first?.cells.length ?? Infinity),
       !isComment(row),
       -countTitleSigns(row)
@@ -201,17 +216,18 @@ const splitSample = Effect.fnUntraced(function* (lines: ReadonlyArray<string>, s
 
 const isAddressCell = (cell: string): boolean => beginsWithAddress(cell) && !Lines.columnSeparator.test(cell)
 
-/** Reads the first lines of a table. `names` are the columns that the user has named. */
+/** Reads the first lines of a table. `names` are the columns that the user has named, including `column`. */
 export const detect = Effect.fnUntraced(function* (
   source: Source,
-  names: ReadonlyArray<string>
+  names: ReadonlyArray<string>,
+  column?: string
 ): Effect.fn.Return<Shape, Process.UsageError> {
   const lines = yield* readSample(source)
   const headings = names.filter((name) => !isNumber(name))
   const tryOut = (separator: string) =>
     Effect.map(splitSample(lines, separator), (rows) => {
       const [data, content] = [findData(rows), rows.filter((row) => !isComment(row))]
-      const header = findHeader(rows, data, headings, lines)
+      const header = findHeader(rows, data, headings, lines, findHeaderInData(rows, data, headings, column))
       const width = (data[0] ?? header ?? content[0])?.cells.length ?? 1
       const split = content.filter(({ cells }) => cells.length > 1)
       const rank = [

@@ -6,7 +6,8 @@ import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../../Process.ts"
-import { beginsWithAddress, hasDefanged } from "../Addresses.ts"
+import { beginsWithAddress } from "../Addresses.ts"
+import { hasDefanged } from "../Defanged.ts"
 import * as Layout from "../Layout.ts"
 import * as LineList from "../LineList.ts"
 import * as Lines from "../Lines.ts"
@@ -32,8 +33,6 @@ type Rows = TableView["rows"]
 interface Table {
   readonly shape: Shape.Shape
   readonly column: number | undefined
-  /** The columns as the user has named them in the flags. */
-  readonly names: ReadonlyArray<string>
   readonly conditions: ReadonlyArray<Where.Located>
   readonly allRows: Rows
 }
@@ -107,19 +106,15 @@ const detectLayout = Effect.fnUntraced(function* ({ allRows, column, conditions,
 })
 
 /** The warning for a row that is left out although the user may expect it to be imported. */
-const warnOfSkipped = ({ column = 0, conditions, names, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+const warnOfSkipped = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
   const { cells, firstLine } = row
   if (Shape.isData(shape, row)) {
     const warning = "is left out by --where, but has more cells than the header, so a separator may have shifted them"
     return Where.matchesIfShifted(conditions, cells, shape) ? Result.succeed({ addresses: [], warning }) : undefined
   }
   const [cell = "", headerLine = 0] = [cells[column], shape.header?.firstLine]
-  if (firstLine === headerLine) {
-    const isNamed = names.some((name) => Shape.isSameHeading(name, cell))
-    const mayBeData = !isNamed && (beginsWithAddress(cell) || hasDefanged(cell))
-    return mayBeData ? ListLines.leaveOut([], [cell], "is in the header") : undefined
-  }
-  if (!beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
+  if (firstLine <= headerLine && hasDefanged(cell)) return ListLines.leaveOut([], [cell], "is defanged")
+  if (firstLine === headerLine || !beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
   return ListLines.leaveOut([], [cell], firstLine < headerLine ? "is above the header" : "is in a comment")
 }
 
@@ -173,7 +168,7 @@ export const open = Effect.fnUntraced(function* (
   query: Query
 ): Effect.fn.Return<List, Process.UsageError> {
   const names = [query.column ?? [], query.conditions.map(({ name }) => name)].flat()
-  const shape = yield* Shape.detect(source, names)
+  const shape = yield* Shape.detect(source, names, query.column)
   // The line reader refuses an HTML page as HTML, which helps more than an error about a missing column.
   if (Layout.beginsHtml(shape.firstRow?.raw.trim() ?? "")) return yield* LineList.open(source)
   const allRows = Shape.readRows(source, shape)
@@ -181,7 +176,7 @@ export const open = Effect.fnUntraced(function* (
   const conditions = yield* Effect.forEach(query.conditions, (condition) =>
     Effect.map(locate(shape, allRows, "--where", condition.name), (index) => ({ ...condition, index }))
   )
-  const table: Table = { shape, column, names, conditions, allRows }
+  const table: Table = { shape, column, conditions, allRows }
   const layout = yield* detectLayout(table)
   const rows = filter(allRows, (row) => Shape.isData(shape, row) && Where.matches(conditions, row.cells))
   return {

@@ -1,0 +1,136 @@
+/**
+ * Where `import` could misread a table in silence: headings that look like addresses, columns of actions that `--where`
+ * leaves open, and defanged addresses.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { assertMentions } from "../../Mentions.ts"
+import { live } from "../../process/Executable.ts"
+import { ask } from "./Ask.ts"
+
+const dryRun = (input: string, ...flags: ReadonlyArray<string>) =>
+  live(ask("no://node", ["import", "--dry-run", "--value=1", ...flags, "-"], { input }))
+
+const bothKeys = "a.example\nb.example\n"
+
+describe("headings that look like addresses", () => {
+  it.live.each([
+    "S.No,Domain,Type\n1,a.example,domain\n2,b.example,domain",
+    "S.No,Domain,Type\n1,a.example,domain,\n2,b.example,domain,",
+    "Domain,192.0.2.8,192.0.2.1\na.example,yes,no\nb.example,no,no",
+    "S.No,Domain,Type\n1,pending,domain\n2,a.example,domain\n3,b.example,domain",
+    "S.No,Domain\n1,a.example\nS.No,Domain\n1,b.example"
+  ])("the first row is the header if addresses are below the cell that --column names: %j", (input) =>
+    Effect.map(dryRun(input, "--column=Domain", "--skip-invalid"), ({ stderr, stdout }) =>
+      assert.strictEqual(stdout, bothKeys, stderr)
+    )
+  )
+
+  it.live("--column may name a dotted heading in a header that also has an IP address", () =>
+    Effect.map(dryRun("host.name,192.0.2.8\na.example,yes\nb.example,no", "--column=host.name"), ({ stdout }) =>
+      assert.strictEqual(stdout, bothKeys)
+    )
+  )
+
+  it.live("a header with a dotted heading and no rows is an empty table", () =>
+    Effect.map(dryRun("S.No,Domain\n", "--column=Domain"), ({ exitCode, stdout }) =>
+      assert.deepStrictEqual([exitCode, stdout], [0, ""])
+    )
+  )
+
+  it.live.each([
+    ["defanged rows", "S.No,Domain,Type\n1,a[.]example,domain\n2,b[.]example,domain", "--column=Domain", "defanged"],
+    ["an ambiguous title", "Domain,corp.example\nfeed.name,Domain\nf.example,a.example", "--column=Domain", "header"],
+    ["a value given as a heading", "a.example,spam\nb.example,x", "--where=spam=x", "no header"],
+    ["addresses in a later column", "S.No,Domain,Do\n1,a.example,x\n2,b.example,x", "--where=Do=x", "--column Domain"]
+  ] as const)("a table with %s is refused, and the message says why", ([, input, flag, mention]) =>
+    Effect.map(dryRun(input, flag), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr, mention)
+    })
+  )
+})
+
+describe("columns that no condition of --where is about", () => {
+  const withColumn = ([heading, first, second]: ReadonlyArray<string>, ...flags: ReadonlyArray<string>) =>
+    dryRun(`T,V,${heading}\nx,a.example,${first}\nx,b.example,${second}`, "--column=V", "--where=T=x", ...flags)
+
+  it.live.each([
+    ["A", "Block", "Unblocked"],
+    ["A", "Block", "Monitor"],
+    ["A", "", "Do not block"],
+    ["A", "Malicious", "Trusted"],
+    ["A", "Alert", "AlertAndAllow"],
+    ["Whitelisted", "no", "yes"],
+    ["Blocked", "yes", "no"],
+    ["is_blocked", "1", "0"]
+  ])("the column %j gets a note, until a condition is about it", (column) =>
+    Effect.gen(function* () {
+      const { stderr, stdout } = yield* withColumn(column)
+      assert.strictEqual(stdout, bothKeys)
+      assertMentions(stderr, `${column[2]} (1)`, `--where ${column[0]}=VALUE`)
+      assert.notInclude((yield* withColumn(column, `--where=3=${column.slice(1).join()}`)).stderr, "warning")
+    })
+  )
+
+  it.live.each([
+    ["Country", "Albania", "Lebanon"],
+    ["City", "Durban", "Bangkok"],
+    ["#reject_media", "true", "false"],
+    ["Blocked", "yes", "yes"],
+    ["A", "Block", "Block"]
+  ])("the harmless column %j gets no note with --where", (column) =>
+    Effect.map(withColumn(column), ({ stderr, stdout }) => {
+      assert.strictEqual(stdout, bothKeys)
+      assert.notInclude(stderr, "warning")
+    })
+  )
+
+  it.live("--where imports a cell that says allow after its address, with a note", () =>
+    Effect.map(dryRun("T,V\nx,a.example\nx,b.example allow", "--column=V", "--where=T=x"), ({ stderr, stdout }) => {
+      assert.strictEqual(stdout, bothKeys)
+      assertMentions(stderr, "b.example allow")
+    })
+  )
+})
+
+describe("defanged addresses", () => {
+  it.live.each([
+    ["a[.]example\nb.example\nc.example", undefined],
+    ["1,a[.]example\n2,b.example\n3,c.example", "2"]
+  ] as const)("a defanged address is never advised as a heading: %j", ([input, advised]) =>
+    Effect.map(dryRun(input), ({ exitCode, stderr }) =>
+      assert.deepStrictEqual([exitCode, /--column (\S+)/.exec(stderr)?.[1]], [2, advised])
+    )
+  )
+
+  it.live.each([
+    ["0.0.0.0 a[.]example", [], "0.0.0.0\n"],
+    ["a [.] example\nb.example", [], "b.example\n"],
+    ["a[.]example\nb.example", ["--column=a[.]example"], "b.example\n"]
+  ] as const)("a defanged address that passes for a remark or a heading gets a warning: %j", ([input, flags, keys]) =>
+    Effect.map(dryRun(input, ...flags), ({ stderr, stdout }) => {
+      assert.strictEqual(stdout, keys)
+      assertMentions(stderr, "line 1", "defanged")
+    })
+  )
+
+  it.live.each([
+    '{"cidr":"192.0.2[.]0/24"}',
+    "||a[.]example^",
+    "http[:]//a.example",
+    "https[://]a.example",
+    "2001:db8[::]1",
+    "a[ . ]example"
+  ])("the line %s is refused as defanged", (line) =>
+    Effect.map(dryRun(line), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr, "defanged")
+    })
+  )
+
+  it.live.each(["[::]", "||a.example^", "/^ads[.]example/", "192.0.2.1 abuse[at]a.example"])(
+    "the line %s gets no hint about defanged addresses",
+    (line) => Effect.map(dryRun(line), ({ stderr }) => assert.notInclude(stderr, "defanged"))
+  )
+})
