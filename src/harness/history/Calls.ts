@@ -71,7 +71,8 @@ export const find = ({
       return queue?.all[Math.min(queue.answered++, queue.all.length - 1)]
     }
     const request = id === undefined ? undefined : latest.get(keyOf(dest, src, id))
-    // An `in_reply_to` of 0 may be a real id or an unset field. If the type equals the request's type, it is no reply.
+    // Some nodes send `in_reply_to: 0` in messages that are not replies, but 0 is also a valid id. A reply has another
+    // type than its request, so a message of the same type is not counted as the reply to request 0.
     return id === "0" && request?.type === type ? undefined : request
   }
   replay(

@@ -43,7 +43,7 @@ export interface Options<E, R> {
   readonly timeoutMsOf: (script: Script) => number
   /** The most runs at a time. */
   readonly jobs: number
-  /** Tells how busy the machine is. Default: this machine is watched. */
+  /** The source of load measurements. Default: the guard measures the local machine with `Machine.watch`. */
   readonly machine?: Machine.Machine
 }
 

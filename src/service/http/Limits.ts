@@ -20,7 +20,10 @@ export const limits = {
   parsedBytes: 16 * 1024 * 1024,
   /** The memory that slow clients may always use for overwritten values, even if the map is at its memory limit. */
   minOldValueBytes: 8 * 1024 * 1024,
-  /** Includes watchers and announcements, whose lower limits leave connections free for other requests. */
+  /**
+   * The most open connections, including those of watchers and announcements. These two kinds stay open for long, so
+   * they have lower limits of their own, which leave connections free for ordinary requests.
+   */
   connections: 1024,
   watchers: 256,
   announcements: 256,

@@ -29,8 +29,9 @@ const reapIntervalMs = 1000
 const rangeBytes = 60
 
 /**
- * How long a mask (a local tombstone) lasts. A node that has missed a write is repaired well within this time, if it
- * reaches a peer.
+ * How long a node hides the older versions of a removed key with a mask (a local tombstone). A node that has missed an
+ * overwrite still holds the old value, and would show it again after the removal. Repair deletes that value well within
+ * this time, provided that the node can reach a peer.
  */
 export const maskMs = 5000
 

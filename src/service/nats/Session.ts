@@ -62,7 +62,10 @@ export interface Session {
   readonly bytesReceived: () => number
   /** The payload bytes that were handed over for sending. */
   readonly bytesSent: () => number
-  /** Checks the certificate of a server that this one has advertised, without logging in there. */
+  /**
+   * Checks the TLS certificate of another NATS server, whose address the connected server has advertised. It does not
+   * log in to that other server.
+   */
   readonly checkOther: (endpoint: Endpoint, signal: AbortSignal) => Promise<Trust>
   /** Ends the session at once. */
   readonly close: () => Promise<void>

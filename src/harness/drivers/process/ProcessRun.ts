@@ -77,7 +77,7 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
  */
 export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
   const { clients, nodes, progress = () => Effect.void, tap, workload } = options
-  // Real processes compete for the CPU anyway, so scatter is not simulated.
+  // `scatter` simulates the delays of nodes that share a CPU. Real processes already have these delays, so add none.
   const scenario = { ...options.scenario, scatter: 0 }
   const { failure, time } = yield* realTime
   const ended = yield* Deferred.make<void>()

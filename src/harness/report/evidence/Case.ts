@@ -16,7 +16,7 @@ export interface Run {
   readonly accesses: () => Stores.Accesses
 }
 
-/** Prepares a history for the evidence of its findings. */
+/** Wraps a history with lazy indexes of its messages, which the analyses use to look up evidence. */
 export const index = (history: History): Run => {
   let found: Calls.Calls | undefined
   const calls = () => (found ??= Calls.find(history))

@@ -35,8 +35,9 @@ export const expiryMs = (env: Env): number => env.now + Heartbeats.timeoutMs(env
 export const dueMs = ({ announcements }: State): number => announcements.checkedMs + checkIntervalMs
 
 /**
- * The result of a check. `ended` has the processes whose leases have expired. `toAsk` has the owners that are still
- * members although their leases have expired. They keep their keys for now, and are asked for their entries.
+ * The result of checking the leases. If a peer's lease has expired but the peer is still a member, it may be alive. It
+ * is then listed in `toAsk`: this node keeps the peer's keys, and asks it to send them again, a limited number of
+ * times. `ended` lists the other processes whose leases have expired.
  */
 export interface Checked {
   readonly state: State

@@ -38,7 +38,10 @@ export const make = (polls: ReadonlyArray<LongPoll>, next: number): IdlePolls =>
   prefixes: Prefixes.make(polls.map(({ prefix }) => prefix))
 })
 
-/** Takes out the polls that the new changes of a log concern, and those whose time is up at `nowMs`. */
+/**
+ * Splits the polls into those that stay idle and those that wake. A poll wakes if its deadline has come, or if a key
+ * with its prefix has changed. If the log no longer has all new changes, every poll wakes.
+ */
 export const wake = (
   idle: IdlePolls,
   log: ChangeLog,
