@@ -41,7 +41,7 @@ export const stripping = (provider: ConfigProvider.ConfigProvider): ConfigProvid
     })
   )
 
-/** The flags of a command line, each with what may be its value. */
+/** The long flags of a command line, each with the text after its `=`, or else with the next argument. */
 const flagsOf = (args: ReadonlyArray<string>): ReadonlyArray<readonly [name: string, value: string | undefined]> => {
   const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args
   return own.flatMap((arg, index) => {

@@ -26,7 +26,7 @@ export const escapeForTerminal: Effect.Effect<(text: string) => string, never, S
 /** Writes a line to standard error. */
 export const note = (text: string): Effect.Effect<void> => Console.error(Terminal.line(text))
 
-/** Prints pages, an element a line, with backpressure, until they end or stdout is closed. */
+/** Prints each element of a stream on its own line, with backpressure, until the stream ends or stdout is closed. */
 export const print = Effect.fnUntraced(function* <A, E, R>(
   pages: Stream.Stream<ReadonlyArray<A>, E, R>,
   format: (element: A) => string
@@ -34,7 +34,7 @@ export const print = Effect.fnUntraced(function* <A, E, R>(
   const stdio = yield* Stdio.Stdio
   const write = (elements: ReadonlyArray<A>) =>
     Stream.run(Stream.make(`${elements.map((element) => format(element)).join("\n")}\n`), stdio.stdout()).pipe(
-      // `outputClosed` ends the race, and `Process` reports the error unless the reader has simply left.
+      // After a write error, wait for `outputClosed` to win the race below. `Process` reports any error but EPIPE.
       Effect.catch(() => Effect.never)
     )
   yield* Effect.raceFirst(

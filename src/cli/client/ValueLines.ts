@@ -52,7 +52,7 @@ const indentOf = (text: string): number => text.length - text.trimStart().length
 
 const expectsValue = ({ end }: Pending): boolean => end === "[" || end === "," || end === ":"
 
-/** Only a value that is printed over several lines begins with a bracket on a line of its own. */
+/** Whether a value is pretty-printed, as by jq: its first line has only an opening bracket. */
 const isPrettyPrinted = ({ lines: [first = ""] }: Pending): boolean => /^\s*[[{]\s*$/.test(first)
 
 const expectsKey = ({ end, open }: Pending): boolean => end === "{" || (end === "," && open.at(-1) === "{")

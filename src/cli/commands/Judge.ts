@@ -27,10 +27,7 @@ import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 
 const defaultModel = "strict-serializable"
 
-/**
- * The models that are also checked, to show the author which ones the node already satisfies. Each implies those before
- * it.
- */
+/** The consistency models that `judge` also checks, to report which of them the history satisfies. Weakest first. */
 const comparedModels = [
   "read-uncommitted",
   "read-committed",

@@ -17,7 +17,7 @@ import * as Process from "../Process.ts"
 const keysOf = ({ entries, tooLarge }: Page): ReadonlyArray<string> =>
   [...entries.map(({ key }) => key), ...tooLarge].toSorted()
 
-/** Fails at the end if an entry is missing, so that nobody takes the output for a whole backup. */
+/** Prints the entries. It then fails if a value was too large to fetch, so that a partial backup is noticed. */
 const printEntries = Effect.fnUntraced(function* (pages: Stream.Stream<Page, Failure>) {
   let omitted = 0
   const entries = Stream.mapEffect(pages, (page) => {

@@ -59,7 +59,10 @@ export const profile = choice("profile", Settings.profileNames, Node.config.prof
   variable: Settings.profileVariable
 })
 
-/** `--profile` for `serve`, without a default: naming any profile, even `default`, turns publishing off. */
+/**
+ * `--profile` for `serve`. It has no default, because giving any profile, even `default`, makes the node spread values
+ * by gossip instead of publishing each to all nodes in one NATS message.
+ */
 export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)).pipe(
   Flag.map((name): Settings.Profile | undefined => name),
   orVariable(Config.withDefault(Config.Literals(Settings.profileNames, Settings.profileVariable), undefined)),

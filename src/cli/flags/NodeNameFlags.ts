@@ -1,5 +1,6 @@
 /**
- * The flags that name the nodes of `test`, with Jepsen's rules: `--node-count` overrides the others, which add up.
+ * The flags that name the nodes of `test`. As in Jepsen, the names from `--node`, `--nodes` and `--nodes-file` are
+ * combined, and `--node-count` overrides them all.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"

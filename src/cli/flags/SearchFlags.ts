@@ -13,7 +13,7 @@ import * as TestFlags from "./TestFlags.ts"
 
 const { shared } = ScenarioFlags
 
-/** A number whose default is not a constant. */
+/** A numeric flag that parses to undefined if it is absent. `defaultText` tells the user what happens then. */
 const optionalNumber = (
   name: string,
   description: string,

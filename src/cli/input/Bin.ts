@@ -99,7 +99,7 @@ export const adviseOnWebAssembly = Effect.fnUntraced(function* (bin: string) {
 export const lockstepAdvice =
   "--lockstep is only for programs that speak the protocol of docs/LOCKSTEP.md; for an ordinary node, leave it out"
 
-/** Whether a file names the variable from which every program of the lock-step protocol gets its seed. */
+/** Guesses whether a program supports `--lockstep`, by searching its file for the name of the seed variable. */
 const mentionsLockstep = (path: string) =>
   FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
     Effect.map((bytes) => Buffer.from(bytes).includes("MAELSTROM_LOCKSTEP_SEED")),

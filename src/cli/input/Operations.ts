@@ -22,7 +22,7 @@ import * as RunFolder from "../../harness/readers/RunFolder.ts"
 export interface Loaded extends Restore.Restored {
   /** The name of its file, for messages. */
   readonly source: string
-  /** What is odd about it. */
+  /** Warnings from reading the history, to be shown to the user. */
   readonly warnings: ReadonlyArray<string>
   /** The run that produced the history, if the user gave a folder that describes that run. */
   readonly run: RunFolder.Run | undefined
@@ -46,7 +46,7 @@ interface Input {
   readonly source: string
   readonly bytes: Stream.Stream<Uint8Array, Invalid.Invalid>
   readonly run: RunFolder.Run | undefined
-  /** The workload that the folder gives. */
+  /** The workload according to the saved run in the history's folder, or else according to that folder's path. */
   readonly workload: Workloads.Name | undefined
 }
 

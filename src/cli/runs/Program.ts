@@ -95,7 +95,7 @@ export const runOf = (script: Script, workload: Workloads.Name, options: Workloa
 
 /** Optional callbacks for the logs, progress and messages of a run. */
 export interface Observers extends Partial<Pick<ProcessRun.Options<never>, "log" | "progress" | "tap">> {
-  /** For real time: tells how busy the machine is. Default: it is watched for this run alone. */
+  /** The source of load measurements in real time. Default: the run measures the machine's load itself. */
   readonly machine?: Machine.Machine
 }
 

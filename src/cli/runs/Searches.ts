@@ -105,7 +105,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       print: (text) => Effect.andThen(line.clear, Console.error(text))
     }
     const ended: Result = yield* investigate(subject, workers, { ...options, concurrency, startedAt }, observer)
-    // Stopping the workers may be interrupted too.
+    // Record the final result now, so that it is reported if the user interrupts while the workers shut down.
     observer.update("explaining", ended)
     return ended
   }).pipe(
@@ -126,7 +126,7 @@ export const shrinkFirstFailure = <E, R>(
   const { faults, latency_dist = "constant", nemesis = [] } = options.scriptOf(0)
   const reorders =
     latency_dist !== "constant" || nemesis.includes("reorder") || faults.some(({ fault }) => fault._tag === "Reorder")
-  // The nodes may depend on links that keep the order of messages.
+  // If the user's run never reorders messages, shrinking must not introduce reordering: the nodes may rely on order.
   const fixed: Settings = reorders ? {} : { latency_dist }
   return execute(subject, {
     ...options,

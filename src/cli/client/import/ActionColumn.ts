@@ -40,7 +40,7 @@ const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string>
   const pattern = cellPatterns.get(columnSeparator.exec(text)?.[0] ?? ",")
   const row = isAligned ? text.replaceAll(/\t+/g, "\t") : text + (/[^;\t](\t+)$/.exec(raw)?.[1] ?? "")
   const all = (pattern && row.match(pattern)) ?? []
-  // Within a cell, another separator begins a remark.
+  // Cut each cell at any other kind of separator: in a table with commas, `deny; seen twice` becomes `deny`.
   return all.slice(Actions.ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
 }
 
@@ -73,16 +73,19 @@ const coverage = ({ emptyCountByIndex }: Tally, { actionCount, index, isAligned,
 
 /**
  * Scores how likely a column is to hold the actions. Other columns have similar words: a source may be `blacklist`, and
- * a status `OK`. So each action scores one point, and a second point only with better evidence: it is a command such as
- * `block`, or its column has words for denying and exactly one word for allowing. Each further word for allowing costs
- * a point.
+ * a status `OK`.
+ *
+ * Each cell with an action scores one point. It scores a second point if it is a command such as `block`, or if the
+ * column both denies and allows, and always allows with the same word. Mixed words for allowing, such as `OK` and
+ * `accept`, suggest free text, so each word after the first costs a point.
  */
 const score = (table: Tally, column: Column): number => {
   const { actionCount, commandCount, mayBeRemarks, words } = column
   if (mayBeRemarks) return 0
   const [allowing, ...others] = [...words].flatMap(([word, action]) => (action === "deny" ? [] : word))
   const doesBoth = allowing !== undefined && !Actions.isNoun(allowing) && others.length === 0 && words.size > 1
-  // A column of occasional remarks is mostly empty too. So empty cells score only if all actions are commands.
+  // An empty cell may mean the default action, but a column of occasional remarks has many empty cells too. So empty
+  // cells earn points only if every action in the column is a command such as `allow`.
   const rowCount = commandCount === actionCount ? coverage(table, column) : actionCount
   return rowCount + (doesBoth ? actionCount : commandCount) - others.length
 }
@@ -111,6 +114,7 @@ export const select = (column: Column | undefined, line: Line): string => {
   const cells = column === undefined ? [] : cellsOf(line, column.isAligned)
   if (!column?.widths.has(cells.length)) return line.text
   const cell = cells[column.index] ?? ""
-  // If the column may be free text, use its cell only if that cell has an action, and no cell has a command.
+  // A column with text such as `blocked by fail2ban` may give reasons rather than actions. So search the whole line if
+  // this row has no action in that column, or has an explicit command such as `allow` in any column.
   return column.mayBeRemarks && (!Actions.ofText(cell) || cells.some(Actions.isCommand)) ? line.text : cell
 }

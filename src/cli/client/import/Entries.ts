@@ -99,7 +99,7 @@ export interface Recognised {
   /** Undefined unless it is a list of addresses. */
   readonly list: List | undefined
   readonly pass: Pass
-  /** Like `pass`, but it also finds the summaries, which takes longer. */
+  /** Like `pass`, but slower: it ends with the warnings about the whole list, such as that on columns that differ. */
   readonly summarisingPass: Pass
 }
 

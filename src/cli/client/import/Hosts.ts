@@ -8,7 +8,10 @@ import type { Line } from "./Lines.ts"
 /** Matches a sink: an address such as `0.0.0.0`, to which a hosts file maps the names that it blocks. */
 export const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
 
-/** The all-zero sinks. Loopback is left out, because `127.0.0.1,a.example` may be an address with a remark. */
+/**
+ * Matches `0.0.0.0` and `::`. Only these begin a hosts line with commas, because `127.0.0.1,a.example` may be an
+ * address with a remark.
+ */
 const nullSink = /^[0.:]+$/
 
 /** The names that every machine has for itself. */
@@ -34,7 +37,8 @@ export const roleOf = ({ fields: [address = "", ...names], text }: Line): Role |
   if (names.length === 0 || (isIP(address) === 0 && !sink.test(address))) return undefined
   const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
   const isBlock = sink.test(address) && kindOf(name ?? "") === "domain"
-  // The line may be an address with a remark, unless it begins with `0`, or its second field is an IP address.
+  // `127.0.0.1,a.example` may be an address with a remark rather than a hosts line. That reading is ruled out if the
+  // first field is `0`, which is no IP address, or if the second field is an IP address.
   const mayBeEntry = address !== "0" && isIP(names[0] ?? "") === 0
   if (isCsv && mayBeEntry) return isBlock && nullSink.test(address) ? "csvBlock" : undefined
   if (isBlock) return "block"

@@ -74,7 +74,10 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
  */
 const maxMappingsOfLoneLine = 3
 
-/** The same limit per hosts line, if there are several. It is higher, because several are hardly an accident. */
+/**
+ * With several hosts lines, the file is a plain list if it has more than this many lines like `192.0.2.7 gateway` for
+ * each hosts line. This limit is higher, because several hosts lines are rarely pasted in by accident.
+ */
 const maxMappingsPerLine = 10
 
 /**
@@ -112,7 +115,7 @@ const policyOf = (count: Count, rowCount: number): Pick<Layout, "excluded" | "is
   return { isAllowlist: false, excluded: hasActions ? ["exception", "allow", "vagueAllow"] : ["exception", "allow"] }
 }
 
-/** One label, such as the name of a column or of a machine. A mistyped address has a dot or a colon. */
+/** Matches a single word, such as a heading or a host name. It has no dot or colon, unlike a mistyped address. */
 export const word = /^\p{L}[\p{L}\p{N}_-]*$/u
 
 const isHeader = ({ fields, text }: Line): boolean => {

@@ -14,7 +14,7 @@ import * as Csv from "./table/Csv.ts"
 import { Differences } from "./table/Differences.ts"
 import * as Shape from "./table/Shape.ts"
 
-/** The commas of JSON and of the names in P2P separate no columns, and neither do the tabs of a hosts file. */
+/** Whether a list of this format can be a table. JSON and P2P cannot, and in a hosts file, tabs are only spacing. */
 const mayHaveColumns = ({ format }: Layout.Layout, { separator }: Shape.Shape): boolean =>
   format === "plain" || (format === "hosts" && separator !== "\t")
 

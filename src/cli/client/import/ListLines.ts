@@ -45,7 +45,10 @@ export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a r
 
 const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike.test(field)
 
-/** An e-mail address beside an entry of another kind is a contact, and needs no warning. */
+/**
+ * Accepts an address, and warns of further addresses in its remark. An e-mail address after an IP address or a domain
+ * is probably a contact, so it gets no warning.
+ */
 const withRemark = (address: string, remark: Fields): Outcome => {
   const mayBeEntry = (field: string): boolean =>
     mayBeAddress(field) && (kindOf(field) !== "e-mail" || kindOf(address) === "e-mail")
@@ -61,7 +64,7 @@ const decodeDrop = Schema.decodeUnknownOption(
   )
 )
 
-/** Spamhaus's DROP has an object for each network, and a last one about the list. */
+/** Reads a line of Spamhaus's DROP list: a JSON object with a network, or the final object with metadata. */
 const readDrop: Form = ({ raw, text }) => {
   const object = text.startsWith("{") ? Option.getOrUndefined(decodeDrop(raw.trim())) : undefined
   if (object === undefined) return undefined
@@ -69,7 +72,10 @@ const readDrop: Form = ({ raw, text }) => {
   return kindOf(object.cidr) === "ip" ? accept([object.cidr]) : refuse(object.cidr)
 }
 
-/** `0.0.0.0 a.example b.example`. The names end with their column, or at the first word that is no address. */
+/**
+ * Reads a hosts line, such as `0.0.0.0 a.example b.example`. It imports the names up to the next `,`, `;` or `|`, or up
+ * to the first word that is not an address.
+ */
 const readHosts: Form = (line, { format }) => {
   const [role, [address = "", ...rest]] = [Hosts.roleOf(line), line.fields]
   if (format !== "hosts" && role !== "block") {
@@ -92,8 +98,9 @@ const readHosts: Form = (line, { format }) => {
 }
 
 /**
- * Reads `Some name:192.0.2.0-192.0.2.255`. If the line begins with a domain, that domain is part of the name in a P2P
- * list, but is the address to import in any other list.
+ * Reads PeerGuardian's P2P form, `Some name:192.0.2.0-192.0.2.255`. A line such as `a.example ads:FIRST-LAST` is
+ * ambiguous. In a P2P file, its range is imported. In any other file, this form does not apply, and the line is read as
+ * `a.example` with a remark.
  */
 const readP2p: Form = ({ fields, text }, { format }) => {
   const range = p2pRangeOf(text)
@@ -104,7 +111,10 @@ const readP2p: Form = ({ fields, text }, { format }) => {
     : refuse(range)
 }
 
-/** `192.0.2.4 - 192.0.2.8`, or with `to`. If words follow, these may be an attacker and its target. */
+/**
+ * Reads `192.0.2.4 - 192.0.2.8` or `192.0.2.4 to 192.0.2.8` as a range. If more text follows, the line may come from a
+ * log, and name an attacker and its target. docs/internals/IMPORT.md says when only the first address is imported.
+ */
 const readSpacedRange: Form = ({ fields, text }) => {
   const [, first = "", link = "", last = "", remark = ""] =
     /^["']?([\da-f.:/]+)(\s*[-–—]\s*|\s+to\s+)([\da-f.:/]+)["']?([\s,;|].*)?$/is.exec(text) ?? []

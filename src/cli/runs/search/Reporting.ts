@@ -143,8 +143,9 @@ export const reportInterrupted = Effect.fnUntraced(
 )
 
 /**
- * Runs the command of the challenge, if the explanation has one. However that run ends, even by an interruption, `tell`
- * is called once: with the sentence on the run, or with none if there is no challenge.
+ * If the explanation refers to a Gossip Glomers challenge, tests the nodes with that challenge's settings. It calls
+ * `tell` exactly once, even after an interruption: with a sentence about the result, or with nothing if there is no
+ * challenge to run.
  */
 const runChallenge = Effect.fnUntraced(function* <E, R, E2, R2>(
   { shrinkMs, subject }: Context<E, R>,

@@ -44,8 +44,10 @@ const networks: Advice = {
 }
 
 /**
- * Whether the jq command is right for a document. The document must have CIDR networks, no bare IP address, which the
- * command would miss, and nothing that looks like an allow rule.
+ * Whether it is safe to advise the jq command above, which prints every CIDR network in a JSON document. It is not safe
+ * if the document has an IP address without a prefix length, which the command would miss. Nor is it safe if a name or
+ * a value says `allow` or the like, because allowed networks would be blocked. A document without networks gets no
+ * advice either.
  */
 const hasOnlyNetworks = (text: string): boolean => {
   let [hasNetworks, isDoubtful] = [false, false]
@@ -58,7 +60,7 @@ const hasOnlyNetworks = (text: string): boolean => {
   return Result.isSuccess(Result.try(() => JSON.parse(text, visit))) && hasNetworks && !isDoubtful
 }
 
-/** Several times the size of Azure's file. A longer input is cut off, and so gets no advice. */
+/** The largest document that gets advice. It is several times the size of Azure's published list of IP ranges. */
 const maxDocumentBytes = 16 * 1024 * 1024
 
 /** The advice for one JSON document with networks anywhere in it. */

@@ -53,7 +53,7 @@ const adblock: Converter = {
     `allows = sub(/^@@/, "") + sub(/[$,]badfilter$/, ""); ` +
     `sub(${toAwk(hostStart)}, ""); sub(${toAwk(hostEnd)}, "") } ` +
     String.raw`/^(${domain}|${network})$/ && !/\.(js|css|gif|jpe?g|png|php|html?|exe|localdomain)$/ ` +
-    // An exception covers subdomains too, unless their rules are important.
+    // An allow rule such as `@@||a.example^` also allows subdomains, except those that are blocked with `$important`.
     "{ hosts[$0] += allows; if (covers) allowed[$0] = 1; if (wins) important[$0] = 1 } " +
     'END { for (h in hosts) { p = h; while (!(h in important) && sub(/^[^.]*[.]/, "", p)) ' +
     "hosts[h] += (p in allowed); if (!hosts[h]) print h } }"

@@ -17,7 +17,7 @@ import type { Cells, Row } from "../table/Csv.ts"
 import { asLine, readCell } from "../table/Table.ts"
 import type { Advice, Adviser } from "./Adviser.ts"
 
-/** A column that has had an address in every row with addresses so far. */
+/** A candidate for the address column. It is dropped as soon as a row has an address elsewhere, but not here. */
 interface Column {
   readonly index: number
   readonly first: string
@@ -115,7 +115,7 @@ export const adviseColumn = Effect.fnUntraced(function* ({
   if (shape.width === 1 && shape.header === undefined) return undefined
   const [actionOf, columns, suspicion] = [Actions.makeReader(), new AddressColumns(), new AllowSuspicion()]
   let [rowCount, laterColumnCount] = [0, 0]
-  // The header is a guess, so it counts among the rows without an address.
+  // The supposed header may really be an invalid row, so count it as a row without an address.
   let otherCount = shape.header === undefined ? 0 : 1
   // A header with a defanged address is really an invalid row, which `--column` would skip.
   let badLine = shape.header?.cells.some(hasDefanged) ? shape.header.firstLine : undefined

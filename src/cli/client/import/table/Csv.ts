@@ -68,9 +68,9 @@ const countLineFeeds = (cells: Cells): number =>
   cells.reduce((count, cell) => (cell.includes("\n") ? count + cell.split("\n").length - 1 : count), 0)
 
 /**
- * Matches the mark that begins a comment line. A quote in a comment opens no cell, but such a line may also continue a
- * quoted cell, which only the parser knows. So each mark gets a carriage return, which the text does not contain, and
- * which the parser takes for the start of a comment if it is outside quotes.
+ * Matches a comment mark, such as `#`, at the start of a line. Such a line is a comment only outside a quoted cell, and
+ * only the parser knows where those cells are. So `read` adds a carriage return to each mark, and gives the parser that
+ * character as its comment character. The text itself has no carriage returns.
  */
 const commentMarkOf = (separator: string): RegExp =>
   new RegExp(String.raw`(?:^|\n)[^\S\n${separator}]*(?:[#!]|//|${separator === ";" ? "; " : ";"})`, "g")

@@ -1,9 +1,10 @@
 /**
- * The note on columns that differ. A column with only a few different values may say which rows are meant, in words
- * that `import` does not know. The note shows such columns to the user, and needs no vocabulary.
+ * Warns if the imported rows of a table differ in a column that has only a few values, such as `Status` with `online`
+ * and `offline`. The user may want only some of these rows, and `import` cannot know which. So the warning lists the
+ * values, and suggests `--where`.
  *
- * With `--where`, the user has chosen the rows, and allow rules are imported too. The note then shows only columns that
- * no condition is about, and whose heading or values have a word for allowing or denying.
+ * If the user has already given `--where`, most columns need no warning. A column then gets one only if no condition
+ * tests it, and its heading or a value has a word for allowing or denying.
  */
 import { createHash } from "node:crypto"
 import * as Result from "effect/Result"
@@ -36,7 +37,7 @@ interface Differing {
   readonly values: ReadonlyArray<Counted>
 }
 
-/** A long value is kept as a hash and its beginning. */
+/** To bound memory, a value longer than this is compared by its hash, and only its beginning is stored. */
 const maxKeptLength = 2 * Columns.maxShownLength
 
 const keyOf = (cell: string): string =>
@@ -59,7 +60,7 @@ export class Differences {
   readonly #shape: Shape
   /** By column, the values that are not empty. It stops counting a column that has more than `maxValues`. */
   readonly #columns: Array<Map<string, Counted>> = []
-  /** By column, how many rows have their address there. An indent or a hosts line moves a row's address. */
+  /** By column, how many rows have their address there. It can vary by row, as when only some lines are indented. */
   readonly #addressCounts = new Map<number, number>()
   readonly #whereIndices: ReadonlyArray<number>
   /** With `--where`: by column, the first value that may allow its row. */

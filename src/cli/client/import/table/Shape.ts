@@ -89,8 +89,8 @@ const addressFormOf = ({ cells }: Csv.Row): string => {
 }
 
 /**
- * The rows with an address, except for titles such as `Owner,ann@corp.example`. A title has no IP address, and stands
- * above a full row of headings. No row below those headings has its address in the same form.
+ * The rows with an address, except for titles such as `Owner,ann@corp.example`. A row counts as a title if it has no IP
+ * address, a full row of headings follows it, and no row below those headings has the same `addressFormOf`.
  */
 const findData = (rows: ReadonlyArray<Csv.Row>): ReadonlyArray<Csv.Row> => {
   const content = rows.filter((row) => !isComment(row))
@@ -161,7 +161,8 @@ const findHeader = (
     !hasAddress(row) ||
     row === headerInData ||
     (row === first && !hasIp(row) && (hasIp(second) || names.some(beginsWithAddress)))
-  // A title may have another width than the table, the commas of a sentence, or empty rows below it.
+  // Signs that a row is a title rather than the header: it has another width than the data, it has a space after each
+  // comma as prose does, or empty rows separate it from the data.
   const countTitleSigns = (row: Csv.Row): number =>
     first === undefined
       ? 0
