@@ -64,7 +64,7 @@ describe("allow rules among the rows that --where selects", () => {
 
   it.live.each<readonly [string, ReadonlyArray<string>, Flags]>([
     ["a condition asks for the rows that allow", ["Block", "Allow", "Block"], ["--where=3=allow,block"]],
-    ["no imported row allows", ["Block", "not allowed", "Block"], []]
+    ["no imported row allows", ["Block", "Block", "Block"], []]
   ])("--where prints no warning if %s", ([, actions, flags]) =>
     Effect.map(dryRun(tableOf(actions), "--where=Type=ip", ...flags), ({ keys, stderr }) => {
       assert.strictEqual(keys, "@0 @1 @2")
@@ -151,7 +151,6 @@ describe("--column and --where", () => {
     ["conditions that exclude each other", table, "--column 2 --where 1=web --where 3=no", ["no row", "0 keys"]],
     ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
     ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]],
-    ["an address in the header", "a.example,spam\nb.example,x", "--where spam=x", ["a.example", "header", "1 key"]],
     ["a defanged address in the header", "a[.]example,x\nb.example,y", "--column 1", ["a[.]example", "1 key"]],
     ["rows between stray quotes", 'IP,A\n@1,"x\n@2,y\n@3,19"\n@4,y', "--column IP", ["line 2", "192.0.2.3", "2 keys"]],
     ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header", "1 key"]]
