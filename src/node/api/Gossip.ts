@@ -26,7 +26,7 @@ import type { NodeState } from "../runtime/step/State.ts"
 import * as Handover from "./Handover.ts"
 import * as LocalNode from "./LocalNode.ts"
 import * as Status from "./Status.ts"
-import * as Defaults from "./Defaults.ts"
+import * as Configuration from "./Configuration.ts"
 
 export { component, due, step } from "../gossip/Component.ts"
 export { LocalNode, type Status } from "./LocalNode.ts"
@@ -164,7 +164,7 @@ export class Gossip extends Context.Service<
       })
       return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Layer.fresh(Status.layer))
     })
-  )
+  ).pipe(Configuration.warnOfConflict("Gossip"))
 
   /**
    * Adds gossip broadcast to a node, with all nodes as peers and the default settings. If the transport can reach all
@@ -172,7 +172,7 @@ export class Gossip extends Context.Service<
    *
    * It ignores a `Settings` or `Peers` that you provide, and logs a warning. Provide those to `layerNoDeps`.
    */
-  static readonly layer = Defaults.provide(this.layerNoDeps, "Gossip")
+  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults("Gossip"))
 }
 
 /** The kind of a refusal, from its error code. `add` has already validated the value, so error 12 means "too large". */

@@ -39,7 +39,7 @@ import * as Views from "./data/Views.ts"
 import * as Messages from "./Messages.ts"
 import * as Reader from "./Reader.ts"
 import * as Watchers from "./Watchers.ts"
-import * as Defaults from "../../node/api/Defaults.ts"
+import * as Configuration from "../../node/api/Configuration.ts"
 
 /**
  * The limits of the map, such as the size of a key, the nesting depth of a value, the longest time to live, and the
@@ -396,7 +396,7 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
   > = Layer.effect(
     ReplicatedMap,
     Effect.suspend(() => make)
-  )
+  ).pipe(Configuration.warnOfConflict("ReplicatedMap"))
 
   /**
    * Adds the map to a node, with the default settings and with all other nodes as its peers. If the transport can reach
@@ -404,7 +404,7 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
    *
    * It ignores a `Settings` or `Peers` that you provide, and logs a warning. Provide those to `layerNoDeps`.
    */
-  static readonly layer = Defaults.provide(this.layerNoDeps, "ReplicatedMap")
+  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults("ReplicatedMap"))
 }
 
 /**

@@ -91,3 +91,11 @@ it.effect("with Effect's default logger, the warning about a setting stays out o
     assert.include((yield* TestConsole.errorLines).join(" "), "hosts")
   })
 )
+
+it.effect("a node that has gossip twice warns only if the settings of the two differ", () =>
+  Effect.gen(function* () {
+    assertEachMentions((yield* observe(Layer.merge(Gossip.layer, withSettings(three)))).log, ["Gossip.layerNoDeps"])
+    const equal = Layer.merge(withSettings(three), withSettings(Settings.layer({ fanout: 3 })))
+    assert.deepStrictEqual(yield* observe(equal), { fanout: 3, log: [] })
+  })
+)

@@ -68,7 +68,7 @@ export const LatestReply = Context.Reference<Duration.Input>("maelstrom-gossip/n
 
 const loop = Effect.gen(function* () {
   const parts = yield* Effect.flatMap(Registry, ({ resolved }) => resolved)
-  yield* SetupWarnings.warnOfShadowed
+  yield* SetupWarnings.runChecks
   const state = yield* NodeState
   const { awake } = yield* Self
   const { closed, farewell, incoming, members } = yield* Transport
