@@ -13,6 +13,9 @@ import { freePort, node, server } from "./Servers.ts"
 const mockDisk = (call: string) => `
 const fs = require("node:fs"), real = fs.${call}
 fs.${call} = (...args) => fs.existsSync(__dirname + "/hang") ? setTimeout(fs.${call}, 50, ...args) : real(...args)
+// A synchronous write to the journal could block the whole process.
+const { writeSync } = fs
+fs.writeSync = (fd, ...args) => fd > 2 ? process.exit(99) : writeSync(fd, ...args)
 `
 
 describe.concurrent.each(["fdatasync", "write"])("if %s hangs", (call) => {

@@ -1,12 +1,10 @@
 /**
- * The system calls of a group commit, straight from `node:fs`.
+ * The system calls of a group commit, straight from `node:fs`, because `FileSystem` has no fdatasync or statfs.
  *
- * A call on a stalled disk must wait in the thread pool, so that the node can report the stall. But a commit has four
- * calls, and a trip through the pool costs more than a write or a `stat`. So these two run synchronously if the disk
- * has just answered another call. The price: if a stall begins during a commit, and lets the running call finish, the
- * next call blocks the whole process. Its peers handle that as a pause.
+ * A synchronous write or `stat` would be cheaper than a trip through the thread pool. But on a stalled disk it would
+ * block the whole process, which could then neither answer its probes nor log the stall.
  */
-import { fdatasync, stat, statfsSync, type Stats, statSync, write, writeSync } from "node:fs"
+import { fdatasync, stat, statfsSync, type Stats, write } from "node:fs"
 import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as PlatformError from "effect/PlatformError"
@@ -18,9 +16,6 @@ import { errnoOf } from "./JournalError.ts"
 export const descriptorOf = (file: FileSystem.File): number | undefined =>
   "fd" in file && Predicate.isNumber(file.fd) ? file.fd : undefined
 
-/** The callback of a function of `node:fs`. */
-type Done<A> = (error: Error | null, result: A) => void
-
 const failure = (method: string, cause: unknown) =>
   PlatformError.systemError({
     _tag: errnoOf(cause) === "ENOENT" ? "NotFound" : "Unknown",
@@ -29,36 +24,21 @@ const failure = (method: string, cause: unknown) =>
     cause
   })
 
+const runInPool = <A>(
+  method: string,
+  call: (done: (error: Error | null, result: A) => void) => void
+): Effect.Effect<A, PlatformError.PlatformError> =>
+  Effect.callback((resume) => {
+    call((error, result) => resume(error === null ? Effect.succeed(result) : Effect.fail(failure(method, error))))
+  })
+
 /** The system calls for a file that has a descriptor. */
 export const fastPath: FastPath = (file) => {
   const fd = descriptorOf(file)
   if (fd === undefined) return undefined
-  /** True while the fiber that a call in the pool has resumed runs, until that fiber waits again. */
-  let hasJustAnswered = false
-
-  const runInPool = <A>(method: string, call: (done: Done<A>) => void): Effect.Effect<A, PlatformError.PlatformError> =>
-    Effect.callback((resume) => {
-      call((error, result) => {
-        hasJustAnswered = true
-        resume(error === null ? Effect.succeed(result) : Effect.fail(failure(method, error)))
-        hasJustAnswered = false
-      })
-    })
-
-  const run = <A>(method: string, callSync: () => A, call: (done: Done<A>) => void) =>
-    Effect.suspend(() =>
-      hasJustAnswered
-        ? Effect.try({ try: callSync, catch: (cause) => failure(method, cause) })
-        : runInPool(method, call)
-    )
-
   const append: Syscalls["append"] = (bytes) =>
     Effect.flatMap(
-      run<number>(
-        "write",
-        () => writeSync(fd, bytes),
-        (done) => write(fd, bytes, done)
-      ),
+      runInPool<number>("write", (done) => write(fd, bytes, done)),
       (written) => (written < bytes.length ? append(bytes.subarray(written)) : Effect.void)
     )
 
@@ -68,11 +48,7 @@ export const fastPath: FastPath = (file) => {
     sync: runInPool<void>("fdatasync", (done) => fdatasync(fd, done)),
     stat: (path) =>
       Effect.map(
-        run<Stats>(
-          "stat",
-          () => statSync(path),
-          (done) => stat(path, done)
-        ),
+        runInPool<Stats>("stat", (done) => stat(path, done)),
         ({ dev, ino, size }) => ({ id: `${dev}:${ino}`, size })
       )
   }
