@@ -43,23 +43,22 @@ export const appliedFates = ({ fates = [] }: Scripted, { inputs }: History): Rea
 export const countWorkloadRequests = ({ operations, recovery }: History): number =>
   operations.filter(({ final, invoked }) => !final && invoked < (recovery?.since ?? Infinity)).length
 
-const formatRequests = (scenario: Scripted, history: History | undefined): string => {
+/** Describes the load of a run. If a node's failure aborted the run, its time replaces the planned duration. */
+export const formatLoad = (scenario: Scripted, history?: History): string => {
   const { client_requests = [], rate, requests = [], time_limit } = scenario
-  const duration = `${Range.format(time_limit / 1000)} s`
+  const [failure] = history?.failures ?? []
+  const duration = (preposition: string): string =>
+    failure === undefined
+      ? ` ${preposition} ${Range.format(time_limit / 1000)} s`
+      : `, aborted at ${number(failure.at)} ms`
   const scripted = client_requests.length + requests.length
   if (rate > 0) {
     const more = scripted === 0 ? "" : ` and ${plural(scripted, "scripted request", "scripted requests")}`
-    return `${Range.format(rate)} requests/s for ${duration}${more}`
+    return `${Range.format(rate)} requests/s${duration("for")}${more}`
   }
   // A caller of the library can also make requests by hand. Only the history has those requests.
   const count = scripted > 0 || history === undefined ? scripted : countWorkloadRequests(history)
-  return `${plural(count, "request", "requests")} in ${duration}`
-}
-
-/** Describes the load of a run. If a node's failure aborted the run, the load is only what was planned. */
-export const formatLoad = (scenario: Scripted, history?: History): string => {
-  const [failure] = history?.failures ?? []
-  return formatRequests(scenario, history) + (failure === undefined ? "" : ` (aborted at ${number(failure.at)} ms)`)
+  return `${plural(count, "request", "requests")}${duration("in")}`
 }
 
 const formatFaults = (scenario: Told, history: History | undefined): string => {

@@ -64,7 +64,7 @@ const aborted = assess(
 )
 
 it.each(formats)("the $format report of an aborted run says when it ended, and cites no final read", ({ render }) => {
-  assertMentions(render(aborted), "10 s", "13 ms", "seed")
+  assertMentions(render(aborted), "aborted", "13 ms", "seed")
   assert.notMatch(render(aborted), /last reads show|exactly once at every node/)
 })
 
