@@ -5,7 +5,9 @@ import { intercepting, Machine, path } from "./Machine.ts"
 import { errnos, Quota } from "./Quota.ts"
 import { draftPath, openTable, rowsOf } from "./Rows.ts"
 
-/** A machine with this journal and this much room beside it. A write to the draft takes 3 ms, and its fsync 30 ms more. */
+/**
+ * A machine with this journal and this much room beside it. A write to the draft takes 3 ms, and its fsync 30 ms more.
+ */
 export const machineWith = (
   journal: Buffer,
   freeBytes: number,

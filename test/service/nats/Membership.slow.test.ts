@@ -63,7 +63,9 @@ describe("membership", () => {
   })
 
   describe("a node that pauses twice for two seconds, half a second apart, stays a member", () => {
-    /** Whatever the phase of its heartbeats. `loses` picks the messages between it and one node that does not watch it. */
+    /**
+     * Whatever the phase of its heartbeats. `loses` picks the messages between it and one node that does not watch it.
+     */
     const assertStays = (loses: (message: Outgoing, earlierRefutations: number) => boolean) => {
       for (let phaseMs = 0; phaseMs < 1000; phaseMs += 50) {
         const cluster = running(8)
