@@ -1,6 +1,7 @@
 /**
  * Inlines into `dist/lib` the imports that would not resolve in a user's installation, because the compiler leaves them
- * as they are: the text assets of the report page, the Node file system, and the map's B+ tree.
+ * as they are: the text assets of the report page, the program of the journal's threads, the Node file system, and the
+ * map's B+ tree.
  */
 import { resolve } from "node:path"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -11,10 +12,12 @@ import * as esbuild from "esbuild"
 const texts: esbuild.Plugin = {
   name: "texts",
   setup: ({ onResolve }) =>
-    onResolve({ filter: /\.txt$/ }, ({ path }) => ({ path: resolve(path.replace(/^(?:\.\.\/)+/, "")) }))
+    onResolve({ filter: /\.txt(\?raw)?$/ }, ({ path }) => ({
+      path: resolve(path.replaceAll(/^(?:\.\.\/)+|\?raw$/g, ""))
+    }))
 }
 
-/** Bundles into a module the packages that it imports, which are not dependencies of the library. */
+/** Bundles into a module the texts that it imports, and the packages that are not dependencies of the library. */
 const inline = (module: string, platform: esbuild.Platform) =>
   Effect.promise(() =>
     esbuild.build({
@@ -23,6 +26,7 @@ const inline = (module: string, platform: esbuild.Platform) =>
       allowOverwrite: true,
       bundle: true,
       external: ["effect"],
+      plugins: [texts],
       platform,
       format: "esm",
       logLevel: "warning"
@@ -46,6 +50,7 @@ const page = Effect.promise(() =>
 NodeRuntime.runMain(
   Effect.all([
     inline("dist/lib/service/journal/NodeFiles.js", "node"),
+    inline("dist/lib/service/journal/io/ThreadSource.js", "node"),
     inline("dist/lib/service/map/data/SortedMap.js", "browser"),
     page
   ])

@@ -73,6 +73,16 @@ const writePlayground = Effect.gen(function* () {
   yield* fs.writeFileString("dist/playground.html", html())
 })
 
+/** The program of the journal's I/O threads, as a text file that `src/service/journal/io` imports. */
+const journalThread = bundle({
+  entryPoints: ["src/service/journal/io/ThreadMain.ts"],
+  format: "cjs",
+  platform: "node",
+  target: "node20",
+  outdir: "build/journal",
+  outExtension: { ".js": ".js.txt" }
+})
+
 /** NATS's client is a bundle of its own, which is loaded on the first connect. It has no Effect. */
 const externalizeNats: esbuild.Plugin = {
   name: "nats",
@@ -126,6 +136,7 @@ const main = Effect.gen(function* () {
   yield* Effect.forEach(old, (path) => fs.remove(path, { recursive: true, force: true }))
   const { metafile: inPage } = yield* page
   yield* fs.writeFileString("build/page/Licences.txt", yield* Licences.collect(inPage))
+  yield* journalThread
   const { metafile: inExecutable } = yield* executable
   yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable))
   yield* fs.chmod("dist/maelstrom-gossip.cjs", 0o755)

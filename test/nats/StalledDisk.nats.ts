@@ -6,17 +6,9 @@ import * as Fiber from "effect/Fiber"
 import * as Queue from "effect/Queue"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
+import { mockDisk } from "../service/journal/MockDisk.ts"
 import { eventually, mapClient } from "./Keys.ts"
 import { freePort, node, server } from "./Servers.ts"
-
-/** A module to preload. It makes a function of `node:fs` hang for as long as the file `hang` exists beside it. */
-const mockDisk = (call: string) => `
-const fs = require("node:fs"), real = fs.${call}
-fs.${call} = (...args) => fs.existsSync(__dirname + "/hang") ? setTimeout(fs.${call}, 50, ...args) : real(...args)
-// A synchronous write to the journal could block the whole process.
-const { writeSync } = fs
-fs.writeSync = (fd, ...args) => fd > 2 ? process.exit(99) : writeSync(fd, ...args)
-`
 
 describe.concurrent.each(["fdatasync", "write"])("if %s hangs", (call) => {
   it.live(
@@ -30,16 +22,15 @@ describe.concurrent.each(["fdatasync", "write"])("if %s hangs", (call) => {
               const response = await fetch(`http://127.0.0.1:${at}${path}`, init)
               return `${response.status} ${await response.text()}`
             })
-          writeFileSync(`${folder}/disk.cjs`, mockDisk(call))
           const flags = ["--data", `${folder}/data`, "--http-port", `${port}`, "--metrics-port", `${metricsPort}`]
-          const stalling = yield* node(url, "a", ...flags, { NODE_OPTIONS: `--require ${folder}/disk.cjs` })
+          const stalling = yield* node(url, "a", ...flags, mockDisk(folder))
           yield* node(url, "b")
           const requests = yield* mapClient(url)
           yield* requests.ready("a", "b")
           yield* requests.announce("a", "web", 1)
           yield* requests.shows("b", { web: 1 })
 
-          writeFileSync(`${folder}/hang`, "")
+          writeFileSync(`${folder}/hang-${call}-journal`, "")
           const write = yield* Effect.forkScoped(send("/v1/keys/k", port, { method: "PUT", body: "2" }))
           yield* requests.shows("b", {})
           for (const at of [port, metricsPort]) {
@@ -51,7 +42,7 @@ describe.concurrent.each(["fdatasync", "write"])("if %s hangs", (call) => {
           assert.match(yield* send("/metrics", metricsPort), /^gossip_current\S* 0$/m)
           assert.isUndefined(write.pollUnsafe())
 
-          rmSync(`${folder}/hang`)
+          rmSync(`${folder}/hang-${call}-journal`)
           assertMentions(yield* Fiber.join(write), "200")
           yield* requests.shows("b", { k: 2, web: 1 })
           yield* eventually(send("/v1/health"), (text) => assertMentions(text, "200", '"current":true'))

@@ -7,11 +7,11 @@
  */
 import type * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
-import * as FileSystem from "effect/FileSystem"
 import * as Result from "effect/Result"
 import * as Semaphore from "effect/Semaphore"
-import type { AppendFile } from "./AppendFile.ts"
+import { type Action, append, type AppendFile, sync, truncate, verify } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
+import * as Executor from "./io/Executor.ts"
 import { type IoError, isDiskFull } from "./JournalError.ts"
 import * as Records from "./Records.ts"
 import type { Target } from "./Recovery.ts"
@@ -41,13 +41,19 @@ export interface Hooks {
   readonly makeRoom: (error: IoError) => Effect.Effect<void>
 }
 
+/** A part of a commit that is retried as a whole if it finds the disk full. */
+interface Stage {
+  readonly actions: ReadonlyArray<Action>
+  /** Undoes a partial write before the retry. A stage without `undo` is not retried. */
+  readonly undo?: () => ReadonlyArray<Action>
+}
+
 /** Takes over a journal that was just opened. */
 export const make = Effect.fnUntraced(function* (
   opened: AppendFile,
-  { bootId, draftPath, folder, path, syncsEachCommit, watch }: Target,
+  { bootId, draftPath, folder, path, syncsEachCommit }: Target,
   { makeRoom, onFailure }: Hooks
 ) {
-  const fs = yield* FileSystem.FileSystem
   const writing = yield* Semaphore.make(1)
   /** Keeps the file from being replaced during its background fsync. It is always taken before `writing`. */
   const flushing = yield* Semaphore.make(1)
@@ -71,50 +77,56 @@ export const make = Effect.fnUntraced(function* (
 
   const exclusively = <A>(operation: Effect.Effect<A, IoError>) => writing.withPermit(orFail(operation))
 
-  /** If the disk is full, frees space, undoes the partial write, and retries the write once. */
-  const withRoom = (write: Effect.Effect<void, IoError>, undo: () => Effect.Effect<void, IoError>) =>
-    Effect.catchIf(write, isDiskFull, (error) => makeRoom(error).pipe(Effect.andThen(undo), Effect.andThen(write)))
+  /**
+   * Runs stages in one round trip to the executor. If a stage finds the disk full, this frees space, undoes the partial
+   * write, retries that stage once, and goes on with the remaining stages.
+   */
+  const runStages: (...stages: ReadonlyArray<Stage>) => Effect.Effect<void, IoError> = Effect.fnUntraced(function* (
+    ...stages
+  ) {
+    const failure = yield* file.attempt(stages.flatMap(({ actions }) => actions))
+    if (failure === undefined) return
+    const stageOfAction = stages.flatMap(({ actions }, stage) => actions.map(() => stage))
+    const [failed, ...remaining] = stages.slice(stageOfAction[failure.index])
+    if (failed?.undo === undefined || !isDiskFull(failure.error)) return yield* failure.error
+    yield* makeRoom(failure.error)
+    yield* runStages({ actions: [...failed.undo(), ...failed.actions] }, ...remaining)
+  })
 
-  const append = (bytes: Uint8Array) =>
-    withRoom(
-      Effect.suspend(() => file.append(bytes)),
-      () => file.truncate(file.size())
-    )
+  const verifyStage: Stage = { actions: [verify(path)] }
+
+  const appendStage = (bytes: Uint8Array): Stage => ({ actions: [append(bytes)], undo: () => [truncate(file.size())] })
 
   /**
    * Some file systems report a full disk only at the fsync. The kernel then forgets the unsynced bytes, so a second
    * fsync would prove nothing. So the file is truncated to its synced size, and the rest is written again. That rest is
    * only this commit and at most one sync marker, so no acknowledged record is cut off.
    */
-  const appendAndSync = (bytes: Uint8Array) => {
+  const appendAndSyncStage = (bytes: Uint8Array): Stage => {
     const syncedSize = file.syncedSize()
     const unsynced = file.size() > syncedSize ? Records.marker : new Uint8Array()
-    return withRoom(
-      Effect.andThen(
-        Effect.suspend(() => file.append(bytes)),
-        file.sync
-      ),
-      () => Effect.flatMap(file.truncate(syncedSize), () => file.append(unsynced))
-    )
+    return { actions: [append(bytes), sync], undo: () => [truncate(syncedSize), append(unsynced)] }
   }
 
   const commit = Effect.fnUntraced(function* (bytes: Uint8Array) {
-    yield* syncsEachCommit ? appendAndSync(bytes) : append(bytes)
-    yield* file.verify(path)
-    // Write the sync marker before acknowledging, so that recovery after a `kill -9` never mistakes an acknowledged
-    // record for a torn write.
-    if (syncsEachCommit) yield* append(Records.marker)
-    else isDirty = true
+    if (syncsEachCommit) {
+      // Write the sync marker before acknowledging, so that recovery after a `kill -9` never mistakes an acknowledged
+      // record for a torn write.
+      yield* runStages(appendAndSyncStage(bytes), verifyStage, appendStage(Records.marker))
+    } else {
+      yield* runStages(appendStage(bytes), verifyStage)
+      isDirty = true
+    }
   })
 
-  const markSynced = Effect.fnUntraced(function* () {
-    yield* file.verify(path)
+  const markSynced = Effect.suspend(() => {
     isDirty = file.size() > file.syncedSize()
-    yield* append(isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker)
+    const bytes = isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker
+    return runStages(verifyStage, appendStage(bytes))
   })
 
   const flush = Effect.suspend(() =>
-    isDirty ? Effect.andThen(orFail(file.sync), exclusively(markSynced())) : Effect.void
+    isDirty ? Effect.andThen(orFail(file.syncInBackground), exclusively(markSynced)) : Effect.void
   )
 
   /**
@@ -124,19 +136,18 @@ export const make = Effect.fnUntraced(function* (
   const switchTo = Effect.fnUntraced(function* (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) {
     const old = file
     const completed = yield* catchUp.pipe(
-      Effect.andThen(draft.append(Records.marker)),
-      Effect.andThen(draft.sync),
-      Effect.andThen(draft.verify(draftPath)),
+      Effect.andThen(draft.run(append(Records.marker), sync, verify(draftPath))),
       Effect.result
     )
     // The rename must not overwrite a file that has replaced the journal meanwhile.
-    yield* old.verify(path)
-    const renamed = Result.isFailure(completed) ? completed : yield* Effect.result(watch(fs.rename(draftPath, path)))
+    yield* old.run(verify(path))
+    const rename = Executor.runOne(draft.executor, { call: "rename", from: draftPath, to: path })
+    const renamed = Result.isFailure(completed) ? completed : yield* Effect.result(rename)
     if (Result.isFailure(renamed)) return Result.fail(renamed.failure)
     file = draft
     isDirty = false
     // Until the folder is fsynced, a power cut may undo the rename, and so lose any commits to the new file.
-    const syncFolder = Effect.provideService(Folders.sync(folder, watch), FileSystem.FileSystem, fs)
+    const syncFolder = Folders.sync(draft.executor, folder)
     // If the disk is full, free space by closing the old file, which the rename has unlinked, and retry.
     yield* Effect.catchIf(syncFolder, isDiskFull, () => Effect.andThen(old.close, syncFolder))
     return Result.void
@@ -145,7 +156,7 @@ export const make = Effect.fnUntraced(function* (
   const active: ActiveFile = {
     current: () => file,
     commit: (bytes) => exclusively(commit(bytes)),
-    verify: exclusively(Effect.suspend(() => file.verify(path))),
+    verify: exclusively(runStages(verifyStage)),
     flush: flushing.withPermit(flush),
     replace: (draft, catchUp) =>
       Effect.flatMap(flushing.withPermit(exclusively(switchTo(draft, catchUp))), Effect.fromResult)

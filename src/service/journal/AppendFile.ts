@@ -1,96 +1,127 @@
 /**
- * An append-only file that detects when it is removed, replaced, or written by another process.
+ * An append-only file that detects when it is removed, replaced, or written by another process. It keeps track of its
+ * size, and turns a list of actions into one list of operations for its executor.
  */
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
-import * as FileSystem from "effect/FileSystem"
-import * as Option from "effect/Option"
-import type { PlatformError } from "effect/PlatformError"
 import * as Scope from "effect/Scope"
-import { FileChanged, type IoError } from "./JournalError.ts"
 import * as Folders from "./Folders.ts"
-import type { Watch } from "./Watchdog.ts"
+import * as Executor from "./io/Executor.ts"
+import type { Operation } from "./io/Operation.ts"
+import { FileChanged, type IoError, isNotFound } from "./JournalError.ts"
+import type * as Reader from "./Reader.ts"
 
-/** The identity and size of the file at a path. */
-export interface Stat {
-  /** Device and inode. */
-  readonly id: string
-  readonly size: number
+/** Something to do with a file. It becomes an operation once the size that the file will have by then is known. */
+export type Action = (file: { readonly fd: number; readonly id: string; readonly size: number }) => Operation
+
+/** Appends bytes. */
+export const append =
+  (bytes: Uint8Array): Action =>
+  ({ fd }) => ({ call: "write", fd, bytes })
+
+/** Cuts the file off at this size. */
+export const truncate =
+  (size: number): Action =>
+  ({ fd }) => ({ call: "truncate", fd, size })
+
+/** fdatasync also syncs the size of the file, which is all the metadata that replay needs. */
+export const sync: Action = ({ fd }) => ({ call: "fdatasync", fd })
+
+/**
+ * Fails unless the path still names this file, and no other process has changed its size. Writes to a file that was
+ * removed still succeed, but no later process finds them.
+ */
+export const verify =
+  (path: string): Action =>
+  ({ id, size }) => ({ call: "stat", path, expected: { id, size } })
+
+/** Fails unless the disk of a folder has this much free space. */
+export const requireFreeSpace =
+  (folder: string, minFreeBytes: number): Action =>
+  () => ({ call: "statfs", path: folder, minFreeBytes })
+
+/** The action that has ended a list. */
+export interface Failure {
+  readonly index: number
+  readonly error: IoError
 }
 
-/** The system calls of a group commit. */
-export interface Syscalls {
-  readonly append: (bytes: Uint8Array) => Effect.Effect<void, PlatformError>
-  readonly sync: Effect.Effect<void, PlatformError>
-  readonly stat: (path: string) => Effect.Effect<Stat, PlatformError>
-}
-
-/** Offers faster system calls for a file than those of `FileSystem`, if it can. */
-export type FastPath = (file: FileSystem.File) => Syscalls | undefined
-
-/** Device and inode of a file. */
-export const idOf = ({ dev, ino }: FileSystem.File.Info): string => `${dev}:${Option.getOrElse(ino, () => 0)}`
-
-/** An open file. */
+/** An open file. Run one list of actions at a time. Only reads and `syncInBackground` may overlap with a list. */
 export interface AppendFile {
-  /** For reading. */
-  readonly handle: Pick<FileSystem.File, "readAlloc">
+  /** The executor that is reserved for this file. */
+  readonly executor: Executor.Executor
   /** The size after the last append that succeeded. One that failed may have left some of its bytes beyond that. */
   readonly size: () => number
   /** The size that the last successful fsync has covered. */
   readonly syncedSize: () => number
-  readonly append: (bytes: Uint8Array) => Effect.Effect<void, PlatformError>
-  readonly truncate: (size: number) => Effect.Effect<void, PlatformError>
-  readonly sync: Effect.Effect<void, PlatformError>
-  /**
-   * Fails unless the path still names this file, and no other process has changed its size. Writes to a file that was
-   * removed still succeed, but no later process finds them. Must not run during an `append`.
-   */
-  readonly verify: (path: string) => Effect.Effect<void, IoError>
+  /** Runs actions in order until one fails, in one round trip to the executor. */
+  readonly run: (...actions: ReadonlyArray<Action>) => Effect.Effect<void, IoError>
+  /** Like `run`, but says which action has failed; undefined if none has. */
+  readonly attempt: (actions: ReadonlyArray<Action>) => Effect.Effect<Failure | undefined>
+  /** Fsyncs on another executor, so that appends can go on. */
+  readonly syncInBackground: Effect.Effect<void, IoError>
+  /** Reads the file on an executor. Default: the file's own. */
+  readonly source: (executor?: Executor.Executor) => Reader.Source
   /** Closes the file before its scope does. */
   readonly close: Effect.Effect<void>
 }
 
-const changed = (message: string) => Effect.fail(new FileChanged({ message }))
+const sizeAfter = (operation: Operation, size: number): number => {
+  if (operation.call === "write") return size + operation.bytes.length
+  return operation.call === "truncate" ? operation.size : size
+}
 
-/** Opens a file until the scope closes, and creates it if there is none. */
-export const open = Effect.fnUntraced(function* (
-  path: string,
-  { fastPath, watch }: { readonly fastPath: FastPath | undefined; readonly watch: Watch }
-) {
-  const fs = yield* FileSystem.FileSystem
-  const scope = yield* Scope.fork(yield* Effect.scope)
-  const handle = yield* Scope.provide(watch(fs.open(path, { flag: "a+", mode: Folders.fileMode })), scope)
-  const { append, stat, sync }: Syscalls = fastPath?.(handle) ?? {
-    append: (bytes) => handle.writeAll(bytes),
-    sync: handle.sync,
-    stat: (name) => Effect.map(fs.stat(name), (info) => ({ id: idOf(info), size: Number(info.size) }))
-  }
-  const opened = yield* watch(stat(path))
+const openIn = Effect.fnUntraced(function* (scope: Scope.Closeable, path: string, pool: Executor.Pool) {
+  const executor = yield* Scope.provide(pool.reserve, scope)
+  const fd = yield* Scope.provide(Executor.open(executor, { path, flag: "a+", mode: Folders.fileMode }), scope)
+  const opened = yield* Executor.runOne(executor, { call: "stat", path })
   let { size } = opened
   let syncedSize = 0
-  // Writes are uninterruptible, because a file must not be closed while the system uses its descriptor.
+
+  const attempt: AppendFile["attempt"] = Effect.fnUntraced(function* (actions) {
+    let plannedSize = size
+    const operations = actions.map((action) => {
+      const operation = action({ fd, id: opened.id, size: plannedSize })
+      plannedSize = sizeAfter(operation, plannedSize)
+      return operation
+    })
+    const { failure, results } = yield* executor(operations)
+    for (const operation of operations.slice(0, results.length)) {
+      size = sizeAfter(operation, size)
+      if (operation.call === "fdatasync") syncedSize = size
+    }
+    if (failure === undefined) return undefined
+    const [index, error] = [results.length, Executor.toIoError(failure)]
+    const isRemoved = operations[index]?.call === "stat" && isNotFound(error)
+    return { index, error: isRemoved ? new FileChanged({ message: "it or its folder was removed or renamed" }) : error }
+  }, Effect.uninterruptible)
+
+  const syncInBackground = Effect.gen(function* () {
+    const background = yield* pool.reserve
+    const coveredSize = size
+    yield* Executor.runOne(background, { call: "fdatasync", fd })
+    syncedSize = coveredSize
+  })
+
   const file: AppendFile = {
-    handle: { readAlloc: (length, options) => watch(handle.readAlloc(length, options)) },
+    executor,
     size: () => size,
     syncedSize: () => syncedSize,
-    append: (bytes) => Effect.uninterruptible(Effect.map(watch(append(bytes)), () => void (size += bytes.length))),
-    truncate: (length) =>
-      Effect.uninterruptible(Effect.map(watch(handle.truncate(length)), () => void (size = length))),
-    sync: Effect.suspend(() => {
-      const covered = size
-      return Effect.uninterruptible(Effect.map(watch(sync), () => void (syncedSize = covered)))
-    }),
-    close: watch(Scope.close(scope, Exit.void)),
-    verify: (name) =>
-      Effect.matchEffect(watch(stat(name)), {
-        onFailure: (error): Effect.Effect<void, IoError> =>
-          error.reason._tag === "NotFound" ? changed("it or its folder was removed or renamed") : Effect.fail(error),
-        onSuccess: (found) => {
-          if (found.id !== opened.id) return changed("it or its folder was replaced")
-          return found.size === size ? Effect.void : changed("another program has written to it")
-        }
-      })
+    run: (...actions) =>
+      Effect.flatMap(attempt(actions), (failure) => (failure === undefined ? Effect.void : Effect.fail(failure.error))),
+    attempt,
+    syncInBackground: Effect.scoped(syncInBackground),
+    source:
+      (reader = executor) =>
+      (position, length) =>
+        Executor.runOne(reader, { call: "read", fd, position, length }),
+    close: Scope.close(scope, Exit.void)
   }
   return file
+})
+
+/** Opens a file until the scope closes, and creates it if there is none. It reserves an executor while it is open. */
+export const open = Effect.fnUntraced(function* (path: string, pool: Executor.Pool) {
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  return yield* Effect.onError(openIn(scope, path, pool), () => Scope.close(scope, Exit.void))
 })

@@ -11,7 +11,7 @@ import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type { JournalError } from "./JournalError.ts"
-import { fastPath, freeBytes } from "./NodeSyscalls.ts"
+import { freeBytes, startThreads } from "./NodeSyscalls.ts"
 import * as Writer from "./Writer.ts"
 import { bootId, userId } from "./lock/Holder.ts"
 import * as Lock from "./lock/Lock.ts"
@@ -68,11 +68,14 @@ export interface Options {
   readonly hasDefaultName?: boolean | undefined
 }
 
-const platform: Writer.Platform = { lock: Lock.hold, bootId, userId, fastPath, freeBytes, tickMs: 1000 }
+const platform: Writer.Platform = { lock: Lock.hold, bootId, userId, freeBytes, startThreads, tickMs: 1000 }
 
 /**
  * Gives a node a journal in `folder`. If the journal cannot be written, the node stops with a {@link JournalError},
  * because it has already changed its state in memory and cannot undo that.
+ *
+ * With Node's `FileSystem`, the journal's I/O runs on worker threads of its own once the journal is open. With any other
+ * `FileSystem`, such as one in memory, all I/O goes through that service.
  *
  * @example
  * ```ts

@@ -3,11 +3,10 @@
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import { identity } from "effect/Function"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
+import * as Executor from "./io/Executor.ts"
 import { errnoOf, isDiskFull } from "./JournalError.ts"
-import type { Watch } from "./Watchdog.ts"
 
 /** The mode of a journal's folder. */
 export const folderMode = 0o700
@@ -23,22 +22,21 @@ const diskErrors = new Set<unknown>(["EIO", "EMFILE", "ENFILE"])
 
 /** Fsyncs a folder, which makes the creation and renaming of its files durable. */
 export const sync = Effect.fnUntraced(
-  function* (folder: string, watch: Watch = identity) {
-    const fs = yield* FileSystem.FileSystem
-    const handle = yield* watch(fs.open(folder))
-    yield* watch(handle.sync)
+  function* (executor: Executor.Executor, folder: string) {
+    const fd = yield* Executor.open(executor, { path: folder, flag: "r" })
+    yield* Executor.runOne(executor, { call: "fsync", fd })
   },
   Effect.scoped,
   Effect.catchIf(
-    (error) => !isDiskFull(error) && !diskErrors.has(errnoOf(error.reason.cause)),
+    (error) => error._tag === "PlatformError" && !isDiskFull(error) && !diskErrors.has(errnoOf(error.reason.cause)),
     () => Effect.void
   )
 )
 
 /** Fsyncs all ancestors of a folder, which makes its whole path durable. */
-export const syncAncestors = Effect.fnUntraced(function* (folder: string) {
+export const syncAncestors = Effect.fnUntraced(function* (executor: Executor.Executor, folder: string) {
   const { dirname } = yield* Path.Path
-  for (let child = folder; dirname(child) !== child; child = dirname(child)) yield* sync(dirname(child))
+  for (let child = folder; dirname(child) !== child; child = dirname(child)) yield* sync(executor, dirname(child))
 })
 
 /**

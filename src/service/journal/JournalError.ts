@@ -36,6 +36,10 @@ export const reasonOf = (error: IoError): string =>
 /** The `errno` of an error as Node names it, such as `EIO`. */
 export const errnoOf = (error: unknown): unknown => (Predicate.hasProperty(error, "code") ? error.code : undefined)
 
+/** Whether an operation has failed because its path does not exist. */
+export const isNotFound = (error: IoError): boolean =>
+  error._tag === "PlatformError" && error.reason._tag === "NotFound"
+
 /** EDQUOT on Linux and on macOS. Node reports it as an unknown error, with only its number. */
 const quotaErrnos = new Set<unknown>([-122, -69])
 

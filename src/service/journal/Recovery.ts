@@ -9,11 +9,11 @@ import type { Entry } from "../../node/runtime/persistence/Journal.ts"
 import { UnknownKind } from "../../node/runtime/persistence/UnknownKind.ts"
 import * as AppendFile from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
+import type { Executor, Pool } from "./io/Executor.ts"
 import { type JournalError, reasonOf, refusal } from "./JournalError.ts"
 import * as Reader from "./Reader.ts"
 import * as Records from "./Records.ts"
 import * as TornWrite from "./TornWrite.ts"
-import type { Watch } from "./Watchdog.ts"
 
 /** The paths of a journal, and the settings of the node that opens it. */
 export interface Target {
@@ -27,15 +27,12 @@ export interface Target {
   readonly bootId: string
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean
-  readonly fastPath: AppendFile.FastPath | undefined
-  readonly watch: Watch
-  /** The free space on its disk; `Infinity` if that is unknown. */
-  readonly freeBytes: () => number
 }
 
 /** A journal that is ready for commits. */
 export interface Opened {
   readonly file: AppendFile.AppendFile
+  readonly pool: Pool
   /** The cluster that it belongs to, even if the node has none. */
   readonly cluster: string | undefined
 }
@@ -50,10 +47,10 @@ interface Metadata {
 }
 
 /** Creates an empty journal atomically, by a rename, so that a crash cannot leave a journal without a header. */
-const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target) {
+const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target, executor: Executor) {
   const fs = yield* FileSystem.FileSystem
   // Sync existing folders too: the process that created them may have been killed before it synced them.
-  yield* Folders.syncAncestors(folder)
+  yield* Folders.syncAncestors(executor, folder)
   const file = yield* fs.open(draftPath, { flag: "w", mode: Folders.fileMode })
   yield* file.writeAll(Uint8Array.of(...Records.header, ...Records.marker))
   yield* file.sync
@@ -62,7 +59,7 @@ const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target)
 
 /** Checks the header, and returns the offset after it. */
 const readHeader = Effect.fnUntraced(function* (file: AppendFile.AppendFile, path: string) {
-  const bytes = yield* Reader.read(file.handle, 0, Math.min(file.size(), 1024))
+  const bytes = yield* Reader.read(file.source(), 0, Math.min(file.size(), 1024))
   const length = bytes.indexOf(Records.lineFeed)
   const version = length === -1 ? undefined : Records.decodeHeader(bytes.subarray(0, length))
   if (version === undefined) {
@@ -88,7 +85,7 @@ const requireTorn = Effect.fnUntraced(function* (
   const isSameBoot = target.bootId !== "" && target.bootId === metadata.bootId
   const provesDamage = TornWrite.damageDetector(metadata.markedBytes > 0 && !isSameBoot)
   for (let offset = from; offset < file.size();) {
-    for (const line of yield* Reader.readLines(file.handle, offset, file.size())) {
+    for (const line of yield* Reader.readLines(file.source(), offset, file.size())) {
       offset = line.end
       if (!provesDamage(line)) continue
       const advice = "restore a backup, or move it away, and this node learns again what the other nodes know"
@@ -105,12 +102,12 @@ const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folde
   const copyPath = `${path}.torn.${number}`
   const size = file.size()
   const copy = yield* fs.open(copyPath, { flag: "wx", mode: Folders.fileMode })
-  yield* Reader.copy(file.handle, from, size, (bytes) => copy.writeAll(bytes)).pipe(
+  yield* Reader.copy(file.source(), from, size, (bytes) => copy.writeAll(bytes)).pipe(
     Effect.andThen(copy.sync),
     Effect.tapError(() => Effect.ignore(fs.remove(copyPath)))
   )
-  yield* Folders.sync(folder)
-  yield* file.truncate(from)
+  yield* Folders.sync(file.executor, folder)
+  yield* file.run(AppendFile.truncate(from))
   yield* Effect.logWarning(
     `${path}: the last write was not finished; its last ${size - from} bytes are cut off, and kept in ${copyPath}`
   )
@@ -170,11 +167,11 @@ const replay = Effect.fnUntraced(function* (
     if (error !== undefined) return yield* error
     const end = line.offset + (record === undefined ? 0 : salvaged.length)
     if (end < file.size()) yield* cutOff(file, target, end)
-    if (record !== undefined) yield* file.append(Uint8Array.of(Records.lineFeed))
+    if (record !== undefined) yield* file.run(AppendFile.append(Uint8Array.of(Records.lineFeed)))
   })
 
   for (let offset = yield* readHeader(file, path); offset < file.size();) {
-    for (const line of yield* Reader.readLines(file.handle, offset, file.size())) {
+    for (const line of yield* Reader.readLines(file.source(), offset, file.size())) {
       offset = line.end
       if (line.bytes.length === 0) {
         metadata.markedBytes = offset
@@ -202,35 +199,40 @@ const restrictMode = Effect.fnUntraced(
     Effect.catch(effect, (error) => Effect.logWarning(`${path} stays open to other users (${reasonOf(error)})`))
 )
 
-/**
- * Opens the journal in a folder that is locked, until the scope closes. All that was replayed is on disk when it
- * returns.
- */
-export const open = Effect.fnUntraced(function* (target: Target, apply: (record: Entry, bytes: number) => void) {
-  const { bootId, cluster, draftPath, folder, path, syncsEachCommit } = target
+/** Makes sure that a locked folder has a journal, and no draft. */
+export const prepare = Effect.fnUntraced(function* (target: Target, executor: Executor) {
   const fs = yield* FileSystem.FileSystem
   // Remove any leftover draft first, because recovery may need its disk space.
-  yield* fs.remove(draftPath, { force: true })
-  if (!(yield* fs.exists(path))) yield* create(target)
-  const file = yield* AppendFile.open(path, target)
+  yield* fs.remove(target.draftPath, { force: true })
+  if (!(yield* fs.exists(target.path))) yield* create(target, executor)
+})
+
+/** Opens the journal in a prepared folder, until the scope closes. All that was replayed is on disk when it returns. */
+export const open = Effect.fnUntraced(function* (
+  target: Target,
+  pool: Pool,
+  apply: (record: Entry, bytes: number) => void
+) {
+  const { bootId, cluster, folder, path, syncsEachCommit } = target
+  const file = yield* AppendFile.open(path, pool)
   const metadata = yield* replay(file, target, apply)
   yield* restrictMode(folder, Folders.folderMode)
   yield* restrictMode(path, Folders.fileMode)
   if (metadata.cluster === undefined && cluster !== undefined) {
-    yield* file.append(Records.encode([Records.clusterRecord(cluster)]))
+    yield* file.run(AppendFile.append(Records.encode([Records.clusterRecord(cluster)])))
   } else if (metadata.cluster !== undefined && cluster === undefined) {
     const name = JSON.stringify(metadata.cluster)
     yield* Effect.logWarning(`${folder} belongs to the cluster ${name}, which will get whatever this node adds to it`)
   }
   // The last process may have been killed before it had synced its records, or the name of the file.
-  yield* Folders.sync(folder)
-  yield* file.sync
-  if (metadata.markedBytes < file.size()) yield* file.append(Records.marker)
+  yield* Folders.sync(file.executor, folder)
+  yield* file.run(AppendFile.sync)
+  if (metadata.markedBytes < file.size()) yield* file.run(AppendFile.append(Records.marker))
   // Recovery accepts zeroed sectors only after a sync marker, so the first marker must itself be on disk.
-  if (metadata.markedBytes === 0) yield* file.sync
+  if (metadata.markedBytes === 0) yield* file.run(AppendFile.sync)
   if (!syncsEachCommit && metadata.bootId !== bootId) {
-    yield* file.append(Records.encode([Records.checkpointRecord(bootId)]))
+    yield* file.run(AppendFile.append(Records.encode([Records.checkpointRecord(bootId)])))
   }
-  const opened: Opened = { file, cluster: metadata.cluster ?? cluster }
+  const opened: Opened = { file, pool, cluster: metadata.cluster ?? cluster }
   return opened
 })

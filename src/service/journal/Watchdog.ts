@@ -22,8 +22,11 @@ const sampleIntervalMs = 200
 /** The most that the time between two samples counts for. For the rest of that time, the process was paused. */
 const maxSampleMs = 2 * sampleIntervalMs
 
-/** Runs one operation on the disk under the watchdog. */
-export type Watch = <A, E, R>(operation: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+/**
+ * Runs a list of operations on the disk under the watchdog. `getProgress` returns a counter that changes whenever one
+ * of the operations ends, so that each is timed by itself.
+ */
+export type Watch = <A, E>(operations: Effect.Effect<A, E>, getProgress: () => number) => Effect.Effect<A, E>
 
 /** The watchdog of one journal. */
 export interface Watchdog {
@@ -36,18 +39,21 @@ export interface Watchdog {
   readonly run: (path: string, getCommit: () => object | undefined) => Effect.Effect<never>
 }
 
-/** An operation that is running. */
-interface Operation {
+/** A list of operations that is running. */
+interface Running {
+  readonly getProgress: () => number
+  /** The progress at the last sample. */
+  progress: number
   /** The commit that was waiting at the last sample. */
   commit: object | undefined
-  /** For how long that commit has waited while this operation ran. */
+  /** For how long that commit has waited while the list made no progress. */
   heldUpMs: number
 }
 
 /** Makes a watchdog. It detects nothing until it is run. */
 export const make: Effect.Effect<Watchdog> = Effect.map(Clock.Clock, (clock) => {
   const nowMs = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-  const operations = new Set<Operation>()
+  const lists = new Set<Running>()
   const [stalled, responsive] = [Latch.makeUnsafe(false), Latch.makeUnsafe(true)]
 
   /** Waits for the next sample, and returns the longest time for which one operation has held up a commit. */
@@ -55,11 +61,14 @@ export const make: Effect.Effect<Watchdog> = Effect.map(Clock.Clock, (clock) => 
     const beganMs = nowMs()
     yield* Effect.sleep(sampleIntervalMs)
     const [commit, elapsedMs] = [getCommit(), Math.min(nowMs() - beganMs, maxSampleMs)]
-    for (const operation of operations) {
-      operation.heldUpMs = commit !== undefined && commit === operation.commit ? operation.heldUpMs + elapsedMs : 0
-      operation.commit = commit
+    for (const list of lists) {
+      const progress = list.getProgress()
+      const isHeldUp = commit !== undefined && commit === list.commit && progress === list.progress
+      list.heldUpMs = isHeldUp ? list.heldUpMs + elapsedMs : 0
+      list.commit = commit
+      list.progress = progress
     }
-    return Math.max(0, ...Array.from(operations, ({ heldUpMs }) => heldUpMs))
+    return Math.max(0, ...Array.from(lists, ({ heldUpMs }) => heldUpMs))
   })
 
   const reportNextStall = Effect.fnUntraced(function* (path: string, getCommit: () => object | undefined) {
@@ -75,18 +84,18 @@ export const make: Effect.Effect<Watchdog> = Effect.map(Clock.Clock, (clock) => 
     yield* Effect.logInfo(`the disk answers again, after a stall of ${((nowMs() - beganMs) / 1000).toFixed(1)} s`)
   })
 
-  const begin = Effect.sync(() => {
-    const operation: Operation = { commit: undefined, heldUpMs: 0 }
-    operations.add(operation)
-    return operation
-  })
+  const begin = (getProgress: () => number): Running => {
+    const list: Running = { getProgress, progress: getProgress(), commit: undefined, heldUpMs: 0 }
+    lists.add(list)
+    return list
+  }
 
   return {
-    watch: (effect) =>
+    watch: (operations, getProgress) =>
       Effect.acquireUseRelease(
-        begin,
-        () => effect,
-        (operation) => Effect.sync(() => operations.delete(operation))
+        Effect.sync(() => begin(getProgress)),
+        () => operations,
+        (list) => Effect.sync(() => lists.delete(list))
       ),
     stalls: { awaitStalled: stalled.await, awaitResponsive: responsive.await },
     run: (path, getCommit) => Effect.forever(reportNextStall(path, getCommit))

@@ -15,8 +15,9 @@ import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import * as ActiveFile from "./ActiveFile.ts"
-import type { FastPath } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
+import type { Pool } from "./io/Executor.ts"
+import * as FileSystemExecutor from "./io/FileSystemExecutor.ts"
 import { type IoError, JournalError, reasonOf } from "./JournalError.ts"
 import * as NodeFolder from "./NodeFolder.ts"
 import * as Records from "./Records.ts"
@@ -32,9 +33,13 @@ export interface Platform {
   readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
   /** The user that the process runs as. Default: unknown. */
   readonly userId?: () => number | undefined
-  readonly fastPath?: FastPath
-  /** The free space on the disk of a folder. Default: unknown. */
-  readonly freeBytes?: (folder: string) => number
+  /** Starts I/O threads for the journal at a path, if it can. Default: all I/O goes through the `FileSystem`. */
+  readonly startThreads?: (
+    path: string,
+    watch: Watchdog.Watch
+  ) => Effect.Effect<Pool | undefined, IoError, FileSystem.FileSystem | Scope.Scope>
+  /** The free space on the disk of a journal without I/O threads. Default: unknown. */
+  readonly freeBytes?: FileSystemExecutor.FreeBytes
   /**
    * The interval at which the writer verifies its file, and fsyncs any unsynced records. Default: the writer runs no
    * timers, and so does not detect a stalled disk either.
@@ -87,7 +92,7 @@ interface CommitQueue {
 const start = Effect.fnUntraced(function* (
   commitQueue: CommitQueue,
   target: Recovery.Target,
-  { cluster, file }: Recovery.Opened,
+  { cluster, file, pool }: Recovery.Opened,
   usage: Usage,
   watchdog: Watchdog.Watchdog,
   tickMs: number | undefined
@@ -116,6 +121,7 @@ const start = Effect.fnUntraced(function* (
     target,
     usage,
     cluster,
+    pool,
     fileScope,
     onProgress: wakeUp
   })
@@ -177,24 +183,25 @@ const make = Effect.fnUntraced(function* (options: Options) {
         draftPath: `${folder}/journal.new`,
         cluster,
         bootId: yield* platform.bootId,
-        syncsEachCommit,
-        fastPath: platform.fastPath,
-        watch: watchdog.watch,
-        freeBytes: () => platform.freeBytes?.(folder) ?? Infinity
+        syncsEachCommit
       }
       yield* Folders.make(folder, { mode: Folders.folderMode })
       yield* NodeFolder.lock(platform.lock, target)
       if (hasDefaultName) yield* NodeFolder.warnIfRenamed(parent, NodeFolder.nameOf(node))
+      const executor = yield* FileSystemExecutor.make(watchdog.watch, platform.freeBytes)
+      yield* Recovery.prepare(target, executor)
+      const threads = yield* platform.startThreads?.(target.path, watchdog.watch) ?? Effect.undefined
+      const pool = threads ?? { reserve: Effect.succeed(executor) }
       let state = initial
       const usage = new Usage()
-      const opened = yield* Recovery.open(target, (record, bytes) => {
+      const opened = yield* Recovery.open(target, pool, (record, bytes) => {
         state = restore(state, record)
         usage.add(record, bytes)
       })
       yield* start(commitQueue, target, opened, usage, watchdog, platform.tickMs)
       return state
     }).pipe(
-      Effect.catchTag(["PlatformError", "FileChanged"], (error) =>
+      Effect.catchTag(["PlatformError", "FileChanged", "NoRoom"], (error) =>
         NodeFolder.refuse(folder, error, platform.userId?.())
       ),
       Effect.catch((error) => Effect.andThen(Deferred.fail(commitQueue.failure, error), Effect.never)),

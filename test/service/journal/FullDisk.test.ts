@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Records from "../../../src/service/journal/Records.ts"
-import { intercepting, Machine, path } from "./Machine.ts"
+import { commit, intercepting, Machine, open, path } from "./Machine.ts"
 import { errnos, failure, Quota } from "./Quota.ts"
 import { bloated, compactionCount, draftPath, openTable, record, runOn } from "./Rows.ts"
 import { machineWith, replayRows, writeRows } from "./SmallDisk.ts"
@@ -48,6 +48,24 @@ describe("a full disk", () => {
     assert.deepStrictEqual(operations.slice(0, 4), ["remove", "write", "write", "sync"])
     machine.powerCycle()
     assert.deepStrictEqual(replayRows(machine), rows)
+  })
+
+  it.each([
+    { full: "its records", failing: [1], expected: "write write write sync write" },
+    { full: "its sync marker", failing: [3], expected: "write sync write write" },
+    { full: "both", failing: [1, 5], expected: "write write write sync write write" }
+  ])("a commit that finds the disk full for $full repeats only what was not synced", ({ expected, failing }) => {
+    const fileAfter = (failingCalls: ReadonlyArray<number>) => {
+      const machine = new Machine()
+      let calls: Array<string> | undefined
+      machine.intercept = intercepting((operation) =>
+        failingCalls.includes(calls?.push(operation) ?? 0) ? failure(errnos.ENOSPC) : Effect.void
+      )
+      const first = Effect.map(Effect.andThen(open, commit([record("a", "1")])), () => (calls = []))
+      runOn(machine, Effect.andThen(first, commit([record("b", "2")])))
+      return { calls: calls?.join(" "), text: machine.read().toString() }
+    }
+    assert.deepStrictEqual(fileAfter(failing), { calls: expected, text: fileAfter([]).text })
   })
 
   it("a compaction frees the old journal's disk space in time for the fsync of the folder", () => {

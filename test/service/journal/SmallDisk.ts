@@ -19,7 +19,7 @@ export const machineWith = (
     name === draftPath ? Effect.sleep({ write: 3, sync: 30 }[operation] ?? 0) : Effect.void
   )
   machine.intercept = (files) => slowDraft(quota.enforce(files))
-  if (isVisible) machine.platform = { freeBytes: quota.freeBytes }
+  if (isVisible) machine.platform = { freeBytes: () => Effect.sync(quota.freeBytes) }
   return { machine, quota }
 }
 

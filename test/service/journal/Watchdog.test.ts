@@ -107,6 +107,14 @@ describe("a stalled disk", () => {
     machine.advance(10_000)
     assertEachMentions(machine.log, ["disk", path])
   })
+
+  it("a query of the free space that hangs before a compaction is a stall", () => {
+    const machine = new Machine().write(bloated)
+    machine.platform = { freeBytes: () => Effect.never }
+    machine.start(Effect.flatMap(openTable(), ({ put }) => Effect.forever(Effect.delay(put("k", "v"), 100))))
+    machine.advance(10_000)
+    assertEachMentions(machine.log, ["disk", path])
+  })
 })
 
 describe("what is no stall", () => {

@@ -7,6 +7,7 @@ import * as Exit from "effect/Exit"
 import * as Option from "effect/Option"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
+import * as FileSystemExecutor from "../../../src/service/journal/io/FileSystemExecutor.ts"
 import { commit, Machine, open, path } from "./Machine.ts"
 import { failure } from "./Quota.ts"
 import { add } from "./Journals.ts"
@@ -62,6 +63,29 @@ describe("the journal writer", () => {
     })
     assert.deepStrictEqual(machine.run(process), Exit.succeed(1))
     assert.deepStrictEqual(Result.getOrThrow(machine.replay()), records)
+  })
+
+  it.each([
+    { syncsEachCommit: true, calls: ["write", "fdatasync", "stat", "write"] },
+    { syncsEachCommit: false, calls: ["write", "stat"] }
+  ])("a commit is one round trip to an I/O thread, with the calls $calls", ({ calls, syncsEachCommit }) => {
+    const machine = new Machine()
+    const trips: Array<Array<string>> = []
+    machine.platform = {
+      startThreads: (_, watch) =>
+        Effect.map(FileSystemExecutor.make(watch), (executor) => ({
+          reserve: Effect.succeed(
+            (operations) => (trips.push(operations.map(({ call }) => call)), executor(operations))
+          )
+        }))
+    }
+    const process = Effect.gen(function* () {
+      yield* open
+      trips.length = 0
+      yield* commit([add(1)])
+      return [...trips]
+    })
+    assert.deepStrictEqual(machine.run(process, { syncsEachCommit }), Exit.succeed([calls]))
   })
 
   it("a record survives a power cut even if an earlier process left the journal's folders unsynced", () => {

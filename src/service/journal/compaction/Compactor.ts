@@ -18,14 +18,14 @@ import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
-import * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Scope from "effect/Scope"
 import type { SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
 import type { ActiveFile } from "../ActiveFile.ts"
 import * as AppendFile from "../AppendFile.ts"
-import { type IoError, NoRoom, reasonOf } from "../JournalError.ts"
+import * as Executor from "../io/Executor.ts"
+import { type IoError, isNotFound, reasonOf } from "../JournalError.ts"
 import * as Reader from "../Reader.ts"
 import * as Records from "../Records.ts"
 import type { Target } from "../Recovery.ts"
@@ -90,8 +90,8 @@ interface Run {
   readonly plan: Plan
   /** The size of the file at the cut. */
   readonly cut: number
-  /** The free space at the cut, less the draft and its reserve. */
-  readonly spareBytes: number
+  /** The free space at the cut, less the draft and its reserve. It is 0 until it is known, so commits wait. */
+  spareBytes: number
   /** The share of its work that is done. */
   progress: number
   readonly abandoned: Deferred.Deferred<never, IoError>
@@ -111,16 +111,17 @@ export interface Options {
   readonly usage: Policy.Usage
   /** The cluster that the journal belongs to. */
   readonly cluster: string | undefined
+  readonly pool: Executor.Pool
   /** Holds the files open. It must close after the compactor's scope. */
   readonly fileScope: Scope.Scope
   readonly onProgress: () => void
 }
 
 /** Makes a compactor. A compaction that runs when the scope closes is abandoned. */
-export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, onProgress, target, usage }: Options) {
-  const { bootId, draftPath, freeBytes, path, syncsEachCommit, watch } = target
-  const context = yield* Effect.context<FileSystem.FileSystem | Scope.Scope>()
-  const fs = yield* FileSystem.FileSystem
+export const make = Effect.fnUntraced(function* (options: Options) {
+  const { active, cluster, fileScope, onProgress, pool, target, usage } = options
+  const { bootId, draftPath, folder, path, syncsEachCommit } = target
+  const context = yield* Effect.context<Scope.Scope>()
   const clock = yield* Clock.Clock
   const metadata = Records.encode([
     ...(cluster === undefined ? [] : [Records.clusterRecord(cluster)]),
@@ -139,38 +140,45 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     const totalBytes = 1 + scannedBytes + Policy.snapshotBytes(sizes.live, calibration)
     let doneBytes = 0
     const append = (bytes: Uint8Array): Effect.Effect<void, IoError> =>
-      freeBytes() - bytes.length < Policy.reserveBytes(draftBytes)
-        ? Effect.fail(new NoRoom({ message: "the disk is nearly full" }))
-        : draft.append(bytes)
+      draft.run(
+        AppendFile.requireFreeSpace(folder, bytes.length + Policy.reserveBytes(draftBytes)),
+        AppendFile.append(bytes)
+      )
+    // The journal's own executor stays free for commits.
+    const source = file.source(draft.executor)
     const sink: Rewrite.Sink = Effect.fnUntraced(function* (bytes, processedBytes) {
       yield* append(bytes)
       doneBytes += processedBytes
       run.progress = doneBytes / totalBytes
       onProgress()
-      yield* draft.size() - draft.syncedSize() < syncEveryBytes ? Effect.yieldNow : draft.sync
+      yield* draft.size() - draft.syncedSize() < syncEveryBytes ? Effect.yieldNow : draft.run(AppendFile.sync)
     })
     let copiedTo = cut
     const copyTail = (write: (bytes: Uint8Array) => Effect.Effect<void, IoError>) =>
       Effect.suspend(() => {
         const from = copiedTo
         copiedTo = file.size()
-        return Reader.copy(file.handle, from, copiedTo, write)
+        return Reader.copy(source, from, copiedTo, write)
       })
 
     yield* append(Records.header)
     yield* append(metadata)
-    yield* Rewrite.copyRecords(file, scannedBytes, new Set([Records.metadataSet, ...snapshots.keys()]), sink)
+    yield* Rewrite.copyRecords(source, scannedBytes, new Set([Records.metadataSet, ...snapshots.keys()]), sink)
     const snapshotsBegin = draft.size()
     for (const [set, records] of snapshots) yield* Rewrite.writeSnapshot(set, at, records, sink)
     calibration = { live: sizes.live, written: draft.size() - snapshotsBegin }
     yield* copyTail((bytes) => sink(bytes, bytes.length))
-    yield* draft.sync
+    yield* draft.run(AppendFile.sync)
     yield* active.replace(draft, copyTail(append))
     backoffMinutes = 1
     yield* Metric.update(compactions, 1)
   })
 
-  const removeDraft = watch(fs.remove(draftPath, { force: true }))
+  const removeDraft = pool.reserve.pipe(
+    Effect.flatMap((executor) => Executor.runOne(executor, { call: "unlink", path: draftPath })),
+    Effect.catchIf(isNotFound, () => Effect.void),
+    Effect.scoped
+  )
 
   /** Logs a failed compaction, and delays the next attempt. The journal is still intact, so the node continues. */
   const backOff = (cause: Cause.Cause<IoError>) => {
@@ -196,15 +204,26 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     )
   }
 
-  /** Runs a compaction. Afterwards it frees the old file if the draft has replaced it, and otherwise the draft. */
-  const execute = (run: Run) => {
-    const file = active.current()
-    return Effect.acquireUseRelease(
-      Effect.andThen(removeDraft, Scope.provide(AppendFile.open(draftPath, target), fileScope)),
-      (draft) => Effect.raceFirst(compact(run, file, draft), Deferred.await(run.abandoned)),
-      (draft) => (active.current() === draft ? file.close : Effect.andThen(draft.close, Effect.ignore(removeDraft)))
-    ).pipe(Effect.catchCauseIf((cause) => !Cause.hasInterruptsOnly(cause), backOff))
-  }
+  /**
+   * Runs a compaction, if the disk has room for it. Afterwards it frees the old file if the draft has replaced it, and
+   * otherwise the draft.
+   */
+  const execute = Effect.fnUntraced(
+    function* (run: Run) {
+      const file = active.current()
+      const freeBytes = yield* Executor.runOne(file.executor, { call: "statfs", path: folder })
+      const spareBytes = freeBytes - run.plan.draftBytes - Policy.reserveBytes(run.plan.draftBytes)
+      if (spareBytes < 0) return yield* postpone(-spareBytes)
+      run.spareBytes = spareBytes
+      onProgress()
+      yield* Effect.acquireUseRelease(
+        Effect.andThen(removeDraft, Scope.provide(AppendFile.open(draftPath, pool), fileScope)),
+        (draft) => Effect.raceFirst(compact(run, file, draft), Deferred.await(run.abandoned)),
+        (draft) => (active.current() === draft ? file.close : Effect.andThen(draft.close, Effect.ignore(removeDraft)))
+      )
+    },
+    Effect.catchCauseIf((cause) => !Cause.hasInterruptsOnly(cause), backOff)
+  )
 
   const compactor: Compactor = {
     plan: (sources, pendingBytes) => {
@@ -223,13 +242,11 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     },
     start: (plan) =>
       Effect.suspend(() => {
-        const spareBytes = freeBytes() - plan.draftBytes - Policy.reserveBytes(plan.draftBytes)
-        if (spareBytes < 0) return postpone(-spareBytes)
         const cut = active.current().size()
         const run: Run = {
           plan,
           cut,
-          spareBytes,
+          spareBytes: 0,
           progress: 0,
           abandoned: Deferred.makeUnsafe(),
           ended: Deferred.makeUnsafe()

@@ -3,7 +3,6 @@
  */
 import * as Effect from "effect/Effect"
 import { anew, type SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
-import type { AppendFile } from "../AppendFile.ts"
 import { FileChanged, type IoError } from "../JournalError.ts"
 import * as Reader from "../Reader.ts"
 import * as Records from "../Records.ts"
@@ -27,7 +26,7 @@ const concat = (lines: ReadonlyArray<Reader.Line>): Uint8Array => {
 
 /** Copies the records before `end` byte for byte, except for those of some sets. */
 export const copyRecords = Effect.fnUntraced(function* (
-  file: AppendFile,
+  source: Reader.Source,
   end: number,
   droppedSets: ReadonlySet<string>,
   sink: Sink
@@ -35,7 +34,7 @@ export const copyRecords = Effect.fnUntraced(function* (
   for (let offset = 0; offset < end;) {
     const from = offset
     const retained: Array<Reader.Line> = []
-    for (const line of yield* Reader.readLines(file.handle, offset, end)) {
+    for (const line of yield* Reader.readLines(source, offset, end)) {
       offset = line.end
       const isHeaderOrMarker = line.offset === 0 || line.bytes.length === 0
       if (isHeaderOrMarker) continue

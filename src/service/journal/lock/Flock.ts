@@ -10,7 +10,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import type { PlatformError } from "effect/PlatformError"
 import type * as Scope from "effect/Scope"
-import { idOf } from "../AppendFile.ts"
+import { idOf } from "../io/FileSystemExecutor.ts"
 import * as Folders from "../Folders.ts"
 import { descriptorOf } from "../NodeSyscalls.ts"
 

@@ -4,7 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Result from "effect/Result"
-import { idOf } from "../AppendFile.ts"
+import { idOf } from "../io/FileSystemExecutor.ts"
 import * as Socket from "./Socket.ts"
 
 /**

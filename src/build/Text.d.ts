@@ -5,3 +5,8 @@ declare module "*.txt" {
   const text: string
   export default text
 }
+
+declare module "*.txt?raw" {
+  const text: string
+  export default text
+}
