@@ -40,6 +40,11 @@ describe.concurrent.each(["fdatasync", "write"])("if %s hangs", (call) => {
           }
           for (const path of ["/v1/health", "/v1/status"]) assertMentions(yield* send(path), '"current":false', "disk")
           assert.match(yield* send("/metrics", metricsPort), /^gossip_current\S* 0$/m)
+          const lagAt = (path: string) =>
+            Effect.map(send(path), (text) => Number(/"lag(?:_ms)?":(\d+)/.exec(text)?.[1]))
+          const lagMs = yield* lagAt("/v1/health")
+          assert.isAbove(lagMs, 0)
+          assert.isAtLeast(yield* lagAt("/v1/status"), lagMs)
           assert.isUndefined(write.pollUnsafe())
 
           rmSync(`${folder}/hang-${call}-journal`)

@@ -5,6 +5,7 @@
  * this request, and reads the gossip component's state from outside.
  */
 import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
@@ -116,7 +117,8 @@ const statusOf = (
   node: Node,
   state: State,
   found: Readiness.Readiness,
-  counted: Readonly<Record<string, number>>
+  counted: Readonly<Record<string, number>>,
+  nowMs: number
 ): typeof GossipStatusOk.Type => {
   const map = mapIn(node)?.store
   const { maxHeapBytes } = state.options
@@ -137,7 +139,7 @@ const statusOf = (
     },
     values: state.store.size,
     unconfirmed: unconfirmedCount(node),
-    lag: lagMs(node, node.time),
+    lag: lagMs(node, nowMs),
     meeting: meetingOf(state.meetings),
     spreading: publishAddress(state) === undefined ? "fanout" : "publish",
     current: Readiness.isCurrent(found),
@@ -159,9 +161,13 @@ export const report = Effect.fnUntraced(function* (
   const ref = yield* NodeState
   const node = yield* Ref.get(ref)
   const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
-  const isStalled = (yield* awaitSyncedOrStalled(yield* Self, ref, yield* Journal)) === "stalled"
+  const self = yield* Self
+  const isStalled = (yield* awaitSyncedOrStalled(self, ref, yield* Journal)) === "stalled"
   const ofState = found ?? readiness(node, node.time, yield* Clock.currentTimeMillis)
-  return statusOf(node, state, isStalled ? Readiness.diskStalled : ofState, yield* counters)
+  // The time of the last step stands still while the disk is stalled, but the lag grows.
+  const running = Deferred.isDoneUnsafe(self.awake) ? yield* Deferred.await(self.awake) : undefined
+  const nowMs = running?.nowMs?.() ?? node.time
+  return statusOf(node, state, isStalled ? Readiness.diskStalled : ofState, yield* counters, nowMs)
 })
 
 /** Adds the handler of `gossip_status` to a node. */
