@@ -155,6 +155,29 @@ describe("a journal in an application", () => {
     )
   )
 
+  it.live("a thread frees the buffers that it has written, without waiting for a garbage collection", () =>
+    assertPrints(
+      "true",
+      `const { Worker } = threads
+      let worker
+      const probe = "const port = require('worker_threads').parentPort;" +
+        "port.on('message', () => port.postMessage(process.memoryUsage().external))"
+      threads.Worker = function (source, options) {
+        return (worker = new Worker(source + "{" + probe + "}", options))
+      }
+      const measure = () => new Promise((resolve) => worker.once("message", resolve).postMessage(0))
+      const node = await start("disk")
+      const before = await measure()
+      let most = 0
+      for (let key = 0; key < 20; key++) {
+        await node.map.put("k" + key, "x".repeat(500_000))
+        most = Math.max(most, (await measure()) - before)
+      }
+      console.log(most < 1_000_000)
+      await node.close()`
+    )
+  )
+
   it.live.each([0, 1])("a journal commits and compacts in a process that can start only %i threads", (limit) =>
     Effect.gen(function* () {
       const { stderr, stdout } = yield* runApplication(`

@@ -6,7 +6,7 @@
  * rewrite it. It does without Effect, which every thread would have to load.
  */
 import * as Fs from "node:fs"
-import { type MessagePort, workerData } from "node:worker_threads"
+import { MessageChannel, type MessagePort, workerData } from "node:worker_threads"
 import { findMismatch, freeBytesOf, type Operation, type Outcome, type Result } from "./Operation.ts"
 
 /** What a thread is started with. */
@@ -82,4 +82,23 @@ const performAll = (operations: ReadonlyArray<Operation>): Outcome<SystemError> 
   return { results }
 }
 
-port.on("message", (operations: ReadonlyArray<Operation>) => port.postMessage(performAll(operations)))
+const { port1: closedPort } = new MessageChannel()
+closedPort.close()
+
+/**
+ * Frees the buffers that were written or read, by a transfer to a closed port (Node 20 lacks `ArrayBuffer.transfer`).
+ * Left to the garbage collector, tens of megabytes of them would pile up in each thread.
+ */
+const freeBuffers = (operations: ReadonlyArray<Operation>, results: ReadonlyArray<Result>): void => {
+  const written = operations.filter((operation) => operation.call === "write").map(({ bytes }) => bytes)
+  const read = results.filter((result) => result instanceof Uint8Array)
+  const buffers = new Set([...written, ...read].map(({ buffer }) => buffer))
+  const transferList = [...buffers].filter((buffer) => buffer instanceof ArrayBuffer)
+  closedPort.postMessage(undefined, transferList)
+}
+
+port.on("message", (operations: ReadonlyArray<Operation>) => {
+  const outcome = performAll(operations)
+  port.postMessage(outcome)
+  freeBuffers(operations, outcome.results)
+})
