@@ -31,6 +31,23 @@ describe("the commands at a node's HTTP port", () => {
       )
   )
 
+  it.live("remove --prefix sends its removal only after the node's initial sync", () =>
+    live(
+      Effect.gen(function* () {
+        const port = yield* freePort
+        let isSynced = false
+        const joiner = createServer(({ method, url }, response) => {
+          if (url === "/v1/members") return void response.end('{"node":"n","members":["n"]}')
+          if (method === "DELETE") return void response.end(`{"removed":${isSynced ? 300 : 21}}`)
+          response.writeHead(isSynced ? 200 : 503).end('{"entries":[]}')
+          isSynced = true
+        }).listen(port, "127.0.0.1")
+        yield* Effect.addFinalizer(() => Effect.sync(() => joiner.close().closeAllConnections()))
+        assertMentions(yield* outputOf(`http://127.0.0.1:${port}`, ["remove", "--prefix", "k/"]), "300")
+      })
+    )
+  )
+
   it.live(
     "get without the required token names --http-token-file, and exits with 3, not with the 1 of a missing key",
     () =>

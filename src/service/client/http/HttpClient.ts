@@ -116,9 +116,11 @@ const removePrefix = (requests: Requests.Requests, prefix: string): Effect.Effec
     Stream.filter((wasThere) => wasThere),
     Stream.runCount
   )
-  return orIndeterminate(
-    requests.json(Removed, { method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" })
-  ).pipe(
+  // The read comes first: it fails at a node in its initial sync, which would remove only the keys that have arrived.
+  return requests.send({ method: "GET", path: "/v1/keys", query: { prefix, limit: 1 } }).pipe(
+    Effect.andThen(
+      orIndeterminate(requests.json(Removed, { method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" }))
+    ),
     Effect.map(({ removed }) => removed),
     Effect.catchIf(hasStatus(405), () => oneByOne)
   )

@@ -41,7 +41,6 @@ interface Session {
   readonly given: string | undefined
   /** The nodes that are asked: the given one, then those that are ready. A node that stops answering is dropped. */
   readonly nodes: Set<string>
-  readonly hasReadyNode: boolean
   /** The first error of each node that the command has skipped. */
   readonly errors: Map<string, Nodes.Failure>
 }
@@ -69,7 +68,7 @@ const open = Effect.fnUntraced(function* (requests: Requests, given: string | un
   )
   yield* warnOfUnanswered(unanswered.filter((node) => node !== given))
   const nodes = new Set([...(given === undefined ? [] : [given]), ...ready, ...unready])
-  return { requests, given, nodes, hasReadyNode: ready.length > 0, errors: new Map() } satisfies Session
+  return { requests, given, nodes, errors: new Map() } satisfies Session
 })
 
 /** Records that a command goes on without a node's answer. */
@@ -202,6 +201,19 @@ export const beginPuts = Effect.fnUntraced(function* (requests: Requests, given:
   } satisfies Puts
 })
 
+/**
+ * Returns the first answer to a read without `partial`, which a node refuses if its initial sync may still change the
+ * answer. One node is enough, so a node that hangs, or that this user may not ask, does not hold up the command.
+ */
+const readAtAnySynced = <A>(
+  nodes: ReadonlyArray<string>,
+  read: (node: string) => Effect.Effect<A, Nodes.Failure>
+): Effect.Effect<A, Nodes.Failure> => Effect.raceAll(nodes.map((node) => Nodes.awaitInitialSync(read(node))))
+
+/** Whether all nodes that have answered a read with `partial` may be in their initial sync. */
+const mayAllBePartial = (answers: ReadonlyArray<Nodes.Notes>): boolean =>
+  answers.length > 0 && answers.every(({ current }) => current === false)
+
 const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   const send: Send = (node, replaces) =>
     Effect.as(
@@ -209,9 +221,7 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
       undefined
     )
   const { failed, held } = yield* getAll(session, session.nodes, key)
-  const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
-  let wasThere =
-    entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
+  let wasThere = false
   for (const { error, node } of failed) {
     // A node that runs 0.3.0 cannot report the versions of a value that is too large for a message, but it can remove
     // them.
@@ -219,16 +229,20 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
     if (isRemoved) wasThere = true
     else yield* passOver(session, node, error)
   }
+  if (!wasThere && mayAllBePartial(held)) {
+    const get = (node: string): Effect.Effect<Held, Nodes.Failure> =>
+      Effect.map(Nodes.get(session.requests, node, { key }, false), (reply) => ({ ...reply, node }))
+    held.push(
+      yield* readAtAnySynced(
+        held.map(({ node }) => node),
+        get
+      )
+    )
+  }
+  const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
+  wasThere ||= entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
   const written = yield* writeOnce(session, key, held, send)
   return { wasThere, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
-})
-
-/** Fails if no node can tell whether a key exists, because all are in their initial sync. */
-const checkKnown = Effect.fnUntraced(function* ({ nodes, requests }: Session, key: string) {
-  const get = (node: string) => Effect.result(Nodes.get(requests, node, { key }, true))
-  const results = yield* Effect.forEach(nodes, get, { concurrency: "unbounded" })
-  const refusal = Arr.getFailures(results).find(Nodes.isInInitialSync)
-  if (refusal !== undefined && results.every(Result.isFailure)) return yield* refusal
 })
 
 /** Removes a key, at the given node or any. */
@@ -238,30 +252,37 @@ export const remove = Effect.fnUntraced(function* (
   key: string
 ): Effect.fn.Return<Removal, Nodes.Failure> {
   const session = yield* open(requests, given)
-  if (!session.hasReadyNode) yield* Nodes.awaitInitialSync(checkKnown(session, key))
   const { written, ...removal } = yield* removeKey(session, key)
   yield* awaitSpread(session, written)
   yield* close(session, `${written.node} has the removal`)
   return removal
 })
 
-/** The keys with a prefix that any node shows. */
+/** The keys with a prefix that any node shows. One of these nodes must have finished its initial sync. */
 const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
   const keys = new Set<string>()
-  const listAt = Effect.fnUntraced(function* (node: string) {
+  const listAt = Effect.fnUntraced(function* (node: string, partial: boolean) {
     let after: string | undefined
+    let current = true
     do {
-      const fields = { prefix, after, partial: true }
-      const { entries, next, too_large = [] } = yield* Nodes.list(session.requests, node, fields, true)
-      for (const key of [...entries.map((entry) => entry.key), ...too_large]) keys.add(key)
-      after = next
+      const page = yield* Nodes.list(session.requests, node, { prefix, after, partial }, true)
+      for (const key of [...page.entries.map((entry) => entry.key), ...(page.too_large ?? [])]) keys.add(key)
+      current &&= page.current !== false
+      after = page.next
     } while (after !== undefined)
+    return { node, current }
   })
-  yield* Effect.forEach(
+  const results = yield* Effect.forEach(
     [...session.nodes],
-    (node) => Effect.catch(listAt(node), (error) => passOver(session, node, error)),
+    (node) => Effect.result(Effect.tapError(listAt(node, true), (error) => passOver(session, node, error))),
     { concurrency: "unbounded" }
   )
+  const listed = Arr.getSuccesses(results)
+  if (mayAllBePartial(listed))
+    yield* readAtAnySynced(
+      listed.map(({ node }) => node),
+      (node) => listAt(node, false)
+    )
   return session.nodes.size > 0 ? keys : yield* new ClientError({ message: "no node with a map answers" })
 })
 
@@ -302,6 +323,8 @@ export const removePrefix = Effect.fnUntraced(function* (
   prefix: string
 ) {
   const session = yield* open(requests, given)
+  // The read comes first, so that nothing is removed if no node knows all keys.
+  yield* readAtAnySynced([...session.nodes], (node) => Nodes.list(requests, node, { prefix, limit: 1 }, false))
   const removed = new Set<string>()
   /** Writes spread in their order, so it waits only for the last. */
   const removeEach = Effect.fnUntraced(function* (keys: Iterable<string>) {

@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import type { Requests } from "../../../../src/service/nats/Requests.ts"
 import type { Request, Sent } from "../../../../src/service/map/Messages.ts"
+import * as CatchUp from "../../../../src/node/gossip/transitions/CatchUp.ts"
 import * as CallError from "../../../../src/node/runtime/parts/CallError.ts"
 import * as InitialSync from "../../../../src/node/runtime/persistence/InitialSync.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
@@ -23,7 +24,7 @@ export class StubNode extends LoneMap {
 
   beginInitialSync(): void {
     this.isCurrent = false
-    this.state = { ...this.state, gossip: { ...this.state.gossip, initialSync: InitialSync.begun } }
+    this.state = { ...this.state, gossip: { ...CatchUp.restart(this.state.gossip), initialSync: InitialSync.begun } }
   }
 
   remove(key: string): void {

@@ -60,6 +60,51 @@ describe("the commands that write a key", () => {
     })
   )
 
+  /** The node `b` is in its initial sync, and has one of the two keys of `a`. */
+  const withJoiner = () => {
+    const cluster = new StubCluster()
+    const { a, b } = cluster.nodes
+    a.put("k/1", 1)
+    b.pull(a)
+    a.put("k/2", 2)
+    const { initialSync } = b.state.gossip
+    b.beginInitialSync()
+    const endSync = () => {
+      b.pull(a)
+      b.state = { ...b.state, gossip: { ...b.state.gossip, initialSync } }
+    }
+    return { a, b, cluster, endSync }
+  }
+
+  it.effect("removing a prefix fails, and removes nothing, if the only node stays in its initial sync", () =>
+    Effect.gen(function* () {
+      const { a, b, cluster } = withJoiner()
+      a.isUp = false
+      const removing = yield* begin(cluster, Effect.flip(Write.removePrefix(cluster.client, undefined, "k/")))
+      yield* TestClock.adjust("5 seconds")
+      assert.instanceOf(yield* finish(removing), TemporarilyUnavailable)
+      assert.deepStrictEqual(b.values("k/1"), [1])
+    })
+  )
+
+  it.effect.each([0, 1, 2, Infinity])(
+    "a joining node removes a key that it has yet to receive, if the complete node answers %d requests",
+    (answers) =>
+      Effect.gen(function* () {
+        for (const remove of [Write.remove, Write.removePrefix]) {
+          const { b, cluster, endSync } = withJoiner()
+          let asked = 0
+          cluster.intercept = (name) =>
+            name === "a" && asked++ >= answers ? new NatsError({ message: "" }) : undefined
+          const removing = yield* begin<unknown, Error>(cluster, remove(cluster.client, "b", "k/2"))
+          if (answers === Infinity) yield* finish(removing)
+          endSync()
+          yield* finish(removing)
+          assert.isEmpty(b.values("k/2"))
+        }
+      })
+  )
+
   it.effect("a put that does not spread succeeds, and names the node that lacks it", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
