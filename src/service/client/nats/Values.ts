@@ -8,9 +8,9 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
-import { type Value, Values } from "../../../node/protocol/Value.ts"
+import { key, type Value, Values } from "../../../node/protocol/Value.ts"
 import type { Call, Requests } from "../../nats/Requests.ts"
-import { type Client, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
+import { type Client, ClientError, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as AnyNode from "./AnyNode.ts"
@@ -28,7 +28,11 @@ const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
  * Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for
  * one.
  */
-const readPage = ({ ask }: Requests, node: string, fields: { readonly after: number; readonly wait_ms?: number }) =>
+const readPage = (
+  { ask }: Requests,
+  node: string,
+  fields: { readonly after: number; readonly limit?: number; readonly wait_ms?: number }
+) =>
   // With an offset, do not wait for the node to restart: its next process may have the values in another order.
   awaitInitialSync(
     ask(node, {
@@ -39,11 +43,26 @@ const readPage = ({ ask }: Requests, node: string, fields: { readonly after: num
     })
   )
 
+/**
+ * The pages of one node's values. If the node restarts between two pages, its values may get another order, and the
+ * offset would skip some. A reply does not name its process, so check that the last value read has not moved.
+ */
 const pages = (requests: Requests, node: string) =>
-  Stream.unfold(0, (after) =>
-    Effect.map(readPage(requests, node, { after }), ({ messages, next }) =>
-      messages.length === 0 ? undefined : ([messages, next] as const)
-    )
+  Stream.unfold(
+    { after: 0, lastKey: "" },
+    Effect.fnUntraced(function* ({ after, lastKey }) {
+      const { messages, next } = yield* readPage(requests, node, { after })
+      if (after > 0) {
+        const [previous] = (yield* readPage(requests, node, { after: after - 1, limit: 1 })).messages
+        if (previous === undefined || key(previous) !== lastKey) {
+          return yield* new ClientError({
+            message: `the node ${node} has restarted, so values may be missing; read again`
+          })
+        }
+      }
+      const last = messages.at(-1)
+      return last === undefined ? undefined : ([messages, { after: next, lastKey: key(last) }] as const)
+    })
   )
 
 /** The pages of one node's values, for as long as it answers. */
