@@ -19,6 +19,11 @@ describe("headings that look like addresses", () => {
     "S.No,Domain,Type\n1,a.example,domain,\n2,b.example,domain,",
     "Domain,192.0.2.8,192.0.2.1\na.example,yes,no\nb.example,no,no",
     "S.No,Domain,Type\n1,pending,domain\n2,a.example,domain\n3,b.example,domain",
+    "S.No,Domain,IP\n1,pending,unknown\n2,a.example,192.0.2.1\n3,b.example,192.0.2.2",
+    "Domain,192.0.2.8\nn/a,n/a\na.example,192.0.2.1\nb.example,192.0.2.2",
+    "Domain,192.0.2.8,2026\npending,192.0.2.3,new\na.example,192.0.2.1,1\nb.example,192.0.2.2,2",
+    "Domain,192.0.2.8\npending,unknown\na.example,yes\nb.example,no",
+    "Domain,192.0.2.8\n# offices, then shops\na.example,192.0.2.1\nb.example,192.0.2.2",
     "S.No,Domain\n1,a.example\nS.No,Domain\n1,b.example"
   ])("the first row is the header if addresses are below the cell that --column names: %j", (input) =>
     Effect.map(dryRun(input, "--column=Domain", "--skip-invalid"), ({ stderr, stdout }) =>
@@ -32,10 +37,27 @@ describe("headings that look like addresses", () => {
     )
   )
 
-  it.live("a header with a dotted heading and no rows is an empty table", () =>
-    Effect.map(dryRun("S.No,Domain\n", "--column=Domain"), ({ exitCode, stdout }) =>
-      assert.deepStrictEqual([exitCode, stdout], [0, ""])
+  it.live.each([
+    "Rank,Domain,Score 1,a.example,99 2,b.example,98",
+    "Owner;Domain;Type ops;a.example;spam",
+    "Domain,a.example,b.example",
+    "S.No,Domain,Type 1,a[.]example,spam",
+    "Domain,192.0.2.1\nTarget,Hits\n192.0.2.1,5\n192.0.2.2,7",
+    "Domain,192.0.2.1,Owner,Ann\nDate,today\nTarget,source.ip\n192.0.2.1,192.0.2.8\n192.0.2.2,192.0.2.9",
+    "Domain,192.0.2.1\n#Target,Source\n192.0.2.1,192.0.2.8",
+    "Domain,corp.example\nTarget,Source,2026\ncorp.example,a.example,1\ncorp.example,b.example,2"
+  ])("neither a table on one line nor a title with an address is a header: %j", (input) =>
+    Effect.map(dryRun(input, "--column=Domain", "--skip-invalid"), ({ exitCode, stdout }) =>
+      assert.deepStrictEqual([exitCode, stdout], [2, ""])
     )
+  )
+
+  it.live.each(["S.No,Domain\n", "S.No,Domain,Reg.Date,First seen", "S.No,Ref.No,Domain,First seen,2026"])(
+    "a header with a dotted heading and no rows is an empty table: %j",
+    (input) =>
+      Effect.map(dryRun(input, "--column=Domain"), ({ exitCode, stdout }) =>
+        assert.deepStrictEqual([exitCode, stdout], [0, ""])
+      )
   )
 
   it.live.each([

@@ -66,6 +66,8 @@ const bestOf = <A>(items: ReadonlyArray<A>, rankOf: (item: A) => ReadonlyArray<n
 const countNames = (row: Csv.Row | undefined, names: ReadonlyArray<string>): number =>
   names.filter((name) => row?.cells.some((cell) => isSameHeading(name, cell))).length
 
+const letterBeforeDigit = /^\P{N}*\p{L}/u
+
 /**
  * Counts the cells that look like headings. Such a cell has a letter before any digit, unlike a date or a count. It
  * does not look like an address, and does not occur in the same column of `data`.
@@ -73,7 +75,7 @@ const countNames = (row: Csv.Row | undefined, names: ReadonlyArray<string>): num
 const countHeadings = ({ cells }: Csv.Row, data: ReadonlyArray<Csv.Row> = []): number =>
   cells.filter(
     (cell, index) =>
-      /^\P{N}*\p{L}/u.test(cell) && !addressLike.test(cell) && !data.some((row) => row.cells[index] === cell)
+      letterBeforeDigit.test(cell) && !addressLike.test(cell) && !data.some((row) => row.cells[index] === cell)
   ).length
 
 const hasIp = (row: Csv.Row | undefined): boolean =>
@@ -109,6 +111,40 @@ const hasAddressAt = ({ cells }: Csv.Row, index: number): boolean =>
   beginsWithAddress(cells[index] ?? "") || hasDefanged(cells[index] ?? "")
 
 /**
+ * Whether the only row of a file may be a table that has lost its line breaks, whose data follows the heading at
+ * `index`. One dotted word after plain words, as in `Domain,Type,Reg.Date`, is still a heading.
+ */
+const hasDataAfter = ({ cells }: Csv.Row, index: number): boolean => {
+  const rest = cells.slice(index + 1).join()
+  const count = rest.split(/[\s,]/).filter((word) => beginsWithAddress(word) || hasDefanged(word)).length
+  return count > (/^[^.]*[\d\s@]/.test(rest) ? 0 : 1)
+}
+
+/**
+ * Whether a row is a title such as `IP,192.0.2.1`: a row with more headings lies between it and the first address in
+ * column `index`. That row could also be invalid data, so it counts only if the title's IP address may be a value of
+ * the table, or if the table has another column of addresses that the user may mean.
+ */
+const hasHeaderBelow = (row: Csv.Row, below: ReadonlyArray<Csv.Row>, index: number): boolean => {
+  const data = below.filter((other) => hasAddressAt(other, index))
+  const [first] = data
+  if (first === undefined) return false
+  const addressColumns = first.cells.flatMap((cell, at) => (beginsWithAddress(cell) ? at : []))
+  if (addressColumns.length < 2 && !(hasIp(row) && hasIp(first))) return false
+  // Unlike in `countHeadings`, a dotted word is a heading, unless an address of the same kind is below it.
+  const isHeading = (cell: string, at: number): boolean =>
+    letterBeforeDigit.test(cell) &&
+    data.every(({ cells: { [at]: value = "" } }) => (kindOf(cell) ?? cell) !== (kindOf(value) ?? value))
+  const count = ({ cells }: Csv.Row): number => new Set(cells.slice(0, first.cells.length).filter(isHeading)).size
+  const isProse = (other: Csv.Row): boolean => isComment(other) && hasSpacedCommas(other) && !hasSpacedCommas(first)
+  const titleCount = count(row)
+  return below
+    .slice(0, below.indexOf(first))
+    .filter((other) => !isProse(other) && addressColumns.every((at) => isHeading(other.cells[at] ?? "", at)))
+    .some((other) => count(other) > titleCount)
+}
+
+/**
  * A heading such as `S.No` looks like a domain, so its row passes for the first row of data. Returns that row if it is
  * the header after all: in the column to import, it has a heading with an address below. If a different row with the
  * user's names passes this test too, either row may be a title such as `Domain,corp.example`, so none is returned.
@@ -119,14 +155,18 @@ const findHeaderInData = (
   names: ReadonlyArray<string>,
   column = `${(second?.cells.findIndex(beginsWithAddress) ?? 0) + 1}`
 ): Csv.Row | undefined => {
+  const indexIn = ({ cells }: Csv.Row): number =>
+    isNumber(column) ? Number(column) - 1 : cells.findIndex((cell) => isSameHeading(column, cell))
   const candidates = rows.filter((row, at) => {
     if (countNames(row, names) < Math.max(1, countNames(first, names))) return false
-    const index = isNumber(column) ? Number(column) - 1 : row.cells.findIndex((cell) => isSameHeading(column, cell))
+    const index = indexIn(row)
     const hasAddressBelow = rows.slice(at + 1).some((below) => hasAddressAt(below, index))
     const isHeading = kindOf(column) === "domain" || !hasAddressAt(row, index)
-    return isHeading && (hasAddressBelow || rows.length === 1)
+    return isHeading && (hasAddressBelow || (rows.length === 1 && !hasDataAfter(row, index)))
   })
-  return candidates.every(({ raw }) => raw === first?.raw) ? candidates[0] : undefined
+  const [header] = candidates
+  if (header === undefined || candidates.some(({ raw }) => raw !== first?.raw)) return undefined
+  return hasHeaderBelow(header, rows.slice(rows.indexOf(header) + 1), indexIn(header)) ? undefined : header
 }
 
 /**
