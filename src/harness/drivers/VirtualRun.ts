@@ -6,9 +6,9 @@ import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
-import * as References from "effect/References"
 import * as Scheduler from "effect/Scheduler"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import * as SetupLog from "../../node/runtime/parts/SetupLog.ts"
 import type { Fault, History, Operation } from "../history/History.ts"
 import type { InvalidOptions } from "../world/ClusterError.ts"
 import { VirtualTime } from "../world/time/VirtualTime.ts"
@@ -42,12 +42,12 @@ export interface Run<Op extends Operation, E> {
 /** After this many events, the run yields to the other fibers of the process. */
 const eventsPerSlice = 1000
 
-/** Forks a fiber that runs on the clock and scheduler of virtual time, without logs. It ends with the scope. */
+/** Forks a fiber on the clock and scheduler of virtual time. It logs only setup warnings, and ends with the scope. */
 const forkInVirtualTime = Effect.fnUntraced(function* <E, R>(time: VirtualTime, effect: Effect.Effect<never, E, R>) {
   const fiber = yield* effect.pipe(
     Effect.provideService(Clock.Clock, time.clock()),
     Effect.provideService(Scheduler.Scheduler, time.scheduler),
-    Effect.provideService(References.MinimumLogLevel, "None"),
+    SetupLog.muteOtherLogs,
     Effect.forkDetach({ startImmediately: true })
   )
   // The fiber runs only on the virtual scheduler, so its finalizers need a `settle` after the interrupt.

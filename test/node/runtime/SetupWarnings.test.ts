@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as TestConsole from "effect/testing/TestConsole"
 import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
@@ -81,14 +80,6 @@ it.effect.each([
     const { fanout, log } = yield* observe(withSettings(Settings.layer({ fanout: given })))
     assert.strictEqual(fanout, expected)
     assertEachMentions(log, ["fanout", String(given), "0", "1,000,000"])
-  })
-)
-
-it.effect("with Effect's default logger, the warning about a setting stays out of standard output", () =>
-  Effect.gen(function* () {
-    yield* Layer.build(Settings.layer({ hosts: 0 }))
-    assert.isEmpty(yield* TestConsole.logLines)
-    assert.include((yield* TestConsole.errorLines).join(" "), "hosts")
   })
 )
 

@@ -32,6 +32,7 @@ import * as Schema from "effect/Schema"
 import * as Semaphore from "effect/Semaphore"
 import * as TestClock from "effect/testing/TestClock"
 import { print } from "../../../node/protocol/JsonText.ts"
+import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
 import { type BodySchema, type NodeId, type Tagged } from "../../../node/protocol/Message.ts"
 import { type Envelope, envelope, type RawBody } from "../../../node/protocol/Wire.ts"
 import { all as services } from "../../../node/kv/Services.ts"
@@ -283,10 +284,10 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       const reply = requests[Number(body["in_reply_to"])]
       if (reply !== undefined) Deferred.doneUnsafe(reply, Effect.succeed(body))
     } else if (isNode.has(dest) || others.has(dest)) network.send(frame)
-    else {
+    else if (!unknown.has(dest)) {
       unknown.add(dest)
       const text = `${routeOf(message)} is lost: the destination is unknown; add a stub for it to \`others\``
-      inBackground(Effect.logWarning(text))
+      inBackground(SetupLog.warn(text))
     }
   }
 

@@ -8,7 +8,7 @@
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as References from "effect/References"
+import { warn } from "./SetupLog.ts"
 
 /** A check of how a user has put a layer into a node. */
 export interface Check {
@@ -38,10 +38,6 @@ export const withCheck = <A, E, R>(part: Layer.Layer<A, E, R>, check: Check): La
       return Layer.buildWithMemoMap(part, memoMap, scope)
     })
   )
-
-/** Logs a warning. Effect's default logger is told to use standard error, because standard output is for messages. */
-export const warn = (text: string): Effect.Effect<void> =>
-  Effect.provideService(Effect.logWarning(text), References.LogToStderr, true)
 
 /** Runs the checks of this node's parts, and logs one warning for each check that fails. */
 export const runChecks: Effect.Effect<void> = Effect.gen(function* () {
