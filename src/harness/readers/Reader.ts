@@ -3,14 +3,13 @@
  *
  * The contents decide the format, not the file's name.
  */
-import { getHeapStatistics } from "node:v8"
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
-import * as Words from "../../node/text/Words.ts"
 import * as Edn from "./Edn.ts"
 import type { Collector, Recording } from "./Format.ts"
+import { findHeapShortage } from "./HeapGuard.ts"
 import { describeRepeatedKey, Invalid } from "./Invalid.ts"
 import * as Jepsen from "./Jepsen.ts"
 import * as Native from "./Native.ts"
@@ -66,18 +65,6 @@ const detectFormat = (entry: Entry, cluster: Jepsen.Cluster | undefined): Result
     const reason = "not an operation: it has neither invoked, completed and ending, nor type and process"
     return Result.fail(new Invalid({ reason, at: entry.at }))
   })
-
-/** The fraction of the heap that reading may fill. The rest is needed to check the history. */
-const maxHeapShare = 0.6
-
-/** An error message if the heap is nearly full; otherwise undefined. Without this check, V8 would abort the process. */
-const findHeapShortage = (): string | undefined => {
-  const { heap_size_limit: limitBytes, used_heap_size: usedBytes } = getHeapStatistics()
-  return usedBytes < maxHeapShare * limitBytes
-    ? undefined
-    : `the history up to here leaves too little of the ${Words.size(limitBytes)} of memory that Node.js has; give it ` +
-        `more, as in NODE_OPTIONS=--max-old-space-size=${Math.ceil((4 * limitBytes) / 2 ** 20)}`
-}
 
 /** Reads the operations in the bytes of a file. `cluster` names the nodes of a Jepsen history. */
 export const read = Effect.fnUntraced(function* (bytes: Stream.Stream<Uint8Array, Invalid>, cluster?: Jepsen.Cluster) {

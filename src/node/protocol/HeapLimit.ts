@@ -1,0 +1,78 @@
+/**
+ * How much data V8's heap can hold.
+ *
+ * V8 aborts the process when its old generation is full, but reports only `heap_size_limit`, the sum of both
+ * generations. The young generation takes up to 48 MB of that sum on Node 20 and up to 192 MB on Node 24, however small
+ * the user has made the old generation. So the old generation's limit is derived from the options of Node.js.
+ */
+import { memoize } from "effect/Function"
+
+const mebibyte = 1024 * 1024
+
+interface Modules {
+  readonly "node:os": { readonly totalmem: () => number }
+  readonly "node:v8": { readonly getHeapStatistics: () => { readonly heap_size_limit: number } }
+  readonly "node:worker_threads": {
+    readonly resourceLimits: { readonly maxYoungGenerationSizeMb?: number | undefined }
+  }
+}
+
+/**
+ * The part of Node's `process` that is used here. It is declared here because a browser has neither `process` nor
+ * Node's types.
+ */
+interface Host {
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly execArgv: ReadonlyArray<string>
+  readonly constrainedMemory: () => number | undefined
+  readonly getBuiltinModule: <Name extends keyof Modules>(name: Name) => Modules[Name]
+}
+
+/** The limits of a thread's heap. */
+export interface HeapLimit {
+  /** The limit of both generations together. */
+  readonly totalBytes: number
+  /** The limit of the old generation. If no option sizes a generation, this is `totalBytes`, which is slightly more. */
+  readonly oldBytes: number
+}
+
+/** The last value of a flag of Node.js. Undefined if the flag is absent, or is 0, which selects the default. */
+const flagOf = ({ env, execArgv }: Host, name: string): number | undefined => {
+  const pattern = new RegExp(`${name.replaceAll("-", "[-_]")}[= ]"?([\\d.]+)`, "g")
+  return Number([...`${env["NODE_OPTIONS"] ?? ""} ${execArgv.join(" ")}`.matchAll(pattern)].at(-1)?.[1]) || undefined
+}
+
+/**
+ * The size that a flag or a worker's `resourceLimits` give the young generation, or else 0. The young generation takes
+ * three semi-spaces, and V8 rounds their size up to a power of two.
+ */
+const youngBytesOf = (host: Host): number => {
+  const { maxYoungGenerationSizeMb = 0 } = host.getBuiltinModule("node:worker_threads").resourceLimits
+  const workerMb = flagOf(host, "max-heap-size") === undefined ? maxYoungGenerationSizeMb : 0
+  const semiSpaceMb = flagOf(host, "max-semi-space-size") ?? workerMb / 3
+  return 3 * 2 ** Math.ceil(Math.log2(semiSpaceMb)) * mebibyte
+}
+
+/** Tries the options in the order in which they override each other. */
+const oldBytesOf = (host: Host, totalBytes: number): number => {
+  const percentage = flagOf(host, "max-old-space-size-percentage")
+  if (percentage !== undefined) {
+    const memoryBytes = Math.min(host.getBuiltinModule("node:os").totalmem(), host.constrainedMemory() || Infinity)
+    return (memoryBytes * percentage) / 100
+  }
+  const oldMb = flagOf(host, "max-old-space-size")
+  return oldMb === undefined ? totalBytes - youngBytesOf(host) : oldMb * mebibyte
+}
+
+const limitOf = memoize((host: Host): HeapLimit => {
+  const totalBytes = host.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit
+  return { totalBytes, oldBytes: Math.min(totalBytes, oldBytesOf(host, totalBytes)) }
+})
+
+const isNode = (host: Partial<Host> | undefined): host is Host => host?.getBuiltinModule !== undefined
+
+/** The limits of this thread. A browser has none. */
+export const current = (): HeapLimit => {
+  const host: Partial<Host> | undefined = Reflect.get(globalThis, "process")
+  return isNode(host) ? limitOf(host) : { totalBytes: Infinity, oldBytes: Infinity }
+}
