@@ -29,7 +29,7 @@ const layers = {
   "harness/checker": ["history", "faults", "map", "api", "protocol", "text"],
   "harness/world": ["history", "faults", "journal", "nats", "kv", "runtime", "protocol", "text"],
   "harness/workload": ["checker", "world", "history", "map", "api", "protocol", "text"],
-  "harness/readers": ["workload", "checker", "history", "protocol", "text"],
+  "harness/readers": ["workload", "checker", "history", "runtime", "protocol", "text"],
   "harness/drivers": ["workload", "checker", "world", "history", "faults", "nats", "kv", "runtime", "protocol", "text"],
   "harness/programs": [
     "drivers",

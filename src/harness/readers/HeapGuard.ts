@@ -3,7 +3,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import * as HeapLimit from "../../node/protocol/HeapLimit.ts"
+import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
 import * as Words from "../../node/text/Words.ts"
 
 /** The fraction of the heap that reading may fill. The rest is needed to check the history. */
