@@ -19,6 +19,8 @@ describe("headings that look like addresses", () => {
     "S.No,Domain,Type\n1,a.example,domain,\n2,b.example,domain,",
     "Domain,192.0.2.8,192.0.2.1\na.example,yes,no\nb.example,no,no",
     "S.No,Domain,Type\n1,pending,domain\n2,a.example,domain\n3,b.example,domain",
+    "host.name,Domain\nlaptop,localhost\nh.example,a.example\ni.example,b.example",
+    "Domain,first.seen\n# note\na.example,2026\nb.example,2026",
     "S.No,Domain,IP\n1,pending,unknown\n2,a.example,192.0.2.1\n3,b.example,192.0.2.2",
     "Domain,192.0.2.8\nn/a,n/a\na.example,192.0.2.1\nb.example,192.0.2.2",
     "Domain,192.0.2.8,2026\npending,192.0.2.3,new\na.example,192.0.2.1,1\nb.example,192.0.2.2,2",
@@ -37,10 +39,22 @@ describe("headings that look like addresses", () => {
     )
   )
 
+  it.live("a heading may be an IP address above a column of both domains and IP addresses", () =>
+    Effect.map(dryRun("Host,192.0.2.8\na.example,yes\n192.0.2.1,no", "--column=Host"), ({ stdout }) =>
+      assert.strictEqual(stdout, "a.example\n192.0.2.1\n")
+    )
+  )
+
   it.live.each([
     "Rank,Domain,Score 1,a.example,99 2,b.example,98",
     "Owner;Domain;Type ops;a.example;spam",
     "Domain,a.example,b.example",
+    "Domain,a.example",
+    "192.0.2.1,Domain\nSource,Target\n192.0.2.1,192.0.2.8",
+    "Domain,192.0.2.1\nTarget,Source IP\na.example,192.0.2.8",
+    "Rank,Domain,Score 1,A.EXAMPLE,99",
+    "Domain,192.0.2.1\nTarget\n192.0.2.1\n192.0.2.2",
+    "Domain,192.0.2.1\ndest.ip,source.ip\n192.0.2.1,192.0.2.8\n192.0.2.2,192.0.2.9",
     "S.No,Domain,Type 1,a[.]example,spam",
     "Domain,192.0.2.1\nTarget,Hits\n192.0.2.1,5\n192.0.2.2,7",
     "Domain,192.0.2.1,Owner,Ann\nDate,today\nTarget,source.ip\n192.0.2.1,192.0.2.8\n192.0.2.2,192.0.2.9",
@@ -52,12 +66,16 @@ describe("headings that look like addresses", () => {
     )
   )
 
-  it.live.each(["S.No,Domain\n", "S.No,Domain,Reg.Date,First seen", "S.No,Ref.No,Domain,First seen,2026"])(
-    "a header with a dotted heading and no rows is an empty table: %j",
-    (input) =>
-      Effect.map(dryRun(input, "--column=Domain"), ({ exitCode, stdout }) =>
-        assert.deepStrictEqual([exitCode, stdout], [0, ""])
-      )
+  it.live.each([
+    "S.No,Domain\n",
+    "S.No,Domain,Reg.Date,First seen",
+    "S.No,Domain,Reg.Date,Exp.Date",
+    "Domain,First seen,Reg.Date",
+    "S.No,Ref.No,Domain,First seen,2026"
+  ])("a header with a dotted heading and no rows is an empty table: %j", (input) =>
+    Effect.map(dryRun(input, "--column=Domain"), ({ exitCode, stdout }) =>
+      assert.deepStrictEqual([exitCode, stdout], [0, ""])
+    )
   )
 
   it.live.each([

@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect"
 import * as Order from "effect/Order"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../../Process.ts"
-import { addressLike, beginsWithAddress, kindOf } from "../Addresses.ts"
+import { addressLike, beginsWithAddress, isAddress, kindOf } from "../Addresses.ts"
 import { hasDefanged } from "../Defanged.ts"
 import * as Lines from "../Lines.ts"
 import type { Source } from "../Source.ts"
@@ -66,8 +66,6 @@ const bestOf = <A>(items: ReadonlyArray<A>, rankOf: (item: A) => ReadonlyArray<n
 const countNames = (row: Csv.Row | undefined, names: ReadonlyArray<string>): number =>
   names.filter((name) => row?.cells.some((cell) => isSameHeading(name, cell))).length
 
-const letterBeforeDigit = /^\P{N}*\p{L}/u
-
 /**
  * Counts the cells that look like headings. Such a cell has a letter before any digit, unlike a date or a count. It
  * does not look like an address, and does not occur in the same column of `data`.
@@ -75,7 +73,7 @@ const letterBeforeDigit = /^\P{N}*\p{L}/u
 const countHeadings = ({ cells }: Csv.Row, data: ReadonlyArray<Csv.Row> = []): number =>
   cells.filter(
     (cell, index) =>
-      letterBeforeDigit.test(cell) && !addressLike.test(cell) && !data.some((row) => row.cells[index] === cell)
+      /^\P{N}*\p{L}/u.test(cell) && !addressLike.test(cell) && !data.some((row) => row.cells[index] === cell)
   ).length
 
 const hasIp = (row: Csv.Row | undefined): boolean =>
@@ -110,38 +108,35 @@ const findData = (rows: ReadonlyArray<Csv.Row>): ReadonlyArray<Csv.Row> => {
 const hasAddressAt = ({ cells }: Csv.Row, index: number): boolean =>
   beginsWithAddress(cells[index] ?? "") || hasDefanged(cells[index] ?? "")
 
-/**
- * Whether the only row of a file may be a table that has lost its line breaks, whose data follows the heading at
- * `index`. One dotted word after plain words, as in `Domain,Type,Reg.Date`, is still a heading.
- */
-const hasDataAfter = ({ cells }: Csv.Row, index: number): boolean => {
-  const rest = cells.slice(index + 1).join()
-  const count = rest.split(/[\s,]/).filter((word) => beginsWithAddress(word) || hasDefanged(word)).length
-  return count > (/^[^.]*[\d\s@]/.test(rest) ? 0 : 1)
+const beginsWithDigit = (text: string): boolean => /^\d/.test(text)
+
+/** The addresses after the cell at `index`. Among plain words, a capitalised `Reg.Date` is a heading instead. */
+const addressesAfter = ({ cells }: Csv.Row, index: number): ReadonlyArray<string> => {
+  const words = cells.slice(index + 1).flatMap((cell) => cell.split(" "))
+  const hasNumber = words.some(beginsWithDigit)
+  return words.filter((word) => (beginsWithAddress(word) || hasDefanged(word)) && (hasNumber || !/^\p{Lu}/u.test(word)))
 }
 
 /**
- * Whether a row is a title such as `IP,192.0.2.1`: a row with more headings lies between it and the first address in
- * column `index`. That row could also be invalid data, so it counts only if the title's IP address may be a value of
- * the table, or if the table has another column of addresses that the user may mean.
+ * Whether a row with a heading at `index` also has data. If it is the only row, it is then a table that has lost its
+ * line breaks. Otherwise it is a title such as `IP,192.0.2.1`: more such addresses follow, below the real header.
  */
-const hasHeaderBelow = (row: Csv.Row, below: ReadonlyArray<Csv.Row>, index: number): boolean => {
-  const data = below.filter((other) => hasAddressAt(other, index))
-  const [first] = data
-  if (first === undefined) return false
-  const addressColumns = first.cells.flatMap((cell, at) => (beginsWithAddress(cell) ? at : []))
-  if (addressColumns.length < 2 && !(hasIp(row) && hasIp(first))) return false
-  // Unlike in `countHeadings`, a dotted word is a heading, unless an address of the same kind is below it.
-  const isHeading = (cell: string, at: number): boolean =>
-    letterBeforeDigit.test(cell) &&
-    data.every(({ cells: { [at]: value = "" } }) => (kindOf(cell) ?? cell) !== (kindOf(value) ?? value))
-  const count = ({ cells }: Csv.Row): number => new Set(cells.slice(0, first.cells.length).filter(isHeading)).size
-  const isProse = (other: Csv.Row): boolean => isComment(other) && hasSpacedCommas(other) && !hasSpacedCommas(first)
-  const titleCount = count(row)
-  return below
-    .slice(0, below.indexOf(first))
-    .filter((other) => !isProse(other) && addressColumns.every((at) => isHeading(other.cells[at] ?? "", at)))
-    .some((other) => count(other) > titleCount)
+const hasOwnData = (row: Csv.Row, below: ReadonlyArray<Csv.Row>, index: number): boolean => {
+  const kinds: ReadonlyArray<string | undefined> = hasIp(row)
+    ? ["ip"]
+    : addressesAfter(row, index).map((address) => kindOf(address))
+  if (below.length === 0) return kinds.length > 0
+  const dataAt = below.findIndex(
+    (other) => hasAddressAt(other, index) && other.cells.some((cell) => isAddress(cell) && kinds.includes(kindOf(cell)))
+  )
+  const mayBeHeader = (other: Csv.Row): boolean => {
+    const cells = other.cells.slice(0, row.cells.length).filter((cell) => cell !== "")
+    if (!other.cells[index] || (isComment(other) && hasSpacedCommas(other))) return false
+    // `dest.ip,source.ip` is a header, but `a.example,yes` is data.
+    if (hasAddressAt(other, index)) return cells.every(beginsWithAddress)
+    return !cells.some(beginsWithDigit) && new Set(cells).size === cells.length
+  }
+  return dataAt > 0 && below.slice(0, dataAt).some(mayBeHeader)
 }
 
 /**
@@ -162,11 +157,11 @@ const findHeaderInData = (
     const index = indexIn(row)
     const hasAddressBelow = rows.slice(at + 1).some((below) => hasAddressAt(below, index))
     const isHeading = kindOf(column) === "domain" || !hasAddressAt(row, index)
-    return isHeading && (hasAddressBelow || (rows.length === 1 && !hasDataAfter(row, index)))
+    return isHeading && (hasAddressBelow || rows.length === 1)
   })
   const [header] = candidates
   if (header === undefined || candidates.some(({ raw }) => raw !== first?.raw)) return undefined
-  return hasHeaderBelow(header, rows.slice(rows.indexOf(header) + 1), indexIn(header)) ? undefined : header
+  return hasOwnData(header, rows.slice(rows.indexOf(header) + 1), indexIn(header)) ? undefined : header
 }
 
 /**
