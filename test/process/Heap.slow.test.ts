@@ -25,7 +25,7 @@ it.live.each([64, 160])("judge gives advice when a history outgrows an old gener
 )
 
 it.live("judge gives its verdict on a history that fills most of the old generation", () =>
-  live(Effect.map(judge(150, 100), ({ exitCode, stderr }) => assert.strictEqual(exitCode, 1, stderr)))
+  live(Effect.map(judge(125, 100), ({ exitCode, stderr }) => assert.strictEqual(exitCode, 1, stderr)))
 )
 
 it.live("simulate refuses a run that would fit only with the young generation, and starts a run that fits", () =>
