@@ -133,7 +133,11 @@ export const make = Effect.fnUntraced(function* (
    * Switches to the draft. A crash at any point leaves the old file or the draft as the journal, and each has all that
    * was committed.
    */
-  const switchTo = Effect.fnUntraced(function* (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) {
+  const switchTo = Effect.fnUntraced(function* (
+    draft: AppendFile,
+    catchUp: Effect.Effect<void, IoError>,
+    { sync: syncFolder }: Folders.OpenFolder
+  ) {
     const old = file
     const completed = yield* catchUp.pipe(
       Effect.andThen(draft.run(append(Records.marker), sync, verify(draftPath))),
@@ -147,7 +151,6 @@ export const make = Effect.fnUntraced(function* (
     file = draft
     isDirty = false
     // Until the folder is fsynced, a power cut may undo the rename, and so lose any commits to the new file.
-    const syncFolder = Folders.sync(draft.executor, folder)
     // If the disk is full, free space by closing the old file, which the rename has unlinked, and retry.
     yield* Effect.catchIf(syncFolder, isDiskFull, () => Effect.andThen(old.close, syncFolder))
     return Result.void
@@ -158,8 +161,11 @@ export const make = Effect.fnUntraced(function* (
     commit: (bytes) => exclusively(commit(bytes)),
     verify: exclusively(runStages(verifyStage)),
     flush: flushing.withPermit(flush),
-    replace: (draft, catchUp) =>
-      Effect.flatMap(flushing.withPermit(exclusively(switchTo(draft, catchUp))), Effect.fromResult)
+    replace: Effect.fnUntraced(function* (draft, catchUp) {
+      // Open the folder first. After the rename, a lack of file descriptors would stop the node.
+      const openFolder = yield* Folders.open(draft.executor, folder)
+      yield* Effect.fromResult(yield* flushing.withPermit(exclusively(switchTo(draft, catchUp, openFolder))))
+    }, Effect.scoped)
   }
   return active
 })

@@ -11,7 +11,7 @@ import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type { JournalError } from "./JournalError.ts"
-import { freeBytes, startThreads } from "./NodeSyscalls.ts"
+import { freeBytes, startThreads } from "./NodePlatform.ts"
 import * as Writer from "./Writer.ts"
 import { bootId, userId } from "./lock/Holder.ts"
 import * as Lock from "./lock/Lock.ts"
@@ -74,8 +74,8 @@ const platform: Writer.Platform = { lock: Lock.hold, bootId, userId, freeBytes, 
  * Gives a node a journal in `folder`. If the journal cannot be written, the node stops with a {@link JournalError},
  * because it has already changed its state in memory and cannot undo that.
  *
- * With Node's `FileSystem`, the journal's I/O runs on worker threads of its own once the journal is open. With any other
- * `FileSystem`, such as one in memory, all I/O goes through that service.
+ * Once the journal is open, its I/O runs on worker threads of its own, and bypasses the service `FileSystem`. But if
+ * the files of that service have no descriptor (`fd`), as in a file system in memory, all I/O goes through the service.
  *
  * @example
  * ```ts

@@ -5,8 +5,9 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
+import type * as Scope from "effect/Scope"
 import * as Executor from "./io/Executor.ts"
-import { errnoOf, isDiskFull } from "./JournalError.ts"
+import { errnoOf, type IoError, isDiskFull } from "./JournalError.ts"
 
 /** The mode of a journal's folder. */
 export const folderMode = 0o700
@@ -20,18 +21,27 @@ export const fileMode = 0o600
  */
 const diskErrors = new Set<unknown>(["EIO", "EMFILE", "ENFILE"])
 
-/** Fsyncs a folder, which makes the creation and renaming of its files durable. */
-export const sync = Effect.fnUntraced(
-  function* (executor: Executor.Executor, folder: string) {
-    const fd = yield* Executor.open(executor, { path: folder, flag: "r" })
-    yield* Executor.runOne(executor, { call: "fsync", fd })
-  },
-  Effect.scoped,
-  Effect.catchIf(
-    (error) => error._tag === "PlatformError" && !isDiskFull(error) && !diskErrors.has(errnoOf(error.reason.cause)),
-    () => Effect.void
+const isUnsupported = (error: IoError): boolean =>
+  error._tag === "PlatformError" && !isDiskFull(error) && !diskErrors.has(errnoOf(error.reason.cause))
+
+/** A folder that is open. */
+export interface OpenFolder {
+  /** Fsyncs the folder, which makes the creation and renaming of its files durable. */
+  readonly sync: Effect.Effect<void, IoError>
+}
+
+/** Opens a folder until the scope closes. */
+export const open = (executor: Executor.Executor, folder: string): Effect.Effect<OpenFolder, IoError, Scope.Scope> =>
+  Executor.open(executor, { path: folder, flag: "r" }).pipe(
+    Effect.map((fd) => ({
+      sync: Effect.catchIf(Executor.runOne(executor, { call: "fsync", fd }), isUnsupported, () => Effect.void)
+    })),
+    Effect.catchIf(isUnsupported, () => Effect.succeed({ sync: Effect.void }))
   )
-)
+
+/** Opens a folder, fsyncs it, and closes it. */
+export const sync = (executor: Executor.Executor, folder: string): Effect.Effect<void, IoError> =>
+  Effect.scoped(Effect.flatMap(open(executor, folder), (opened) => opened.sync))
 
 /** Fsyncs all ancestors of a folder, which makes its whole path durable. */
 export const syncAncestors = Effect.fnUntraced(function* (executor: Executor.Executor, folder: string) {

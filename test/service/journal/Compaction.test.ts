@@ -8,6 +8,7 @@ import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import * as Records from "../../../src/service/journal/Records.ts"
 import { commit, intercepting, Machine, open, path } from "./Machine.ts"
+import { failure } from "./Quota.ts"
 import { bloated, compactionCount, draftPath, foreign, openTable, record, rowsOf, runOn } from "./Rows.ts"
 
 describe("compaction on a simulated disk", () => {
@@ -98,6 +99,18 @@ describe("compaction on a simulated disk", () => {
       assert.deepStrictEqual(rowsOf(Result.getOrThrow(machine.replay())), rows)
     }
   )
+
+  it("a node goes on if a compaction has no file descriptor left for the fsync of the folder", () => {
+    const machine = new Machine().write(bloated)
+    let hasDraft = false
+    machine.intercept = intercepting((operation, name) => {
+      hasDraft ||= operation === "open" && name === draftPath
+      return hasDraft && operation === "open" && name === "data/n1" ? failure({ code: "EMFILE" }) : Effect.void
+    })
+    const write = Effect.flatMap(openTable(), ({ put }) => Effect.delay(put("key", "value"), 500))
+    assert.strictEqual(runOn(machine, Effect.andThen(write, compactionCount)), 0)
+    assert.lengthOf(machine.log, 1)
+  })
 
   it("a compaction does not put back a journal that was removed meanwhile", () => {
     const machine = new Machine().write(bloated)

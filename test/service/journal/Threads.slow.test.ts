@@ -178,6 +178,19 @@ describe("a journal in an application", () => {
     )
   )
 
+  it.live("a further thread reserves little address space, so that it fits under ulimit -v", () =>
+    assertPrints(
+      "true",
+      `const reservedMb = () => parseInt(fs.readFileSync("/proc/self/status", "utf8").split("VmSize:")[1]) / 1024
+      const first = await start("disk")
+      const beforeMb = reservedMb()
+      const second = await join({ standalone: true, data: "other" })
+      console.log(reservedMb() - beforeMb < 400)
+      await Promise.all([first.close(), second.close()])`,
+      () => ({ MALLOC_ARENA_MAX: "1" })
+    )
+  )
+
   it.live.each([0, 1])("a journal commits and compacts in a process that can start only %i threads", (limit) =>
     Effect.gen(function* () {
       const { stderr, stdout } = yield* runApplication(`
@@ -190,9 +203,10 @@ describe("a journal in an application", () => {
         await compact(node)
         await overwrite(node)
         await node.close()
-        console.log(started > ${limit})`)
-      assert.strictEqual(stdout, "true\n")
-      assert.strictEqual(stderr.includes("EMFILE"), limit === 0, stderr)
+        console.log(started - ${limit})`)
+      // One failed start, and one warning.
+      assert.strictEqual(stdout, "1\n")
+      assert.lengthOf(stderr.match(/EMFILE/g) ?? [], 1, stderr)
     })
   )
 })

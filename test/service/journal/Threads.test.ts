@@ -7,7 +7,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as FileJournal from "../../../src/service/journal/FileJournal.ts"
 import * as Executor from "../../../src/service/journal/io/Executor.ts"
 import * as ThreadPool from "../../../src/service/journal/io/ThreadPool.ts"
-import { isDiskFull } from "../../../src/service/journal/JournalError.ts"
+import { isDiskFull, reasonOf } from "../../../src/service/journal/JournalError.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { emptyFolder, live } from "../../process/Executable.ts"
 import { add } from "./Journals.ts"
@@ -77,6 +77,15 @@ describe("the journal's I/O threads", () => {
         const outcome = yield* executor([requireFree(1), write, requireFree(2 ** 70), write])
         assert.strictEqual(outcome.failure, "too little space")
         assert.strictEqual(Fs.readFileSync(path, "utf8"), "xx")
+      })
+    )
+  )
+
+  it.live.each(["fsync", "fdatasync"] as const)("a thread makes the system call %s, and reports its error", (call) =>
+    live(
+      Effect.gen(function* () {
+        const error = yield* Effect.flip(Executor.runOne(yield* (yield* makePool).reserve, { call, fd: 2 ** 30 }))
+        assertMentions(reasonOf(error), "EBADF", call)
       })
     )
   )

@@ -16,7 +16,7 @@ export type Executor = (operations: ReadonlyArray<Operation>) => Effect.Effect<O
 
 /** The executors of a journal. Each may use the descriptors that another has opened, but must not close them. */
 export interface Pool {
-  /** Reserves an executor until the scope closes. Its operations do not wait for those of other reservations. */
+  /** Reserves an executor until the scope closes. If possible, it is one that nobody else has reserved. */
   readonly reserve: Effect.Effect<Executor, never, Scope.Scope>
 }
 

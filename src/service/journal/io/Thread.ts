@@ -40,6 +40,8 @@ const spawn = (workerData: ThreadData): Worker =>
     // With the application's flags or its NODE_OPTIONS, the thread would run the preloaded modules again.
     execArgv: [],
     env: {},
+    // By default, V8 reserves hundreds of megabytes of address space, and aborts the process if `ulimit -v` forbids it.
+    resourceLimits: { codeRangeSizeMb: 16 },
     // The thread prints nothing. By default, Node would pipe its streams into those of the application.
     stdout: true,
     stderr: true
@@ -58,7 +60,7 @@ export const start = Effect.fnUntraced(function* (watch: Watch) {
   let exitError: PlatformError.PlatformError | undefined
 
   const onExit = (reason: string): void => {
-    exitError ??= toPlatformError(new Error(`an I/O thread has ended: ${reason}`))
+    exitError ??= toPlatformError(Object.assign(new Error(`an I/O thread has ended: ${reason}`), { code: "EIO" }))
     port.close()
     for (const reply of pending.splice(0)) reply({ results: [], failure: exitError })
   }
@@ -73,17 +75,18 @@ export const start = Effect.fnUntraced(function* (watch: Watch) {
   })
   port.unref()
 
-  const executor: Executor = (operations) => {
-    const request = Effect.callback<Outcome<PlatformError.PlatformError>>((resume) => {
+  const request: Executor = (operations) =>
+    Effect.callback((resume) => {
       if (exitError !== undefined) return resume(Effect.succeed({ results: [], failure: exitError }))
       port.postMessage(operations)
       pending.push((outcome) => resume(Effect.succeed(outcome)))
       worker.ref()
     })
-    return Effect.uninterruptible(watch(request, () => Atomics.load(progress, 0)))
-  }
+  const executor: Executor = (operations) =>
+    Effect.uninterruptible(watch(request(operations), () => Atomics.load(progress, 0)))
 
-  yield* executor([])
+  // Without the watchdog, because a slow start says nothing about the disk.
+  yield* request([])
   if (exitError !== undefined) return yield* exitError
   const thread: Thread = { executor, hasExited: () => exitError !== undefined }
   return thread

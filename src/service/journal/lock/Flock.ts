@@ -12,7 +12,7 @@ import type { PlatformError } from "effect/PlatformError"
 import type * as Scope from "effect/Scope"
 import { idOf } from "../io/FileSystemExecutor.ts"
 import * as Folders from "../Folders.ts"
-import { descriptorOf } from "../NodeSyscalls.ts"
+import { descriptorOf } from "../NodePlatform.ts"
 
 /** `unsupported`: there is no such program, or the file system has no locks. */
 export type Outcome = "locked" | "busy" | "unsupported"

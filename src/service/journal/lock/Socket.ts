@@ -10,7 +10,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { errnoOf } from "../JournalError.ts"
 import * as Folders from "../Folders.ts"
-import { descriptorOf } from "../NodeSyscalls.ts"
+import { descriptorOf } from "../NodePlatform.ts"
 
 /** The result of a liveness probe. */
 export type Liveness = "alive" | "dead" | "unknown"

@@ -27,8 +27,8 @@ export const startThreads = Effect.fnUntraced(function* (path: string, watch: Wa
   return yield* Effect.catch(ThreadPool.make(watch), (error) =>
     Effect.as(
       Effect.logWarning(
-        `no thread can be started for ${path} (${reasonOf(error)}), so it is written in Node's shared thread pool: ` +
-          "allow this process more threads, or other work in that pool delays reads and writes"
+        `no thread can be started for ${path} (${reasonOf(error)}), so other work in Node's thread pool can delay ` +
+          "reads and writes: remove that cause, and restart the node"
       ),
       undefined
     )
