@@ -2,6 +2,7 @@
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import * as Predicate from "effect/Predicate"
 import * as Runtime from "effect/Runtime"
@@ -39,7 +40,8 @@ export const notWritten = (folder: string, { reason }: PlatformError.PlatformErr
  */
 export const prepare = Effect.fnUntraced(function* (folder: string, isForced: boolean) {
   const fs = yield* FileSystem.FileSystem
-  const present = yield* Folders.make(folder).pipe(
+  const { dirname } = yield* Path.Path
+  const present = yield* Folders.make(folder, dirname).pipe(
     Effect.andThen(fs.access(folder, { writable: true })),
     Effect.andThen(fs.readDirectory(folder)),
     Effect.mapError((error) => notWritten(folder, error))

@@ -68,7 +68,14 @@ export interface Options {
   readonly hasDefaultName?: boolean | undefined
 }
 
-const platform: Writer.Platform = { lock: Lock.hold, bootId, userId, freeBytes, startThreads, tickMs: 1000 }
+const nodePlatform: Omit<Writer.Platform, "dirname"> = {
+  lock: Lock.hold,
+  bootId,
+  userId,
+  freeBytes,
+  startThreads,
+  tickMs: 1000
+}
 
 /**
  * Gives a node a journal in `folder`. If the journal cannot be written, the node stops with a {@link JournalError},
@@ -102,5 +109,6 @@ export const keepIn =
       // Absolute, because the program may change its working directory later.
       const absolute = path.isAbsolute(folder) ? folder : `${path.resolve()}/${folder}`
       const syncsEachCommit = durability === "disk"
+      const platform = { ...nodePlatform, dirname: path.dirname }
       return Writer.keepIn({ folder: absolute, cluster, hasDefaultName, syncsEachCommit, platform })(node)
     })

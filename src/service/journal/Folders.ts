@@ -3,11 +3,13 @@
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import type * as Scope from "effect/Scope"
 import * as Executor from "./io/Executor.ts"
 import { errnoOf, type IoError, isDiskFull } from "./JournalError.ts"
+
+/** Returns the parent of a path. The topmost folder is its own parent. */
+export type Dirname = (path: string) => string
 
 /** The mode of a journal's folder. */
 export const folderMode = 0o700
@@ -44,8 +46,11 @@ export const sync = (executor: Executor.Executor, folder: string): Effect.Effect
   Effect.scoped(Effect.flatMap(open(executor, folder), (opened) => opened.sync))
 
 /** Fsyncs all ancestors of a folder, which makes its whole path durable. */
-export const syncAncestors = Effect.fnUntraced(function* (executor: Executor.Executor, folder: string) {
-  const { dirname } = yield* Path.Path
+export const syncAncestors = Effect.fnUntraced(function* (
+  executor: Executor.Executor,
+  folder: string,
+  dirname: Dirname
+) {
   for (let child = folder; dirname(child) !== child; child = dirname(child)) yield* sync(executor, dirname(child))
 })
 
@@ -55,13 +60,16 @@ export const syncAncestors = Effect.fnUntraced(function* (executor: Executor.Exe
  */
 export const make: (
   folder: string,
+  dirname: Dirname,
   options?: { readonly mode?: number }
-) => Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> = Effect.fnUntraced(
-  function* (folder, options) {
+) => Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem> = Effect.fnUntraced(
+  function* (folder, dirname, options) {
     const fs = yield* FileSystem.FileSystem
-    const parent = (yield* Path.Path).dirname(folder)
+    const parent = dirname(folder)
     const mkdir = fs.makeDirectory(folder, options)
-    yield* Effect.catchReason(mkdir, "PlatformError", "NotFound", () => Effect.andThen(make(parent, options), mkdir))
+    yield* Effect.catchReason(mkdir, "PlatformError", "NotFound", () =>
+      Effect.andThen(make(parent, dirname, options), mkdir)
+    )
   },
   Effect.catchReason("PlatformError", "AlreadyExists", () => Effect.void)
 )

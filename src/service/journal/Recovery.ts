@@ -47,10 +47,14 @@ interface Metadata {
 }
 
 /** Creates an empty journal atomically, by a rename, so that a crash cannot leave a journal without a header. */
-const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target, executor: Executor) {
+const create = Effect.fnUntraced(function* (
+  { draftPath, folder, path }: Target,
+  executor: Executor,
+  dirname: Folders.Dirname
+) {
   const fs = yield* FileSystem.FileSystem
   // Sync existing folders too: the process that created them may have been killed before it synced them.
-  yield* Folders.syncAncestors(executor, folder)
+  yield* Folders.syncAncestors(executor, folder, dirname)
   const file = yield* fs.open(draftPath, { flag: "w", mode: Folders.fileMode })
   yield* file.writeAll(Uint8Array.of(...Records.header, ...Records.marker))
   yield* file.sync
@@ -200,11 +204,11 @@ const restrictMode = Effect.fnUntraced(
 )
 
 /** Makes sure that a locked folder has a journal, and no draft. */
-export const prepare = Effect.fnUntraced(function* (target: Target, executor: Executor) {
+export const prepare = Effect.fnUntraced(function* (target: Target, executor: Executor, dirname: Folders.Dirname) {
   const fs = yield* FileSystem.FileSystem
   // Remove any leftover draft first, because recovery may need its disk space.
   yield* fs.remove(target.draftPath, { force: true })
-  if (!(yield* fs.exists(target.path))) yield* create(target, executor)
+  if (!(yield* fs.exists(target.path))) yield* create(target, executor, dirname)
 })
 
 /** Opens the journal in a prepared folder, until the scope closes. All that was replayed is on disk when it returns. */

@@ -10,7 +10,6 @@ import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
-import type * as Path from "effect/Path"
 import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
@@ -29,6 +28,7 @@ import * as Watchdog from "./Watchdog.ts"
 /** What differs between a real machine and a simulated one, besides the `FileSystem`. */
 export interface Platform {
   readonly lock: NodeFolder.Lock
+  readonly dirname: Folders.Dirname
   /** The machine's boot id; empty if the system has none. */
   readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
   /** The user that the process runs as. Default: unknown. */
@@ -163,7 +163,7 @@ const start = Effect.fnUntraced(function* (
 
 const make = Effect.fnUntraced(function* (options: Options) {
   const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
-  const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
+  const context = yield* Effect.context<FileSystem.FileSystem | Scope.Scope>()
   const commitQueue: CommitQueue = {
     pending: undefined,
     inFlight: undefined,
@@ -185,11 +185,11 @@ const make = Effect.fnUntraced(function* (options: Options) {
         bootId: yield* platform.bootId,
         syncsEachCommit
       }
-      yield* Folders.make(folder, { mode: Folders.folderMode })
+      yield* Folders.make(folder, platform.dirname, { mode: Folders.folderMode })
       yield* NodeFolder.lock(platform.lock, target)
       if (hasDefaultName) yield* NodeFolder.warnIfRenamed(parent, NodeFolder.nameOf(node))
       const executor = yield* FileSystemExecutor.make(watchdog.watch, platform.freeBytes)
-      yield* Recovery.prepare(target, executor)
+      yield* Recovery.prepare(target, executor, platform.dirname)
       const threads = yield* platform.startThreads?.(target.path, watchdog.watch) ?? Effect.undefined
       const pool = threads ?? { reserve: Effect.succeed(executor) }
       let state = initial
@@ -235,7 +235,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
 /** Gives a node a journal. Fails when the journal does. */
 export const keepIn =
   (options: Options) =>
-  <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem | Path.Path> =>
+  <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem> =>
     Effect.scoped(
       Effect.flatMap(make(options), ({ failed, journal }) =>
         Effect.raceFirst(Effect.provideService(node, Journal.Journal, journal), failed)

@@ -8,11 +8,10 @@ import * as FileSystem from "effect/FileSystem"
 import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
-import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
-import { Disk } from "../../../src/harness/world/nodes/Disk.ts"
+import { dirname, Disk } from "../../../src/harness/world/nodes/Disk.ts"
 import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 import type { JournalError } from "../../../src/service/journal/JournalError.ts"
 import * as Writer from "../../../src/service/journal/Writer.ts"
@@ -83,7 +82,7 @@ export class Machine {
 
   /** Starts a process with a journal. */
   start<A, E>(process: Effect.Effect<A, E, Scope.Scope>, options: Options = {}) {
-    const platform = { lock: () => Effect.void, bootId: Effect.succeed(`boot ${this.#boots}`), tickMs: 1000 }
+    const platform = { lock: () => Effect.void, bootId: Effect.succeed(`boot ${this.#boots}`), dirname, tickMs: 1000 }
     return Effect.scoped(process).pipe(
       Writer.keepIn({ folder: "data", syncsEachCommit: true, platform: { ...platform, ...this.platform }, ...options }),
       Effect.provideService(FileSystem.FileSystem, this.intercept(this.#powered.files)),
@@ -92,7 +91,7 @@ export class Machine {
         Clock.Clock,
         this.time.clock((wake) => (this.time.now < this.#pausedUntil ? this.time.at(this.#pausedUntil, wake) : wake()))
       ),
-      Effect.provide([Path.layer, Logger.layer([Logger.make(({ message }) => void this.log.push(String(message)))])]),
+      Effect.provide(Logger.layer([Logger.make(({ message }) => void this.log.push(String(message)))])),
       (effect) => Effect.runFork(effect, { scheduler: this.time.scheduler })
     )
   }

@@ -171,6 +171,9 @@ const failure = (method: string, reason: PlatformError.SystemErrorTag, path: str
 /** Stub for the operations that the journal does not use. */
 const unsupported = () => Effect.die(new Error("simulated disks cannot do this"))
 
+/** The parent of a path on a simulated disk, whose root is `.`. */
+export const dirname = (path: string): string => path.split("/").slice(0, -1).join("/") || "."
+
 /** An initially empty disk. An fsync takes a uniform time from 0 to `maxSyncMs`. `random` must not be shared. */
 export class Disk {
   readonly #time: Time
@@ -298,8 +301,7 @@ export class Disk {
 
   /** Splits a path into its parent folder (undefined if that does not exist) and its base name. */
   #split(path: string): readonly [parent: Folder | undefined, name: string] {
-    const end = path.lastIndexOf("/")
-    const parent = this.#find(path.slice(0, Math.max(0, end)))
-    return [parent instanceof Folder ? parent : undefined, path.slice(end + 1)]
+    const parent = this.#find(dirname(path))
+    return [parent instanceof Folder ? parent : undefined, path.slice(path.lastIndexOf("/") + 1)]
   }
 }

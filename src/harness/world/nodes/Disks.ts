@@ -7,13 +7,12 @@
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Path from "effect/Path"
 import { JournalError } from "../../../service/journal/JournalError.ts"
 import * as Writer from "../../../service/journal/Writer.ts"
 import * as Journal from "../../../node/runtime/persistence/Journal.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { deriveRng } from "../Rng.ts"
-import { Disk } from "./Disk.ts"
+import { dirname, Disk } from "./Disk.ts"
 import type { Transmission } from "../../history/History.ts"
 import type { Start } from "./Process.ts"
 import type { Time } from "../time/Time.ts"
@@ -47,7 +46,7 @@ export interface AttachedDisk {
 export type Disks = (node: NodeId, life: Omit<Parameters<Start>[1], "send" | "broker">) => AttachedDisk
 
 /** No other process uses a simulated disk, so it needs no lock and no boot id. */
-const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed("") }
+const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed(""), dirname }
 
 const isJournalError = (error: unknown): error is JournalError => error instanceof JournalError
 
@@ -123,7 +122,6 @@ class TracedDisk {
 
 /** Makes one disk per node, and returns the function that attaches it. */
 export const make = Effect.fnUntraced(function* ({ onError, nodes, nodeSeeds, seed, maxSyncMs, time }: Options) {
-  const path = yield* Path.Path
   const randoms = new Map(
     yield* Effect.forEach(nodes, (node, index) =>
       Effect.map(deriveRng(seed, `disk/${nodeSeeds?.[index] ?? index}`), (random) => [node, random] as const)
@@ -148,8 +146,7 @@ export const make = Effect.fnUntraced(function* ({ onError, nodes, nodeSeeds, se
         Effect.updateService(process, Journal.Journal, (journal) => traced.trace(journal)).pipe(
           Writer.keepIn({ folder: "data", syncsEachCommit: true, platform }),
           Effect.catchIf(isJournalError, (error) => Effect.sync(() => onError(node, error))),
-          Effect.provideService(FileSystem.FileSystem, files),
-          Effect.provideService(Path.Path, path)
+          Effect.provideService(FileSystem.FileSystem, files)
         ),
       onRead: traced.onRead,
       cutPower: () => {
@@ -159,4 +156,4 @@ export const make = Effect.fnUntraced(function* ({ onError, nodes, nodeSeeds, se
     }
   }
   return attach
-}, Effect.provide(Path.layer))
+})
