@@ -8,11 +8,21 @@ import * as Effect from "effect/Effect"
 import { live, run, sample } from "./Executable.ts"
 import { receivers } from "./Receivers.ts"
 
+/**
+ * Stops the node's clocks and timers. On Node 24, a meeting can otherwise come due between the last line and the end of
+ * the input, and add a message.
+ */
+const frozenTime = {
+  NODE_OPTIONS:
+    "--import=data:text/javascript,Date.now=()=>1e12;process.hrtime.bigint=()=>1n;" +
+    "const{setTimeout:set}=global;setTimeout=(run)=>set(run,1e9)"
+}
+
 describe("the samples", () => {
   it.live("sample 1 is answered: init_ok first, then the value to both peers, then its acknowledgement", () =>
     live(
       Effect.gen(function* () {
-        const { exitCode, lines } = yield* run(yield* sample("1-broadcast.in"))
+        const { exitCode, lines } = yield* run(yield* sample("1-broadcast.in"), { env: frozenTime })
         assert.strictEqual(exitCode, 0)
         assert.strictEqual(`${lines[0]}\n`, yield* sample("1-broadcast.first-line"))
         const gossip = (dest: string, id: number) =>
@@ -65,6 +75,6 @@ describe("flags and variables", () => {
   )
 
   it.live("a new value goes to two of three peers by default", () =>
-    live(Effect.map(receivers({}), (peers) => assert.lengthOf(peers, 2)))
+    live(Effect.map(receivers({ env: frozenTime }), (peers) => assert.lengthOf(peers, 2)))
   )
 })
