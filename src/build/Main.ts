@@ -92,13 +92,14 @@ const externalizeNats: esbuild.Plugin = {
     )
 }
 
-/** The entry point, the bundles that it dispatches to, the worker thread of `simulate`, and NATS's client. */
+/** The entry point, the bundles that it dispatches to, the threads of `simulate` and `judge`, and NATS's client. */
 const executable = bundle({
   entryPoints: {
     "maelstrom-gossip": "src/bin.ts",
     "cli/Node": "src/cli/node/Node.ts",
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
+    "cli/JudgeThread": "src/cli/judge/ThreadMain.ts",
     "cli/Nats": "src/service/nats/Client.ts",
     "cli/Serve": "src/cli/commands/Serve.ts"
   },

@@ -4,8 +4,8 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
 import * as Stream from "effect/Stream"
-import { ok } from "../harness/readers/Fixtures.ts"
-import { assertRefused, lib, live, run, text } from "./Executable.ts"
+import { maelstromHistory, ok } from "../harness/readers/Fixtures.ts"
+import { assertRefused, emptyFolder, lib, live, run, text } from "./Executable.ts"
 
 /** Gives every version of Node the young generation of Node 24. */
 const heapOf = (oldMb: number) => ({ NODE_OPTIONS: `--max-old-space-size=${oldMb} --max-semi-space-size=64` })
@@ -17,22 +17,70 @@ const judge = (reads: number, oldMb: number) => {
   return run(Stream.succeed(history), { args: ["judge", "-"], env: heapOf(oldMb) })
 }
 
-const simulate = (seconds: number) =>
-  run("", { args: `simulate -w echo --rate 1000 --time-limit ${seconds}`.split(" "), env: heapOf(64) })
-
-it.live.each([64, 160])("judge gives advice when a history outgrows an old generation of %d MB", (oldMb) =>
+it.live.each([32, 64, 160])("judge gives advice when a history outgrows an old generation of %d MB", (oldMb) =>
   live(Effect.map(judge(1000, oldMb), (result) => assertRefused(result, "--max-old-space-size")))
 )
 
 it.live("judge gives its verdict on a history that fills most of the old generation", () =>
-  live(Effect.map(judge(125, 100), ({ exitCode, stderr }) => assert.strictEqual(exitCode, 1, stderr)))
-)
-
-it.live("simulate refuses a run that would fit only with the young generation, and starts a run that fits", () =>
   live(
     Effect.gen(function* () {
-      assertRefused(yield* simulate(100), "--max-old-space-size")
-      assert.strictEqual((yield* simulate(20)).exitCode, 0)
+      const { exitCode, stderr, stdout } = yield* judge(70, 40)
+      assert.strictEqual(exitCode, 1, stderr)
+      assert.include(stdout, "verdict")
+    })
+  )
+)
+
+it.live("judge prints the same verdicts, warnings and errors with a sized heap as with the default heap", () =>
+  live(
+    Effect.gen(function* () {
+      const folder = `${yield* emptyFolder}/run`
+      yield* run("", { args: [..."simulate -w txn-list-append --time-limit 2 --out".split(" "), folder] })
+      for (const [input, args, exitCode] of [
+        ["", ["--json", "--consistency-models", "read-committed", folder], 0],
+        [maelstromHistory("lin-kv-54"), [], 1],
+        ["", ["-w", "broadcast"], 1],
+        ["nothing", [], 2]
+      ] as const) {
+        const sized = yield* run(input, { args: ["judge", ...args], env: heapOf(100) })
+        assert.strictEqual(sized.exitCode, exitCode, sized.stderr)
+        assert.deepStrictEqual(sized, yield* run(input, { args: ["judge", ...args] }))
+      }
+    })
+  )
+)
+
+it.live("judge gives its verdict with a sized heap where worker threads are forbidden", () =>
+  live(
+    Effect.gen(function* () {
+      const flag = process.allowedNodeEnvironmentFlags.has("--permission") ? "permission" : "experimental-permission"
+      const env = { NODE_OPTIONS: `--max-old-space-size=100 --${flag} --allow-fs-read=*` }
+      const { stderr, stdout } = yield* run(maelstromHistory("lin-kv-54"), { args: ["judge"], env })
+      assert.include(stdout, "nonlinearizable", stderr)
+    })
+  )
+)
+
+const simulate = (flags: string) => run("", { args: ["simulate", ...flags.split(" ")], env: heapOf(64) })
+
+it.live("simulate gives advice when a run outgrows the old generation", () =>
+  live(
+    Effect.gen(function* () {
+      const { exitCode, stderr } = yield* simulate("-w echo --rate 1000 --time-limit 100")
+      assert.strictEqual(exitCode, 1, stderr)
+      assert.include(stderr, "--max-old-space-size")
+    })
+  )
+)
+
+it.live("simulate finishes a run that fits into the old generation, though its estimate does not", () =>
+  live(
+    Effect.gen(function* () {
+      // With this latency, the run ends after a few hops, and the estimate expects 100 hops.
+      const { stderr, stdout } = yield* simulate(
+        "--node-count 200 --rate 1000 --time-limit 6 --latency 10000 --fanout 1 --meeting-ms 0 --repair-interval-ms 0"
+      )
+      assert.include(stdout, "verdict", stderr)
     })
   )
 )

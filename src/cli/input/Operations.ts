@@ -29,10 +29,11 @@ export interface Loaded extends Restore.Restored {
 }
 
 /** Converts an error in a history to one that names its file. */
-const refuse = (source: string, error: Invalid.Invalid): Process.UsageError =>
+export const refuse = (source: string, error: Invalid.Invalid): Process.UsageError =>
   new Process.UsageError({ message: `${source}: ${Numbers.unseal(Invalid.format(error))}` })
 
-const unreadable = (cause: unknown): Invalid.Invalid =>
+/** The error for a history whose bytes cannot be read. */
+export const unreadable = (cause: unknown): Invalid.Invalid =>
   new Invalid.Invalid({ reason: Predicate.isError(cause) ? cause.message : String(cause) })
 
 const toInvalid = ({ reason }: PlatformError.PlatformError): Invalid.Invalid =>
@@ -42,7 +43,8 @@ const toInvalid = ({ reason }: PlatformError.PlatformError): Invalid.Invalid =>
 const streamFile = (file: string): Stream.Stream<Uint8Array, Invalid.Invalid> =>
   NodeStream.fromReadable({ evaluate: () => createReadStream(file), onError: unreadable })
 
-interface Input {
+/** A history that has not been read yet. */
+export interface Input {
   readonly source: string
   readonly bytes: Stream.Stream<Uint8Array, Invalid.Invalid>
   readonly run: RunFolder.Run | undefined
@@ -80,12 +82,15 @@ const openPath = Effect.fnUntraced(
   Effect.catchTag("FolderError", ({ message }) => new Process.UsageError({ message }))
 )
 
-/** Reads a history; from standard input if the path is `-` or absent. Without `given`, it finds out the workload. */
-export const load = Effect.fnUntraced(function* (path: Option.Option<string>, given: Workloads.Name | undefined) {
-  const input =
-    Option.isNone(path) || path.value === "-"
-      ? yield* openStandardInput(Option.isSome(path))
-      : yield* openPath(path.value)
+/** Finds the history at a path, or on standard input if the path is `-` or absent. */
+export const open = Effect.fnUntraced(function* (path: Option.Option<string>) {
+  return Option.isNone(path) || path.value === "-"
+    ? yield* openStandardInput(Option.isSome(path))
+    : yield* openPath(path.value)
+})
+
+/** Reads a history. Without `given`, it finds out the workload. */
+export const load = Effect.fnUntraced(function* (input: Input, given: Workloads.Name | undefined) {
   const { run, source } = input
   const named = Effect.mapError((error: Invalid.Invalid) => refuse(source, error))
   const { operations, warnings } = yield* named(Reader.read(input.bytes, run?.cluster))

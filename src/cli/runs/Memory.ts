@@ -5,10 +5,10 @@
  * A run keeps every request and message until it is checked, and every gossiping node keeps every value. Faults change
  * that little. Temporary allocations are not counted.
  */
+import { getHeapStatistics } from "node:v8"
 import * as Effect from "effect/Effect"
 import type * as Settings from "../../node/gossip/Settings.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
-import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
 import { number, size } from "../../node/text/Words.ts"
 import { UsageError } from "../Process.ts"
 
@@ -45,17 +45,15 @@ export const estimateBytes = (
   )
 }
 
-/** A run may exceed the old generation by this much, because its newest objects are still in the young generation. */
-const survivorBytes = 48 * 2 ** 20
-
-const capacityBytes = ({ oldBytes, totalBytes }: HeapLimit.HeapLimit): number =>
-  Math.min(totalBytes, oldBytes + survivorBytes)
-
-/** Fails if the heap limit of Node.js is too low for the run. */
+/**
+ * Fails if the heap limit of Node.js is too low for the run. The limit includes the young generation: the estimate is
+ * too high if forwarding dies out early, so a tighter limit would refuse runs that fit. If a run passes this check and
+ * still fills the heap, `Threads.ts` gives the advice.
+ */
 export const ensureEnough = (
   scenario: Parameters<typeof estimateBytes>[0],
   settings: Parameters<typeof estimateBytes>[1],
-  limitBytes = capacityBytes(HeapLimit.current())
+  limitBytes = getHeapStatistics().heap_size_limit
 ): Effect.Effect<void, UsageError> => {
   const neededBytes = estimateBytes(scenario, settings)
   if (neededBytes <= limitBytes) return Effect.void

@@ -8,6 +8,8 @@ import * as Layer from "effect/Layer"
 import * as Pool from "effect/Pool"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
+import { describeHeapShortage } from "../../harness/readers/HeapGuard.ts"
+import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
 import * as Folder from "../output/Folder.ts"
 import * as Job from "./Job.ts"
 import type { Finished, Message, Progressed, Request, Tried } from "./Thread.ts"
@@ -41,7 +43,8 @@ const assign = (worker: Worker, request: Request) =>
             return Queue.failCauseUnsafe(queue, Cause.fail(new Folder.NotWritten(report)))
           return Queue.offerUnsafe(queue, report)
         }
-        const failWith = (error: Error) => fail(error.message)
+        const failWith = (error: Error) =>
+          fail(HeapLimit.isOutOfMemory(error) ? describeHeapShortage("it") : error.message)
         const failAtExit = () => fail("its thread ended")
         worker.on("message", onMessage).on("error", failWith).on("exit", failAtExit)
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin

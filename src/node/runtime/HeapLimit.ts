@@ -6,6 +6,7 @@
  * the user has made the old generation. So the old generation's limit is derived from the options of Node.js.
  */
 import { memoize } from "effect/Function"
+import * as Predicate from "effect/Predicate"
 
 const mebibyte = 1024 * 1024
 
@@ -76,3 +77,7 @@ export const current = (): HeapLimit => {
   const host: Partial<Host> | undefined = Reflect.get(globalThis, "process")
   return isNode(host) ? limitOf(host) : { totalBytes: Infinity, oldBytes: Infinity }
 }
+
+/** Whether a worker's `error` event says that the worker reached its heap limit. */
+export const isOutOfMemory = (error: unknown): boolean =>
+  Predicate.hasProperty(error, "code") && error.code === "ERR_WORKER_OUT_OF_MEMORY"
