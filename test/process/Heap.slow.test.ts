@@ -1,30 +1,54 @@
 /** The guards of the heap, in processes whose young generation is larger than their old generation. */
+import { totalmem } from "node:os"
 import { gzipSync } from "node:zlib"
-import { assert, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
 import * as Stream from "effect/Stream"
 import { maelstromHistory, ok } from "../harness/readers/Fixtures.ts"
-import { assertRefused, emptyFolder, lib, live, run, text } from "./Executable.ts"
+import { assertRefused, dist, emptyFolder, lib, live, run, text, writes } from "./Executable.ts"
 
-/** Gives every version of Node the young generation of Node 24. */
-const heapOf = (oldMb: number) => ({ NODE_OPTIONS: `--max-old-space-size=${oldMb} --max-semi-space-size=64` })
+/** By default, this gives every version of Node the young generation of Node 24. */
+const heapOf = (oldMb: number, semiSpaceMb = 64) => ({
+  NODE_OPTIONS: `--max-old-space-size=${oldMb} --max-semi-space-size=${semiSpaceMb}`
+})
 
 /** Judges a history of reads, each of which takes about 0.4 MB of the heap. */
-const judge = (reads: number, oldMb: number) => {
+const judge = (reads: number, env: Record<string, string>) => {
   const member = gzipSync(ok(0, "read", "nil", `[${"[] ".repeat(10_000)}]`))
   const history = Buffer.concat(Array.from({ length: reads }, () => member))
-  return run(Stream.succeed(history), { args: ["judge", "-"], env: heapOf(oldMb) })
+  return run(Stream.succeed(history), { args: ["judge", "-"], env })
 }
 
-it.live.each([32, 64, 160])("judge gives advice when a history outgrows an old generation of %d MB", (oldMb) =>
-  live(Effect.map(judge(1000, oldMb), (result) => assertRefused(result, "--max-old-space-size")))
+it.live.each([
+  [32, 64],
+  [64, 64],
+  [160, 64],
+  [100, 1]
+] as const)(
+  "judge gives advice when a history outgrows an old generation of %d MB beside semi-spaces of %d MB",
+  ([oldMb, semiSpaceMb]) =>
+    live(
+      Effect.map(judge(1000, heapOf(oldMb, semiSpaceMb)), (result) =>
+        assertRefused(result, `--max-old-space-size=${4 * oldMb}`)
+      )
+    )
 )
+
+const hasPercentageFlag = process.allowedNodeEnvironmentFlags.has("--max-old-space-size-percentage")
+
+it.live.runIf(hasPercentageFlag)("judge gives advice with a heap that is a percentage of the memory", () => {
+  const percentage = (100 * 64e6) / Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  const env = { NODE_OPTIONS: `--max-old-space-size-percentage=${percentage.toFixed(5)} --max-semi-space-size=64` }
+  return live(Effect.map(judge(1000, env), (result) => assertRefused(result, "--max-old-space-size=")))
+})
 
 it.live("judge gives its verdict on a history that fills most of the old generation", () =>
   live(
     Effect.gen(function* () {
-      const { exitCode, stderr, stdout } = yield* judge(70, 40)
+      // About 78 reads fit.
+      const { exitCode, stderr, stdout } = yield* judge(70, heapOf(40))
       assert.strictEqual(exitCode, 1, stderr)
       assert.include(stdout, "verdict")
     })
@@ -60,6 +84,44 @@ it.live("judge gives its verdict with a sized heap where worker threads are forb
     })
   )
 )
+
+it.live("judge with a sized heap refuses a bad line while its input is still open", () => {
+  const input = Stream.concat(writes("nothing\n"), Stream.never)
+  return live(
+    Effect.map(run(input, { args: ["judge"], env: heapOf(100) }), (result) => assertRefused(result, "line 1"))
+  )
+})
+
+describe.runIf(process.platform === "linux")("on Linux", () => {
+  it.live.each([
+    ["unlimited", "preload worker"],
+    ["1000000000", "preload"]
+  ] as const)("judge runs a preloaded module once, and starts a worker only without ulimit -v: %j", ([limit, events]) =>
+    live(
+      Effect.gen(function* () {
+        const preload = `${yield* emptyFolder}/preload.cjs`
+        const code = 'console.log("preload"); process.on("worker", () => console.log("worker"))'
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(preload, code))
+        const node = [
+          process.execPath,
+          "--max-old-space-size=100",
+          "-r",
+          preload,
+          `${yield* dist}/maelstrom-gossip.cjs`
+        ]
+        const shell = yield* ChildProcess.make("sh", [
+          "-c",
+          'ulimit -v $0; "$@" judge -w echo /dev/null',
+          limit,
+          ...node
+        ])
+        const stdout = yield* text(shell.stdout)
+        assert.include(stdout, "verdict")
+        assert.strictEqual(stdout.match(/preload|worker/g)?.join(" "), events)
+      })
+    )
+  )
+})
 
 const simulate = (flags: string) => run("", { args: ["simulate", ...flags.split(" ")], env: heapOf(64) })
 
@@ -102,13 +164,18 @@ it.live.each<readonly [string, ReadonlyArray<string>, object | undefined, number
   ["the sizes of the heap and a semi-space", ["--max-heap-size=320", "--max-semi-space-size=64"], undefined, 24],
   ["a worker's resource limits", [], { resourceLimits }, 24],
   ["a flag that overrides a worker's resource limits", ["--max-old-space-size=256"], { resourceLimits }, 56],
-  ["a flag that a worker does not see", ["--max-old-space-size=256"], { execArgv: [], resourceLimits }, 56],
+  [
+    "flags that a worker does not see",
+    ["--max-old-space-size=256", "--max-semi-space-size=16"],
+    { execArgv: [], resourceLimits },
+    56
+  ],
   ["a heap size that overrides a worker's resource limits", ["--max-heap-size=176"], { resourceLimits }, 24]
 ])("the default memory limit of a replica follows %s", ([, flags, worker, expected]) =>
   live(Effect.map(replicaLimitMb(flags, worker), (limitMb) => assert.strictEqual(limitMb, expected)))
 )
 
-it.live.runIf(process.allowedNodeEnvironmentFlags.has("--max-old-space-size-percentage"))(
+it.live.runIf(hasPercentageFlag)(
   "with a heap that is a percentage of the memory, a larger young generation does not raise a replica's limit",
   () =>
     live(

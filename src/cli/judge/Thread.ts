@@ -1,13 +1,15 @@
 /**
  * Runs `judge` in a worker thread, so that a full heap becomes an error with advice.
  *
- * V8 aborts the process when the main thread's heap is full. When a worker's heap is full, Node ends only the worker.
- * V8's flags apply to the whole process, so the worker's heap is as large as the main thread's.
+ * V8 aborts the process when the main thread's heap is full. When a worker's heap is full, Node ends only the worker,
+ * unless a single allocation is far beyond the limit. V8's flags apply to the whole process, so the worker's heap is as
+ * large as the main thread's.
  */
 import { once } from "node:events"
 import { Worker } from "node:worker_threads"
 import * as NodeSink from "@effect/platform-node/NodeSink"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import { describeHeapShortage } from "../../harness/readers/HeapGuard.ts"
@@ -21,11 +23,10 @@ const spawn = (workerData: ThreadData): Worker =>
   new Worker(`${__dirname}/JudgeThread.cjs`, {
     workerData,
     stdin: true,
-    // With the flags of this process or its NODE_OPTIONS, the thread would run the preloaded modules again.
+    // With the flags of this process, the worker would run the preloaded modules again. It needs only the heap's size,
+    // for the advice of `HeapGuard`.
     execArgv: [],
-    env: {},
-    // By default, V8 reserves hundreds of megabytes of address space, and aborts the process if `ulimit -v` forbids it.
-    resourceLimits: { codeRangeSizeMb: 16 }
+    env: { NODE_OPTIONS: `--max-old-space-size=${Math.floor(HeapLimit.current().oldBytes / 2 ** 20)}` }
   })
 
 /** Starts the thread, and waits for its first message. The thread ends when the scope closes. */
@@ -53,15 +54,26 @@ const awaitReport = (worker: Worker, source: string): Effect.Effect<Report.Repor
     worker.on("exit", () => resume(Effect.die(new Error("the thread of judge ended without a reply"))))
   })
 
+/** Under `ulimit -v`, V8 may fail to reserve address space for a worker, and then aborts the process. */
+const isAddressSpaceLimited = FileSystem.FileSystem.use((fs) => fs.readFileString("/proc/self/limits")).pipe(
+  Effect.map((limits) => /^Max address space +\d/m.test(limits)),
+  Effect.orElseSucceed(() => false)
+)
+
 /**
- * Makes the report in a worker thread if a flag such as `--max-old-space-size` has sized a generation of the heap.
- * With the default heap, the old generation is most of the heap, so `HeapGuard` stops the reader in time, and `judge`
- * saves the thread's start. It also stays in this thread if no worker can start, as under `node --permission`.
+ * Makes the report in a worker if a flag such as `--max-old-space-size` has sized a generation of the heap. The default
+ * heap needs no worker: most of it is the old generation, so `HeapGuard` stops the reader in time. The main thread also
+ * does the work if no worker can start, as under `node --permission`.
  */
 export const makeReport = Effect.fnUntraced(function* (input: Operations.Input, options: Report.Options) {
   const { bytes, ...cloneable } = input
   const { oldBytes, totalBytes } = HeapLimit.current()
-  const thread = oldBytes < totalBytes ? yield* Effect.option(start({ input: cloneable, options })) : Option.none()
+  const isHeapSizedByFlag = oldBytes < totalBytes
+  if (!isHeapSizedByFlag || (yield* isAddressSpaceLimited)) return yield* Report.make(input, options)
+  const thread = yield* start({ input: cloneable, options }).pipe(
+    Effect.tapCause((cause) => Effect.logDebug("judge cannot start its worker, and uses the main thread", cause)),
+    Effect.option
+  )
   if (Option.isNone(thread)) return yield* Report.make(input, options)
   const { stdin, worker } = thread.value
   const sendHistory = bytes.pipe(

@@ -14,7 +14,10 @@ interface Modules {
   readonly "node:os": { readonly totalmem: () => number }
   readonly "node:v8": { readonly getHeapStatistics: () => { readonly heap_size_limit: number } }
   readonly "node:worker_threads": {
-    readonly resourceLimits: { readonly maxYoungGenerationSizeMb?: number | undefined }
+    readonly resourceLimits: {
+      readonly maxOldGenerationSizeMb?: number | undefined
+      readonly maxYoungGenerationSizeMb?: number | undefined
+    }
   }
 }
 
@@ -33,7 +36,7 @@ interface Host {
 export interface HeapLimit {
   /** The limit of both generations together. */
   readonly totalBytes: number
-  /** The limit of the old generation. If no option sizes a generation, this is `totalBytes`, which is slightly more. */
+  /** The limit of the old generation. It is `totalBytes` if this thread sees no option that sizes a generation. */
   readonly oldBytes: number
 }
 
@@ -43,15 +46,18 @@ const flagOf = ({ env, execArgv }: Host, name: string): number | undefined => {
   return Number([...`${env["NODE_OPTIONS"] ?? ""} ${execArgv.join(" ")}`.matchAll(pattern)].at(-1)?.[1]) || undefined
 }
 
+/** The young generation takes three semi-spaces, and V8 rounds their size up to a power of two. */
+const youngBytesOf = (semiSpaceMb: number): number => 3 * 2 ** Math.ceil(Math.log2(semiSpaceMb)) * mebibyte
+
 /**
- * The size that a flag or a worker's `resourceLimits` give the young generation, or else 0. The young generation takes
- * three semi-spaces, and V8 rounds their size up to a power of two.
+ * The old generation that a worker's `resourceLimits` set. Undefined if these limits do not add up to the heap: flags
+ * override them, and a worker with its own `execArgv` or `env` cannot see those flags.
  */
-const youngBytesOf = (host: Host): number => {
-  const { maxYoungGenerationSizeMb = 0 } = host.getBuiltinModule("node:worker_threads").resourceLimits
-  const workerMb = flagOf(host, "max-heap-size") === undefined ? maxYoungGenerationSizeMb : 0
-  const semiSpaceMb = flagOf(host, "max-semi-space-size") ?? workerMb / 3
-  return 3 * 2 ** Math.ceil(Math.log2(semiSpaceMb)) * mebibyte
+const workerOldBytesOf = (host: Host, totalBytes: number): number | undefined => {
+  const { resourceLimits } = host.getBuiltinModule("node:worker_threads")
+  const { maxOldGenerationSizeMb = 0, maxYoungGenerationSizeMb = 0 } = resourceLimits
+  const oldBytes = maxOldGenerationSizeMb * mebibyte
+  return oldBytes + youngBytesOf(maxYoungGenerationSizeMb / 3) === totalBytes ? oldBytes : undefined
 }
 
 /** Tries the options in the order in which they override each other. */
@@ -59,10 +65,13 @@ const oldBytesOf = (host: Host, totalBytes: number): number => {
   const percentage = flagOf(host, "max-old-space-size-percentage")
   if (percentage !== undefined) {
     const memoryBytes = Math.min(host.getBuiltinModule("node:os").totalmem(), host.constrainedMemory() || Infinity)
-    return (memoryBytes * percentage) / 100
+    return Math.floor((memoryBytes * percentage) / 100 / mebibyte) * mebibyte
   }
   const oldMb = flagOf(host, "max-old-space-size")
-  return oldMb === undefined ? totalBytes - youngBytesOf(host) : oldMb * mebibyte
+  if (oldMb !== undefined) return oldMb * mebibyte
+  const semiSpaceMb = flagOf(host, "max-semi-space-size")
+  if (semiSpaceMb !== undefined) return totalBytes - youngBytesOf(semiSpaceMb)
+  return workerOldBytesOf(host, totalBytes) ?? totalBytes
 }
 
 const limitOf = memoize((host: Host): HeapLimit => {
