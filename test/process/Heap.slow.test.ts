@@ -44,11 +44,14 @@ it.live.runIf(hasPercentageFlag)("judge gives advice with a heap that is a perce
   return live(Effect.map(judge(1000, env), (result) => assertRefused(result, "--max-old-space-size=")))
 })
 
-it.live("judge gives its verdict on a history that fills most of the old generation", () =>
+it.live.each([
+  [70, 40],
+  [125, 100]
+] as const)("judge gives its verdict on %d reads that fill most of an old generation of %d MB", ([reads, oldMb]) =>
   live(
     Effect.gen(function* () {
-      // About 78 reads fit.
-      const { exitCode, stderr, stdout } = yield* judge(70, heapOf(40))
+      // About 78 reads fit into 40 MB.
+      const { exitCode, stderr, stdout } = yield* judge(reads, heapOf(oldMb))
       assert.strictEqual(exitCode, 1, stderr)
       assert.include(stdout, "verdict")
     })
@@ -125,12 +128,13 @@ describe.runIf(process.platform === "linux")("on Linux", () => {
 
 const simulate = (flags: string) => run("", { args: ["simulate", ...flags.split(" ")], env: heapOf(64) })
 
-it.live("simulate gives advice when a run outgrows the old generation", () =>
+it.live("simulate gives advice when a run outgrows the old generation, and finishes a shorter run", () =>
   live(
     Effect.gen(function* () {
       const { exitCode, stderr } = yield* simulate("-w echo --rate 1000 --time-limit 100")
       assert.strictEqual(exitCode, 1, stderr)
       assert.include(stderr, "--max-old-space-size")
+      assert.strictEqual((yield* simulate("-w echo --rate 1000 --time-limit 20")).exitCode, 0)
     })
   )
 )

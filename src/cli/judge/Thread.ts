@@ -46,7 +46,7 @@ const awaitReport = (worker: Worker, source: string): Effect.Effect<Report.Repor
     )
     worker.on("error", (error) =>
       resume(
-        HeapLimit.isOutOfMemory(error)
+        HeapLimit.isWorkerOutOfMemory(error)
           ? Process.usage(`${source}: ${describeHeapShortage("the history")}`)
           : Effect.die(error)
       )

@@ -5,10 +5,10 @@
  * A run keeps every request and message until it is checked, and every gossiping node keeps every value. Faults change
  * that little. Temporary allocations are not counted.
  */
-import { getHeapStatistics } from "node:v8"
 import * as Effect from "effect/Effect"
 import type * as Settings from "../../node/gossip/Settings.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
 import { number, size } from "../../node/text/Words.ts"
 import { UsageError } from "../Process.ts"
 
@@ -53,7 +53,7 @@ export const estimateBytes = (
 export const ensureEnough = (
   scenario: Parameters<typeof estimateBytes>[0],
   settings: Parameters<typeof estimateBytes>[1],
-  limitBytes = getHeapStatistics().heap_size_limit
+  limitBytes = HeapLimit.current().totalBytes
 ): Effect.Effect<void, UsageError> => {
   const neededBytes = estimateBytes(scenario, settings)
   if (neededBytes <= limitBytes) return Effect.void

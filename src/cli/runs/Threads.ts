@@ -44,7 +44,7 @@ const assign = (worker: Worker, request: Request) =>
           return Queue.offerUnsafe(queue, report)
         }
         const failWith = (error: Error) =>
-          fail(HeapLimit.isOutOfMemory(error) ? describeHeapShortage("the run") : error.message)
+          fail(HeapLimit.isWorkerOutOfMemory(error) ? describeHeapShortage("the run") : error.message)
         const failAtExit = () => fail("its thread ended")
         worker.on("message", onMessage).on("error", failWith).on("exit", failAtExit)
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin

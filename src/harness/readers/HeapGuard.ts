@@ -22,6 +22,6 @@ export const describeHeapShortage = (subject: string): string => {
 
 /** An error message if the heap is nearly full; otherwise undefined. */
 export const findHeapShortage = (): string | undefined => {
-  const { heap_size_limit: limitBytes, used_heap_size: usedBytes } = getHeapStatistics()
-  return usedBytes < maxHeapShare * limitBytes ? undefined : describeHeapShortage("the history up to here")
+  const maxUsedBytes = maxHeapShare * HeapLimit.current().totalBytes
+  return getHeapStatistics().used_heap_size < maxUsedBytes ? undefined : describeHeapShortage("the history up to here")
 }

@@ -88,5 +88,5 @@ export const current = (): HeapLimit => {
 }
 
 /** Whether a worker's `error` event says that the worker reached its heap limit. */
-export const isOutOfMemory = (error: unknown): boolean =>
+export const isWorkerOutOfMemory = (error: unknown): boolean =>
   Predicate.hasProperty(error, "code") && error.code === "ERR_WORKER_OUT_OF_MEMORY"
