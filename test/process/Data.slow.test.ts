@@ -22,7 +22,8 @@ import {
   run,
   sample,
   start,
-  text
+  text,
+  writes
 } from "./Executable.ts"
 
 const broadcast = (id: number, message: Schema.Json) => request("c1", "n1", { type: "broadcast", msg_id: id, message })
@@ -163,6 +164,26 @@ describe.concurrent("a node with --data", () => {
         const env = { NODE_OPTIONS: "--max-old-space-size=32 --max-semi-space-size=4" }
         const { lines } = yield* run(`${init("n1")}\n${read(2)}\n`, { args: ["--data", folder], env })
         assert.include(lines[1], '"messages": ["first"]')
+      })
+    )
+  )
+
+  it.live.runIf(process.platform === "linux")("under ulimit -v, a node stores values without a thread, and warns", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* emptyFolder
+        // The limit at which V8 aborts on a new thread depends on the version of Node, so the preload exits instead.
+        const preload = 'data:text/javascript,process.on("worker", () => process.exit(9))'
+        const limited = 'ulimit -v 1000000000; exec "$0" --import "$1" "$2" --data "$3"'
+        const node = yield* ChildProcess.make(
+          "sh",
+          ["-c", limited, process.execPath, preload, `${yield* dist}/maelstrom-gossip.cjs`, folder],
+          { stdin: writes(`${init("n1")}\n${broadcast(2, "stored")}\n`) }
+        )
+        const log = yield* text(node.stderr)
+        assert.strictEqual(Number(yield* node.exitCode), 0, log)
+        assert.include(log, "ulimit -v")
+        assert.deepStrictEqual(yield* known(folder), ["stored"])
       })
     )
   )

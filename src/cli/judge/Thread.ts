@@ -9,10 +9,10 @@ import { once } from "node:events"
 import { Worker } from "node:worker_threads"
 import * as NodeSink from "@effect/platform-node/NodeSink"
 import * as Effect from "effect/Effect"
-import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import { describeHeapShortage } from "../../harness/readers/HeapGuard.ts"
+import * as AddressSpace from "../../node/runtime/AddressSpace.ts"
 import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
 import * as Operations from "../input/Operations.ts"
 import * as Process from "../Process.ts"
@@ -54,12 +54,6 @@ const awaitReport = (worker: Worker, source: string): Effect.Effect<Report.Repor
     worker.on("exit", () => resume(Effect.die(new Error("the thread of judge ended without a reply"))))
   })
 
-/** Under `ulimit -v`, V8 may fail to reserve address space for a worker, and then aborts the process. */
-const isAddressSpaceLimited = FileSystem.FileSystem.use((fs) => fs.readFileString("/proc/self/limits")).pipe(
-  Effect.map((limits) => /^Max address space +\d/m.test(limits)),
-  Effect.orElseSucceed(() => false)
-)
-
 /**
  * Makes the report in a worker if a flag such as `--max-old-space-size` has sized a generation of the heap. The default
  * heap needs no worker: most of it is the old generation, so `HeapGuard` stops the reader in time. The main thread also
@@ -69,7 +63,7 @@ export const makeReport = Effect.fnUntraced(function* (input: Operations.Input, 
   const { bytes, ...cloneable } = input
   const { oldBytes, totalBytes } = HeapLimit.current()
   const isHeapSizedByFlag = oldBytes < totalBytes
-  if (!isHeapSizedByFlag || (yield* isAddressSpaceLimited)) return yield* Report.make(input, options)
+  if (!isHeapSizedByFlag || (yield* AddressSpace.isLimited)) return yield* Report.make(input, options)
   const thread = yield* start({ input: cloneable, options }).pipe(
     Effect.tapCause((cause) => Effect.logDebug("judge cannot start its worker, and uses the main thread", cause)),
     Effect.option

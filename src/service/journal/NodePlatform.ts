@@ -5,6 +5,7 @@ import { statfs } from "node:fs"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
+import * as AddressSpace from "../../node/runtime/AddressSpace.ts"
 import type { FreeBytes } from "./io/FileSystemExecutor.ts"
 import { freeBytesOf } from "./io/Operation.ts"
 import { reasonOf } from "./JournalError.ts"
@@ -14,6 +15,15 @@ import type { Watch } from "./Watchdog.ts"
 export const descriptorOf = (file: FileSystem.File): number | undefined =>
   "fd" in file && Predicate.isNumber(file.fd) ? file.fd : undefined
 
+const warnOfSharedPool = (path: string, reason: string): Effect.Effect<undefined> =>
+  Effect.as(
+    Effect.logWarning(
+      `no thread can be started for ${path} (${reason}), so other work in Node's thread pool can delay ` +
+        "reads and writes: remove that cause, and restart the node"
+    ),
+    undefined
+  )
+
 /**
  * Starts the I/O threads for an existing journal. Returns undefined if the `FileSystem` is not Node's, because the
  * threads would bypass it, and also if this process cannot start a thread.
@@ -22,17 +32,10 @@ export const startThreads = Effect.fnUntraced(function* (path: string, watch: Wa
   const fs = yield* FileSystem.FileSystem
   const fd = yield* Effect.scoped(Effect.map(fs.open(path, { flag: "a+" }), descriptorOf))
   if (fd === undefined) return undefined
+  if (yield* AddressSpace.isLimited) return yield* warnOfSharedPool(path, "ulimit -v limits the address space")
   // Loaded here, so that a node without a journal does not load `node:worker_threads`.
   const ThreadPool = yield* Effect.promise(() => import("./io/ThreadPool.ts"))
-  return yield* Effect.catch(ThreadPool.make(watch), (error) =>
-    Effect.as(
-      Effect.logWarning(
-        `no thread can be started for ${path} (${reasonOf(error)}), so other work in Node's thread pool can delay ` +
-          "reads and writes: remove that cause, and restart the node"
-      ),
-      undefined
-    )
-  )
+  return yield* Effect.catch(ThreadPool.make(watch), (error) => warnOfSharedPool(path, reasonOf(error)))
 })
 
 /** The free space on the disk of a journal that has no I/O threads. */
