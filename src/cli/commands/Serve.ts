@@ -9,6 +9,7 @@ import * as Layer from "effect/Layer"
 import * as Command from "effect/cli/Command"
 import manifest from "../../../package.json" with { type: "json" }
 import * as Parts from "../../node/api/Parts.ts"
+import * as AcceptPriority from "../../service/http/AcceptPriority.ts"
 import * as Http from "../../service/http/Server.ts"
 import * as Monitor from "../../service/metrics/Monitor.ts"
 import * as Service from "../../service/Service.ts"
@@ -76,6 +77,7 @@ const serve = Command.withHandler(
         Effect.onInterrupt(Service.run(options, Layer.merge(api, monitor)), () => markIfUndelivered)
       )
     ).pipe(
+      (running) => (http === undefined ? running : AcceptPriority.provide(running)),
       Effect.catchTags({
         NatsError: ({ message }) => new Process.Failed({ message }),
         JournalError: (error) => Effect.fail(Storage.toProcessError(error)),

@@ -9,6 +9,7 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import { boundedScope } from "../BoundedScope.ts"
 import { ListenError } from "../ListenError.ts"
+import { OnAccept } from "./AcceptPriority.ts"
 import { limits } from "./Limits.ts"
 import * as Pipelining from "./Pipelining.ts"
 import * as ResetLog from "./ResetLog.ts"
@@ -207,6 +208,7 @@ export const listen = Effect.fnUntraced(function* (
     admitted.delete(connection)
     surplus.delete(connection)
   }
+  server.on("connection", yield* OnAccept)
   server.on("connection", (socket) => {
     if (admitted.size >= limits.connections) evict(Stalls.findDisplaceable(admitted), "displaced")
     const isSurplus = admitted.size >= limits.connections

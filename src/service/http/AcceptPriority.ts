@@ -1,0 +1,106 @@
+/**
+ * Lets a busy node drain its listen queue before it runs Effect's scheduled tasks.
+ *
+ * Node accepts one connection in each turn of its event loop, but reads from all open connections. If the tasks make a
+ * turn last 10 ms, Node accepts only 100 connections a second, and clients without keep-alive wait for seconds.
+ *
+ * So an accepted connection begins a **hold**, during which tasks are queued instead of run. The turns are then short.
+ * The hold ends after a turn that accepts no connection, because that shows that the listen queue is empty. Timers and
+ * I/O callbacks are not held.
+ *
+ * In a flood of connections, the listen queue is never empty. A token bucket then keeps the tasks from starving: time
+ * outside a hold fills the bucket, and a hold also ends when it has emptied the bucket.
+ */
+import * as Clock from "effect/Clock"
+import * as Context from "effect/Context"
+import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as Scheduler from "effect/Scheduler"
+
+/** The capacity of the token bucket. A hold that has lasted this long ends with its current turn. */
+export const maxHoldMs = 100
+
+/**
+ * How many ms of hold the bucket earns for each ms outside a hold. So a flood leaves waiting tasks a quarter of the
+ * time. Holds need the larger share, because they also pay for the I/O of open connections that falls into their turns.
+ */
+const refillRate = 3
+
+/** What the scheduler needs of the event loop. */
+export interface EventLoop {
+  /** Monotonic time. */
+  readonly nowMs: () => number
+  /** Runs a callback after the event loop has next polled for I/O. Returns a function that cancels the callback. */
+  readonly setImmediate: (callback: () => void) => () => void
+}
+
+/** A scheduler, and the function that tells it of each accepted connection. */
+export interface AcceptPriority {
+  readonly scheduler: Scheduler.Scheduler
+  readonly onAccept: () => void
+}
+
+/** Makes a scheduler that holds its tasks back while connections are being accepted. */
+export const make = ({ nowMs, setImmediate }: EventLoop): AcceptPriority => {
+  const heldTasks = new Set<() => void>()
+  let isHolding = false
+  let hasAcceptedInTurn = false
+  let [tokensMs, updatedAtMs] = [maxHoldMs, nowMs()]
+
+  /**
+   * A hold lasts at least until the end of its first turn, so the bucket can go into debt. A flood that fills the turns
+   * by itself keeps the bucket in debt, and the tasks then run in every turn. The debt is limited, so that holds work
+   * again soon after a flood, or after a pause of the process.
+   */
+  const updateBucket = (): void => {
+    const elapsedMs = nowMs() - updatedAtMs
+    updatedAtMs += elapsedMs
+    tokensMs = isHolding
+      ? Math.max(-maxHoldMs, tokensMs - elapsedMs)
+      : Math.min(maxHoldMs, tokensMs + refillRate * elapsedMs)
+  }
+
+  const onTurnEnd = (): void => {
+    updateBucket()
+    isHolding = hasAcceptedInTurn && tokensMs > 0
+    hasAcceptedInTurn = false
+    if (isHolding) return void setImmediate(onTurnEnd)
+    for (const task of heldTasks) {
+      heldTasks.delete(task)
+      task()
+    }
+  }
+
+  const onAccept = (): void => {
+    hasAcceptedInTurn = true
+    if (isHolding) return
+    updateBucket()
+    isHolding = true
+    setImmediate(onTurnEnd)
+  }
+
+  const schedule = (task: () => void): (() => void) => {
+    const cancel = setImmediate(() => (isHolding ? heldTasks.add(task) : task()))
+    return () => {
+      cancel()
+      heldTasks.delete(task)
+    }
+  }
+
+  return { scheduler: new Scheduler.MixedScheduler("async", schedule), onAccept }
+}
+
+/** What a server calls for each connection that it accepts. Default: does nothing. */
+export const OnAccept = Context.Reference<() => void>("maelstrom-gossip/http/OnAccept", {
+  defaultValue: () => constVoid
+})
+
+/** Runs a node and its servers on such a scheduler. Holding back only the fibers of requests would leave turns long. */
+export const provide = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.flatMap(Clock.Clock, (clock) => {
+    const { onAccept, scheduler } = make({
+      nowMs: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
+      setImmediate: new Scheduler.MixedScheduler().setImmediate
+    })
+    return node.pipe(Effect.provideService(Scheduler.Scheduler, scheduler), Effect.provideService(OnAccept, onAccept))
+  })
