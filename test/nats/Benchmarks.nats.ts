@@ -68,6 +68,18 @@ describe("the benchmarks of the service", () => {
     )
   )
 
+  it.live("the benchmark connections has a figure in every row for both builds", () =>
+    live(
+      Effect.gen(function* () {
+        const rows = yield* tableOf("connections", `--runs 1 --seconds 0.3 --against ${yield* dist}`)
+        assert.isNotEmpty(rows)
+        for (const [label, own, other, ratio] of rows) {
+          for (const cell of [own, other, ratio]) assert.isAbove(numberOf(cell), 0, label)
+        }
+      })
+    )
+  )
+
   it.live("the benchmark map has a figure in every row", () =>
     live(
       Effect.gen(function* () {

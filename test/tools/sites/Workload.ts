@@ -1,12 +1,14 @@
 /**
  * One run of `npm run bench -- sites`: a new cluster is warmed up, saturated, left idle, loaded by half, and has a site cut off.
  */
+import { cpus } from "node:os"
 import * as Effect from "effect/Effect"
-import * as Fiber from "effect/Fiber"
+import { sumAll } from "effect/Number"
 import * as Schedule from "effect/Schedule"
 import { median, quantile } from "../Results.ts"
 import type { Row, Sample } from "../service/Benchmark.ts"
 import { nowMs } from "../service/Clock.ts"
+import { paced } from "../service/Paced.ts"
 import { concurrently, indices, poll, roundRobin, type Run, within } from "../service/Processes.ts"
 import * as Network from "./Network.ts"
 import { type Site, type System, watchedPrefix } from "./Systems.ts"
@@ -25,6 +27,8 @@ export const rows: ReadonlyArray<Row> = [
   { id: "loneMs", label: "ms until it is visible everywhere, p50" },
   { id: "halfP50Ms", label: "the same under half of the saturated load, p50" },
   { id: "halfP99Ms", label: "p99" },
+  { id: "lateP99Ms", label: "p99 in the second half of that load" },
+  { id: "idle", label: "% of the cores' time that is idle under that load" },
   { id: "cutWrites", label: "% of writes acknowledged at a site that is cut off" },
   { id: "cutReads", label: "% of reads answered there" },
   { id: "restWrites", label: "% of writes acknowledged at another site" },
@@ -36,16 +40,10 @@ const deadlineSeconds = 120
 const inFlightSteps = [256, 1000, 3000]
 const probesPerSecond = 50
 
-/** Starts an action on a fixed schedule, whether earlier ones have ended or not. */
-const paced = Effect.fnUntraced(function* <A, E>(perSecond: number, seconds: number, action: Effect.Effect<A, E>) {
-  const startMs = nowMs()
-  const fibers: Array<Fiber.Fiber<A, E>> = []
-  for (const index of indices(Math.ceil(perSecond * seconds))) {
-    const waitMs = startMs + (1000 * index) / perSecond - nowMs()
-    if (waitMs > 0) yield* Effect.sleep(waitMs)
-    fibers.push(yield* Effect.forkChild(action, { startImmediately: true }))
-  }
-  return yield* Fiber.joinAll(fibers)
+/** The times of all cores together, since the machine started. */
+const readCoreTimes = () => ({
+  idleMs: sumAll(cpus().map(({ times }) => times.idle)),
+  totalMs: sumAll(cpus().flatMap(({ times }) => Object.values(times)))
 })
 
 /** Writes new keys, and counts those that were acknowledged. */
@@ -155,10 +153,12 @@ export const run = (
     const rates = yield* saturate(writer, seconds)
     const { probe } = yield* makeProbe(sites, writer)
     const lone = yield* paced(20, seconds, probe)
+    const before = readCoreTimes()
     const [loaded] = yield* Effect.all(
       [paced(probesPerSecond, 2 * seconds, probe), paced(rates.rate / 2, 2 * seconds, writer.write("k"))],
       concurrently
     )
+    const after = readCoreTimes()
     const loadedMs = loaded.map(({ visibleMs }) => visibleMs)
     return {
       ...rates,
@@ -166,6 +166,8 @@ export const run = (
       loneMs: median(lone.map(({ visibleMs }) => visibleMs)),
       halfP50Ms: median(loadedMs),
       halfP99Ms: quantile(loadedMs, 0.99),
+      lateP99Ms: quantile(loadedMs.slice(loadedMs.length / 2), 0.99),
+      idle: (100 * (after.idleMs - before.idleMs)) / (after.totalMs - before.totalMs),
       ...(yield* measureCut(network, sites, writer, cutSeconds))
     }
   })
