@@ -43,25 +43,35 @@ const readPage = (
     })
   )
 
+/** How many values a node has. Nodes of all versions answer an offset beyond their last value with that number. */
+const countValues = (requests: Requests, node: string): Effect.Effect<number, Failure> =>
+  Effect.map(readPage(requests, node, { after: Number.MAX_SAFE_INTEGER }), ({ next }) => next)
+
 /**
- * The pages of one node's values. If the node restarts between two pages, its values may get another order, and the
- * offset would skip some. A reply does not name its process, so check that the last value read has not moved.
+ * The pages of one node's values. New values may never stop arriving, so the pages end at a count of the node's values.
+ * The count is taken after the first page, because a node answers that page only when its initial sync is done.
+ *
+ * If the node restarts between two requests, its values may get another order, and the offset would skip some. A reply
+ * does not name its process, so check that the last value read has not moved, and that no counted value is missing.
  */
 const pages = (requests: Requests, node: string) =>
   Stream.unfold(
-    { after: 0, lastKey: "" },
-    Effect.fnUntraced(function* ({ after, lastKey }) {
-      const { messages, next } = yield* readPage(requests, node, { after })
+    { after: 0, lastKey: "", count: Infinity },
+    Effect.fnUntraced(function* ({ after, count, lastKey }) {
+      const hasMore = after < count
+      const { messages, next } = hasMore ? yield* readPage(requests, node, { after }) : { messages: [], next: after }
+      const last = messages.at(-1)
       if (after > 0) {
         const [previous] = (yield* readPage(requests, node, { after: after - 1, limit: 1 })).messages
-        if (previous === undefined || key(previous) !== lastKey) {
+        if (previous === undefined || key(previous) !== lastKey || (hasMore && last === undefined)) {
           return yield* new ClientError({
             message: `the node ${node} has restarted, so values may be missing; read again`
           })
         }
       }
-      const last = messages.at(-1)
-      return last === undefined ? undefined : ([messages, { after: next, lastKey: key(last) }] as const)
+      if (last === undefined) return undefined
+      const cursor = { after: next, lastKey: key(last), count: after > 0 ? count : yield* countValues(requests, node) }
+      return [messages, cursor] as const
     })
   )
 

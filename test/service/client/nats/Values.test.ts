@@ -1,4 +1,4 @@
-/** `read` at a node that restarts between two pages. */
+/** `read` at a node that restarts, or learns values, between two requests. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -23,5 +23,43 @@ it.effect.each([
     const { values } = Values.make({ ask, askAll: () => Effect.never }, "a")
     const result = yield* Effect.result(Stream.runCollect(Stream.flattenIterable(values)))
     assert.deepStrictEqual<unknown>(Result.getOrUndefined(result), isComplete ? later : undefined)
+  })
+)
+
+/** Reads in pages of two values. `valuesAt` gives the node's values for each request; request 0 is for the status. */
+const readFrom = (valuesAt: (request: number) => ReadonlyArray<number>) => {
+  let requests = 0
+  const ask: Requests["ask"] = (_, { reply, request }) =>
+    Effect.suspend(() => {
+      assert.isBelow(requests, 100, "read does not end")
+      const all = valuesAt(requests++)
+      const from = Math.min(Number(request["after"] ?? 0), all.length)
+      const messages = all.slice(from, from + 2)
+      const body = { type: `${request.type}_ok`, node: "a", values: all.length, messages, next: from + messages.length }
+      return Effect.orDie(Schema.decodeEffect(reply)(body))
+    })
+  return Stream.runCollect(Stream.flattenIterable(Values.make({ ask, askAll: () => Effect.never }, "a").values))
+}
+
+const range = (length: number) => Array.from({ length }, (_, index) => index)
+
+it.effect.each([1, 10])("read ends while %i values arrive for each request", (rate) =>
+  Effect.gen(function* () {
+    const values = yield* readFrom((request) => range(5 + rate * request))
+    assert.isAtLeast(values.length, 5 + rate)
+    assert.deepStrictEqual(values, range(values.length))
+  })
+)
+
+it.effect.each([0, 1, 2, 3, 8])("read returns all %i values of a node that syncs after its status", (count) =>
+  Effect.gen(function* () {
+    assert.deepStrictEqual(yield* readFrom((request) => range(request === 0 ? 0 : count)), range(count))
+  })
+)
+
+it.effect("read fails if the node restarts with only the first of the values that it has counted", () =>
+  Effect.gen(function* () {
+    const error = yield* Effect.flip(readFrom((request) => range(request <= 2 ? 8 : 4)))
+    assert.strictEqual(error._tag, "ClientError")
   })
 )
