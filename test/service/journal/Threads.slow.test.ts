@@ -155,6 +155,31 @@ describe("a journal in an application", () => {
     )
   )
 
+  it.live.each(["deno", "bun"])("a journal compacts without a thread or a warning if the runtime is named %s", (name) =>
+    assertPrints(
+      "0",
+      `process.versions.${name} = "1.0.0"
+      let started = 0
+      process.on("worker", () => started++)
+      const node = await start("process")
+      await compact(node)
+      await node.close()
+      console.log(started)`
+    )
+  )
+
+  it.live("FileJournal bundles to one chunk, so that a bundler that splits code can write it to one file", () =>
+    live(
+      Effect.gen(function* () {
+        const [entryPoints, outdir] = [[`${yield* lib}/service/journal/FileJournal.js`], yield* emptyFolder]
+        yield* Effect.promise(() =>
+          esbuild.build({ entryPoints, outdir, bundle: true, platform: "node", format: "esm", splitting: true })
+        )
+        assert.deepStrictEqual(Fs.readdirSync(outdir), ["FileJournal.js"])
+      })
+    )
+  )
+
   it.live("a thread frees the buffers that it has written, without waiting for a garbage collection", () =>
     assertPrints(
       "true",

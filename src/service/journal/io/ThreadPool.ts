@@ -39,7 +39,8 @@ export const make = Effect.fnUntraced(function* (watch: Watch) {
     retryAtNanos = clock.monotonicTimeNanosUnsafe() + backoffNanos
     return Effect.logWarning(
       `the journal cannot start another thread (${reasonOf(error)}), so writes may wait for its background work: ` +
-        "check this process's limits on threads and open files; the next attempt is in 1 min"
+        "possible causes are a limit on threads or open files, and a deleted working directory; " +
+        "the next attempt is in 1 min"
     )
   }
 
