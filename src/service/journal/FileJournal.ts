@@ -83,19 +83,26 @@ const nodePlatform: Omit<Writer.Platform, "dirname"> = {
  *
  * Once the journal is open, its I/O runs on worker threads of its own, and bypasses the service `FileSystem`. But if
  * the files of that service have no descriptor (`fd`), as in a file system in memory, all I/O goes through the service.
+ * So it does on Deno and Bun.
  *
  * @example
  * ```ts
  * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
  * import * as NodeServices from "@effect/platform-node/NodeServices"
+ * import * as Cause from "effect/Cause"
  * import * as Effect from "effect/Effect"
+ * import * as Logger from "effect/Logger"
  * import { FileJournal, Gossip, Node, StdioTransport } from "maelstrom-gossip"
+ *
+ * // Standard output is for messages, so the logs and a fatal error go to standard error.
+ * const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
  *
  * Node.run(Gossip.Gossip.layer).pipe(
  *   FileJournal.keepIn({ folder: "data" }),
  *   Effect.provide(StdioTransport.layer),
- *   Effect.provide(NodeServices.layer),
- *   NodeRuntime.runMain
+ *   Effect.tapCause((cause) => (Cause.hasInterruptsOnly(cause) ? Effect.void : Effect.logFatal(cause))),
+ *   Effect.provide([NodeServices.layer, logger]),
+ *   NodeRuntime.runMain({ disableErrorReporting: true })
  * )
  * ```
  *

@@ -48,13 +48,16 @@ import * as SetupWarnings from "../parts/SetupWarnings.ts"
  * import * as NodeStdio from "@effect/platform-node/NodeStdio"
  * import * as Effect from "effect/Effect"
  * import * as Layer from "effect/Layer"
+ * import * as Logger from "effect/Logger"
  * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
  *
  * const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
+ * // Standard output is for messages, so the logs go to standard error.
+ * const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
  *
  * Node.run(Layer.merge(Gossip.Gossip.layer, inTime)).pipe(
  *   Effect.provide(StdioTransport.layer),
- *   Effect.provide(NodeStdio.layer),
+ *   Effect.provide([NodeStdio.layer, logger]),
  *   NodeRuntime.runMain
  * )
  * ```
