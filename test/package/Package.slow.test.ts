@@ -13,6 +13,7 @@ import * as Path from "effect/Path"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { decode, dist, emptyFolder, init, lib, request, root, text, writes } from "../process/Executable.ts"
 import { npx } from "../examples/Bundles.ts"
+import { freePort } from "../nats/Servers.ts"
 import { documentation, examples as examplesOf, publicModules } from "./Reference.ts"
 
 /** Runs a command to completion in a clean environment. */
@@ -414,6 +415,13 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           messages.map(({ body }) => body),
           [{ type: "echo_ok", echo: { a: [1] }, in_reply_to: 2, msg_id: 1 }]
         )
+        const kept = yield* succeed(folder, [process.execPath, "out/kept.js"], `${init("n1")}\nno message\n`)
+        assert.strictEqual((yield* decode(kept.stdout)).body.type, "init_ok")
+        // Nor must a fatal error.
+        yield* fs.writeFileString(`${folder}/data/n2`, "not a folder")
+        const failed = yield* run(folder, [process.execPath, "out/kept.js"], `${init("n2")}\n`)
+        assert.include(failed.stderr, "data/n2")
+        assert.strictEqual(failed.stdout, "")
         const { stdout: report } = yield* succeed(folder, [process.execPath, "out/report.js"])
         assertReports(report, yield* fs.readFileString(`${folder}/run.html`))
       })
@@ -444,6 +452,22 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       ]
       const { stderr } = yield* succeed(folder, ["node_modules/vitest/vitest.mjs", "run", ...options, ...tests])
       assert.notInclude(stderr, "layerNoDeps")
+    })
+  )
+
+  it.effect("a program bundles without the NATS client, and says what to install only when it connects", () =>
+    Effect.gen(function* () {
+      const [{ folder }, alone] = [yield* Project, yield* emptyFolder]
+      const program = `
+        import { Handler } from "maelstrom-gossip"
+        import { join } from "maelstrom-gossip/promises"
+        console.log(typeof Handler.layer)
+        join({ servers: "127.0.0.1:${yield* freePort}", cluster: "c", data: "data" })
+          .then((node) => node.close(), (error) => console.log(error.message))`
+      const flags = ["--bundle", "--platform=node", "--target=node20", `--outfile=${alone}/node.cjs`]
+      yield* succeed(folder, ["node_modules/.bin/esbuild", ...flags], program)
+      const { stdout } = yield* succeed(alone, [process.execPath, "node.cjs"])
+      assert.match(stdout, /^function\n.*npm install @nats-io\/transport-node/)
     })
   )
 

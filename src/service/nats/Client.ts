@@ -1,19 +1,12 @@
 /**
- * Implements `Session` with the official NATS client. This module is loaded only on connect, because the client's
- * package is optional and the executable keeps it in a separate bundle.
+ * Implements `Session` with the official NATS client. This module is loaded only on connect, because the executable
+ * keeps it in a separate bundle, together with the client's package.
  */
 import { createConnection, isIP, type Socket } from "node:net"
 import { hostname } from "node:os"
 import { checkServerIdentity, type PeerCertificate } from "node:tls"
-import {
-  type Authenticator,
-  type ConnectionOptions,
-  connect,
-  type Msg,
-  type NatsConnection,
-  tokenAuthenticator,
-  usernamePasswordAuthenticator
-} from "@nats-io/transport-node"
+import type { Authenticator, ConnectionOptions, Msg, NatsConnection } from "@nats-io/transport-node"
+import * as ClientPackage from "./ClientPackage.ts"
 import { readCredentials, readTlsFiles } from "./Credentials.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
@@ -23,6 +16,7 @@ import type { Session, Trust } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
 import * as TlsCheck from "./TlsCheck.ts"
 
+export { load } from "./ClientPackage.ts"
 export { isMisconfiguration } from "./Diagnosis.ts"
 
 /** The name of this machine. */
@@ -30,8 +24,10 @@ export const host = hostname
 
 const handshakeTimeoutMs = 5000
 
-const authenticatorOf = ({ password, user }: Login): Authenticator =>
-  password === "" ? tokenAuthenticator(user) : usernamePasswordAuthenticator(user, password)
+const authenticatorOf = async ({ password, user }: Login): Promise<Authenticator> => {
+  const { tokenAuthenticator, usernamePasswordAuthenticator } = await ClientPackage.load()
+  return password === "" ? tokenAuthenticator(user) : usernamePasswordAuthenticator(user, password)
+}
 
 /**
  * The TLS options that check a certificate against the names of an endpoint. Without them, version 3.4 of the NATS
@@ -54,7 +50,7 @@ const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Opt
   servers: endpoint.address,
   authenticator: [
     ...(credentials === undefined ? [] : [await readCredentials(credentials)]),
-    ...(endpoint.login === undefined ? [] : [authenticatorOf(endpoint.login)])
+    ...(endpoint.login === undefined ? [] : [await authenticatorOf(endpoint.login)])
   ],
   ...(endpoint.requiresTls ? { tls: { ...(await readTlsFiles(tls ?? {})), ...identityOptions(endpoint) } } : {}),
   ...(name === undefined ? {} : { name }),
@@ -181,17 +177,18 @@ const toSession = (
 }
 
 /**
- * Connects with the TLS handshake first. It opens the socket itself, because Node 20 does not report a socket that
- * `tls.connect` opens to `Sockets.observe`.
+ * Opens a socket, and returns the options with which the client begins a TLS handshake on it. The client must not open
+ * the socket itself, because Node 20 does not report a socket that `tls.connect` opens to `Sockets.observe`.
  */
-const connectTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): Promise<NatsConnection> => {
+const openTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): ConnectionOptions => {
   const socket = createConnection({ ...hostAndPortOf(endpoint), noDelay: true })
   // Errors of the plain socket are ignored: the TLS socket that the client wraps around it reports them too.
   const tls = { ...options.tls, handshakeFirst: true, socket: socket.on("error", () => undefined) }
-  return connect({ ...options, resolve: false, tls })
+  return { ...options, resolve: false, tls }
 }
 
 const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+  const { connect } = await ClientPackage.load()
   const settings = await clientOptions(endpoint, options)
   let socket: Socket | undefined
   let isAccepted = false
@@ -202,7 +199,7 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
   try {
     // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
     const connection = await Sockets.observe(
-      () => (isTlsFirst ? connectTlsFirst(endpoint, settings) : connect(settings)),
+      () => connect(isTlsFirst ? openTlsFirst(endpoint, settings) : settings),
       (next) => {
         abort()
         isAccepted = false

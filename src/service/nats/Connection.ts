@@ -25,7 +25,12 @@ export type { Connection, Message } from "./ConnectionShape.ts"
 
 /** Loads NATS's client. */
 export const client = Effect.tryPromise({
-  try: () => import("./Client.ts"),
+  try: async () => {
+    const { host, isMisconfiguration, load, open } = await import("./Client.ts")
+    // A missing package must fail here. In an attempt to connect, it would be retried like an outage.
+    await load()
+    return { host, isMisconfiguration, open }
+  },
   catch: (error) =>
     new NatsError({
       message:

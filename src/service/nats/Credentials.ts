@@ -6,7 +6,8 @@
  */
 import { createPrivateKey, X509Certificate } from "node:crypto"
 import { readFile } from "node:fs/promises"
-import { type Authenticator, jwtAuthenticator, nkeyAuthenticator, nkeys } from "@nats-io/transport-node"
+import type { Authenticator } from "@nats-io/transport-node"
+import * as ClientPackage from "./ClientPackage.ts"
 import { Misconfiguration } from "./Diagnosis.ts"
 import type { Options } from "./Options.ts"
 
@@ -56,6 +57,7 @@ const blocksOf = (lines: ReadonlyArray<string>): ReadonlyArray<string> =>
 
 /** Reads a `.creds` file, which has a user's JWT and NKey seed, or a file with such a seed alone. */
 export const readCredentials = async (file: string): Promise<Authenticator> => {
+  const { jwtAuthenticator, nkeyAuthenticator, nkeys } = await ClientPackage.load()
   const lines = linesOf(await readBytes(file))
   const blocks = blocksOf(lines)
   const seedText = [...blocks, ...lines].find(isSeed)
