@@ -21,8 +21,8 @@ import * as Scheduler from "effect/Scheduler"
 export const maxHoldMs = 100
 
 /**
- * How many ms of hold the bucket earns for each ms outside a hold. So a flood leaves waiting tasks a quarter of the
- * time. Holds need the larger share, because they also pay for the I/O of open connections that falls into their turns.
+ * How many ms of hold the bucket earns for each ms outside a hold. So tasks are postponed for at most three quarters of
+ * the time. Holds need that much, because Node also spends their turns on reading the requests of open connections.
  */
 const refillRate = 3
 
@@ -48,9 +48,9 @@ export const make = ({ nowMs, setImmediate }: EventLoop): AcceptPriority => {
   let [tokensMs, updatedAtMs] = [maxHoldMs, nowMs()]
 
   /**
-   * A hold lasts at least until the end of its first turn, so the bucket can go into debt. A flood that fills the turns
-   * by itself keeps the bucket in debt, and the tasks then run in every turn. The debt is limited, so that holds work
-   * again soon after a flood, or after a pause of the process.
+   * A hold lasts at least until the end of its first turn, so the bucket can go into debt. If new connections take
+   * nearly all of the node's time anyway, the bucket stays in debt, and the tasks run in every turn. The debt is
+   * limited, so that holds work again soon after a flood, or after a pause of the process.
    */
   const updateBucket = (): void => {
     const elapsedMs = nowMs() - updatedAtMs
@@ -90,12 +90,12 @@ export const make = ({ nowMs, setImmediate }: EventLoop): AcceptPriority => {
   return { scheduler: new Scheduler.MixedScheduler("async", schedule), onAccept }
 }
 
-/** What a server calls for each connection that it accepts. Default: does nothing. */
+/** What a server calls after it has accepted a connection, to begin or prolong a hold. Default: does nothing. */
 export const OnAccept = Context.Reference<() => void>("maelstrom-gossip/http/OnAccept", {
   defaultValue: () => constVoid
 })
 
-/** Runs a node and its servers on such a scheduler. Holding back only the fibers of requests would leave turns long. */
+/** Runs a whole node on the scheduler of {@link make}. Holding back only its requests would leave the turns long. */
 export const provide = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.flatMap(Clock.Clock, (clock) => {
     const { onAccept, scheduler } = make({

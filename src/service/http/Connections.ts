@@ -49,6 +49,12 @@ export interface App {
 const spareConnections = 64
 
 /**
+ * With this many connections, accepting more loses its priority over other work. A burst of writes must then wait in
+ * the listen queue while earlier writes finish and free their slots. Otherwise it would reach the limit, and get 503.
+ */
+const maxPrioritizedConnections = 0.75 * limits.connections
+
+/**
  * How many pipelined responses may queue behind an open event stream, which blocks them. A few are allowed, so that an
  * announcement later in the pipeline still takes effect.
  */
@@ -208,8 +214,9 @@ export const listen = Effect.fnUntraced(function* (
     admitted.delete(connection)
     surplus.delete(connection)
   }
-  server.on("connection", yield* OnAccept)
+  const onAccept = yield* OnAccept
   server.on("connection", (socket) => {
+    if (admitted.size < maxPrioritizedConnections) onAccept()
     if (admitted.size >= limits.connections) evict(Stalls.findDisplaceable(admitted), "displaced")
     const isSurplus = admitted.size >= limits.connections
     const connection = makeConnection(socket, isSurplus, app, fork, log)
