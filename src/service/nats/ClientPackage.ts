@@ -21,11 +21,13 @@ let loaded: ClientPackage | undefined
 /** Returns the package. If the package is missing, it fails with the error of the module loader. */
 export const load = async (): Promise<ClientPackage> => {
   if (loaded !== undefined) return loaded
-  // The `catch` tells esbuild that the package may be missing. If the package is installed, esbuild still bundles it.
-  const namespace: ClientPackage & { readonly default?: ClientPackage } = await import("@nats-io/transport-node").catch(
-    (error: unknown) => Promise.reject(error)
-  )
-  // The package is CommonJS. With `--splitting`, esbuild offers its exports only under `default`.
-  loaded = namespace.default ?? namespace
-  return loaded
+  // The `try` tells bundlers that the package may be missing. If the package is installed, they still include it.
+  try {
+    const namespace: ClientPackage & { readonly default?: ClientPackage } = await import("@nats-io/transport-node")
+    // The package is CommonJS. With `--splitting`, esbuild offers its exports only under `default`.
+    loaded = namespace.default ?? namespace
+    return loaded
+  } catch (error) {
+    return Promise.reject(error)
+  }
 }
