@@ -83,7 +83,7 @@ const nodePlatform: Omit<Writer.Platform, "dirname"> = {
  *
  * Once the journal is open, its I/O runs on worker threads of its own, and bypasses the service `FileSystem`. But if
  * the files of that service have no descriptor (`fd`), as in a file system in memory, all I/O goes through the service.
- * So it does on Deno and Bun.
+ * On Deno and Bun, all I/O also goes through the service.
  *
  * @example
  * ```ts
