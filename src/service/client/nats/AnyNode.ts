@@ -23,6 +23,7 @@ export const getStatus = {
     silent: Schema.optionalKey(Schema.Array(Schema.String)),
     current: Schema.optionalKey(Schema.Boolean),
     ready: Schema.optionalKey(Schema.Boolean),
+    initial_sync_done: Schema.optionalKey(Schema.Boolean),
     reason: Schema.optionalKey(Schema.String)
   })
 }

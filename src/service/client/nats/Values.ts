@@ -10,7 +10,7 @@ import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
 import { key, type Value, Values } from "../../../node/protocol/Value.ts"
 import type { Call, Requests } from "../../nats/Requests.ts"
-import { type Client, ClientError, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
+import { type Client, ClientError, makeStaleWarning, type Outcome, reportsReady, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as AnyNode from "./AnyNode.ts"
@@ -43,35 +43,47 @@ const readPage = (
     })
   )
 
-/** How many values a node has. Nodes of all versions answer an offset beyond their last value with that number. */
-const countValues = (requests: Requests, node: string): Effect.Effect<number, Failure> =>
-  Effect.map(readPage(requests, node, { after: Number.MAX_SAFE_INTEGER }), ({ next }) => next)
+type Status = typeof AnyNode.getStatus.reply.Type
+
+/** Nodes before 0.7.0, which omit `initial_sync_done`, answer reads during their initial sync. */
+const isOldAndSyncing = (status: Status): boolean => status.initial_sync_done === undefined && !reportsReady(status)
+
+/** How many values a node has now, given its earlier status. Infinity while an old node is still in its sync. */
+const countValues = Effect.fnUntraced(function* (requests: Requests, earlier: Status) {
+  const { node } = earlier
+  const getStatus = { ...AnyNode.getStatus, isFollowUp: true }
+  if (isOldAndSyncing(earlier) && isOldAndSyncing(yield* requests.ask(node, getStatus))) return Infinity
+  // Nodes of all versions answer an offset beyond their last value with the number of their values.
+  return (yield* readPage(requests, node, { after: Number.MAX_SAFE_INTEGER })).next
+})
 
 /**
  * The pages of one node's values. New values may never stop arriving, so the pages end at a count of the node's values.
- * The count is taken after the first page, because a node answers that page only when its initial sync is done.
+ * The count is taken after the first page, because a node since 0.7.0 answers that page only after its initial sync.
  *
  * If the node restarts between two requests, its values may get another order, and the offset would skip some. A reply
  * does not name its process, so check that the last value read has not moved, and that no counted value is missing.
  */
-const pages = (requests: Requests, node: string) =>
+const pages = (requests: Requests, status: Status) =>
   Stream.unfold(
     { after: 0, lastKey: "", count: Infinity },
     Effect.fnUntraced(function* ({ after, count, lastKey }) {
+      const { node } = status
+      const isCounted = count !== Infinity
       const hasMore = after < count
       const { messages, next } = hasMore ? yield* readPage(requests, node, { after }) : { messages: [], next: after }
       const last = messages.at(-1)
       if (after > 0) {
         const [previous] = (yield* readPage(requests, node, { after: after - 1, limit: 1 })).messages
-        if (previous === undefined || key(previous) !== lastKey || (hasMore && last === undefined)) {
+        if (previous === undefined || key(previous) !== lastKey || (isCounted && hasMore && last === undefined)) {
           return yield* new ClientError({
             message: `the node ${node} has restarted, so values may be missing; read again`
           })
         }
       }
       if (last === undefined) return undefined
-      const cursor = { after: next, lastKey: key(last), count: after > 0 ? count : yield* countValues(requests, node) }
-      return [messages, cursor] as const
+      const nextCount = isCounted ? count : yield* countValues(requests, status)
+      return [messages, { after: next, lastKey: key(last), count: nextCount }] as const
     })
   )
 
@@ -124,17 +136,17 @@ export const make = (
   given: string | undefined
 ): Pick<Client, "add" | "addAll" | "values" | "watchValues"> => {
   const warnIfStale = makeStaleWarning()
-  const pick = Effect.flatMap(askGivenOrAny(requests, given, AnyNode.getStatus), (status) =>
-    Effect.as(warnIfStale(status.node, status), status.node)
+  const pick = Effect.tap(askGivenOrAny(requests, given, AnyNode.getStatus), (status) =>
+    warnIfStale(status.node, status)
   )
-  const followAny = Stream.unwrap(Effect.map(pick, (node) => follow(requests, node)))
+  const followAny = Stream.unwrap(Effect.map(pick, ({ node }) => follow(requests, node)))
   return {
     add: (value) =>
       Effect.asVoid(
         given === undefined ? AnyNode.askOnce(requests, broadcast(value)) : requests.ask(given, broadcast(value))
       ),
     addAll: makeAddAll(requests, given),
-    values: Stream.unwrap(Effect.map(pick, (node) => pages(requests, node))),
+    values: Stream.unwrap(Effect.map(pick, (status) => pages(requests, status))),
     // An unreachable cluster is an error only at the start; later failures are retried.
     watchValues: Stream.unwrap(Effect.as(pick, LongPoll.forever(followAny)))
   }

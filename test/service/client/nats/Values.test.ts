@@ -27,16 +27,17 @@ it.effect.each([
 )
 
 /** Reads in pages of two values. `valuesAt` gives the node's values for each request; request 0 is for the status. */
-const readFrom = (valuesAt: (request: number) => ReadonlyArray<number>) => {
+const readFrom = (valuesAt: (request: number) => ReadonlyArray<number>, statusAt = (_request: number) => ({})) => {
   let requests = 0
   const ask: Requests["ask"] = (_, { reply, request }) =>
     Effect.suspend(() => {
       assert.isBelow(requests, 100, "read does not end")
+      const status = statusAt(requests)
       const all = valuesAt(requests++)
       const from = Math.min(Number(request["after"] ?? 0), all.length)
       const messages = all.slice(from, from + 2)
       const body = { type: `${request.type}_ok`, node: "a", values: all.length, messages, next: from + messages.length }
-      return Effect.orDie(Schema.decodeEffect(reply)(body))
+      return Effect.orDie(Schema.decodeEffect(reply)({ ...body, ...status }))
     })
   return Stream.runCollect(Stream.flattenIterable(Values.make({ ask, askAll: () => Effect.never }, "a").values))
 }
@@ -61,5 +62,26 @@ it.effect("read fails if the node restarts with only the first of the values tha
   Effect.gen(function* () {
     const error = yield* Effect.flip(readFrom((request) => range(request <= 2 ? 8 : 4)))
     assert.strictEqual(error._tag, "ClientError")
+  })
+)
+
+it.effect.each([
+  { version: "0.3.0", status: { current: false } },
+  { version: "0.6.0", status: { current: false, ready: false } }
+])("read keeps up with a node of $version that answers during its initial sync", ({ status }) =>
+  Effect.gen(function* () {
+    const valuesAt = (request: number) => range(Math.min(2 * request, 20))
+    assert.deepStrictEqual(yield* readFrom(valuesAt, () => status), range(20))
+  })
+)
+
+it.effect.each([
+  { node: "an old node that has finished its sync", statusAt: (request: number) => ({ ready: request >= 10 }) },
+  { node: "a new node that stays behind its peers", statusAt: () => ({ ready: false, initial_sync_done: true }) }
+])("read ends while values keep arriving at $node", ({ statusAt }) =>
+  Effect.gen(function* () {
+    const values = yield* readFrom((request) => range(5 + request), statusAt)
+    assert.isAtLeast(values.length, 6)
+    assert.deepStrictEqual(values, range(values.length))
   })
 )
