@@ -12,6 +12,7 @@ import * as Parts from "../../node/api/Parts.ts"
 import * as AcceptPriority from "../../service/http/AcceptPriority.ts"
 import * as Http from "../../service/http/Server.ts"
 import * as Monitor from "../../service/metrics/Monitor.ts"
+import * as Inbox from "../../service/nats/Inbox.ts"
 import * as Service from "../../service/Service.ts"
 import * as StandaloneTransport from "../../service/StandaloneTransport.ts"
 import * as CommandLine from "../CommandLine.ts"
@@ -49,6 +50,14 @@ const failureTimeoutOf = (text: string | undefined): Effect.Effect<number | unde
   return Effect.mapError(FailureTimeoutFlag.parseMs(text), (reason) => Process.usage(`${flag}: ${reason}`))
 }
 
+/** Gives new connections priority over a node's other work, except while its NATS inbox has a backlog. */
+const withAcceptPriority = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.suspend(() => {
+    let hasBacklog = false
+    const reporting = Effect.provideService(node, Inbox.ReportBacklog, (reported) => void (hasBacklog = reported))
+    return AcceptPriority.provide(reporting, () => hasBacklog)
+  })
+
 const serve = Command.withHandler(
   ServeFlags.command,
   Effect.fnUntraced(function* (flags) {
@@ -77,7 +86,7 @@ const serve = Command.withHandler(
         Effect.onInterrupt(Service.run(options, Layer.merge(api, monitor)), () => markIfUndelivered)
       )
     ).pipe(
-      (running) => (http === undefined ? running : AcceptPriority.provide(running)),
+      (running) => (http === undefined ? running : withAcceptPriority(running)),
       Effect.catchTags({
         NatsError: ({ message }) => new Process.Failed({ message }),
         JournalError: (error) => Effect.fail(Storage.toProcessError(error)),

@@ -10,6 +10,12 @@
  *
  * In a flood of connections, the listen queue is never empty. A token bucket then keeps the tasks from starving: time
  * outside a hold fills the bucket, and a hold also ends when it has emptied the bucket.
+ *
+ * Messages from peers outrank new connections. Replication runs in tasks, so holds could leave the node seconds behind
+ * its peers. So while the node has a backlog of messages, a hold ends with its first turn.
+ *
+ * Reads run in I/O callbacks, so holds do not help at a node that is saturated with reads. Holding reads too would cure
+ * that. But in a flood, it halves the rate of readers with keep-alive, and raises their p99 from 7 to 80 ms.
  */
 import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"
@@ -40,8 +46,8 @@ export interface AcceptPriority {
   readonly onAccept: () => void
 }
 
-/** Makes a scheduler that holds its tasks back while connections are being accepted. */
-export const make = ({ nowMs, setImmediate }: EventLoop): AcceptPriority => {
+/** Makes a scheduler that holds its tasks back while connections are being accepted, unless `hasBacklog` is true. */
+export const make = ({ nowMs, setImmediate }: EventLoop, hasBacklog: () => boolean): AcceptPriority => {
   const heldTasks = new Set<() => void>()
   let isHolding = false
   let hasAcceptedInTurn = false
@@ -62,7 +68,7 @@ export const make = ({ nowMs, setImmediate }: EventLoop): AcceptPriority => {
 
   const onTurnEnd = (): void => {
     updateBucket()
-    isHolding = hasAcceptedInTurn && tokensMs > 0
+    isHolding = hasAcceptedInTurn && tokensMs > 0 && !hasBacklog()
     hasAcceptedInTurn = false
     if (isHolding) return void setImmediate(onTurnEnd)
     for (const task of heldTasks) {
@@ -96,11 +102,12 @@ export const OnAccept = Context.Reference<() => void>("maelstrom-gossip/http/OnA
 })
 
 /** Runs a whole node on the scheduler of {@link make}. Holding back only its requests would leave the turns long. */
-export const provide = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+export const provide = <A, E, R>(node: Effect.Effect<A, E, R>, hasBacklog: () => boolean): Effect.Effect<A, E, R> =>
   Effect.flatMap(Clock.Clock, (clock) => {
-    const { onAccept, scheduler } = make({
+    const eventLoop: EventLoop = {
       nowMs: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
       setImmediate: new Scheduler.MixedScheduler().setImmediate
-    })
+    }
+    const { onAccept, scheduler } = make(eventLoop, hasBacklog)
     return node.pipe(Effect.provideService(Scheduler.Scheduler, scheduler), Effect.provideService(OnAccept, onAccept))
   })

@@ -49,7 +49,7 @@ export interface App {
 const spareConnections = 64
 
 /**
- * With this many connections, accepting more loses its priority over other work. A burst of writes must then wait in
+ * With this many connections, the server no longer postpones other work to accept more. A burst of writes then waits in
  * the listen queue while earlier writes finish and free their slots. Otherwise it would reach the limit, and get 503.
  */
 const maxPrioritizedConnections = 0.75 * limits.connections

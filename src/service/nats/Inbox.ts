@@ -4,7 +4,9 @@
  *
  * Messages wait as bytes, outside the heap, and are decoded when the node takes them.
  */
+import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
 import * as MutableList from "effect/MutableList"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
@@ -14,6 +16,17 @@ const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
 
 /** The limits of one chunk. The node handles a chunk in one step, so a larger one would delay timers and heartbeats. */
 const maxChunk = { bytes: 128 * 1024, messages: 128 }
+
+/**
+ * The inbox has a **backlog** while more than this many chunks wait, counted in bytes or in messages. A few chunks wait
+ * in ordinary replication too, at a node that keeps up.
+ */
+const backlogChunks = 4
+
+/** What an inbox calls whenever its length changes, to say whether it has a backlog. Default: does nothing. */
+export const ReportBacklog = Context.Reference<(hasBacklog: boolean) => void>("maelstrom-gossip/nats/ReportBacklog", {
+  defaultValue: () => constVoid
+})
 
 /** A queue of messages. */
 export interface Inbox<A> {
@@ -30,10 +43,15 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
   let waitingBytes = 0
   const wakeUp = yield* Queue.sliding<void>(1)
 
+  const reportBacklog = yield* ReportBacklog
+  const hasBacklog = (): boolean =>
+    waitingBytes > backlogChunks * maxChunk.bytes || waiting.length > backlogChunks * maxChunk.messages
+
   const take = (): A | undefined => {
     const message = MutableList.take(waiting)
     if (message === MutableList.Empty) return undefined
     waitingBytes -= message.payload.length
+    reportBacklog(hasBacklog())
     return message
   }
 
@@ -56,6 +74,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     offer: (message) => {
       MutableList.append(waiting, message)
       waitingBytes += message.payload.length
+      reportBacklog(hasBacklog())
       while (waiting.length > capacity.messages || (waitingBytes > capacity.bytes && waiting.length > 1)) {
         take()
         onDrop()

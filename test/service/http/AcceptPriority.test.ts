@@ -5,10 +5,14 @@ import { make, maxHoldMs } from "../../../src/service/http/AcceptPriority.ts"
 const makeLoop = () => {
   const immediates = new Set<() => void>()
   const clock = { nowMs: 0, reads: 0 }
-  const { onAccept, scheduler } = make({
-    nowMs: () => (clock.reads++, clock.nowMs),
-    setImmediate: (callback) => (immediates.add(callback), () => immediates.delete(callback))
-  })
+  const inbox = { hasBacklog: false }
+  const { onAccept, scheduler } = make(
+    {
+      nowMs: () => (clock.reads++, clock.nowMs),
+      setImmediate: (callback) => (immediates.add(callback), () => immediates.delete(callback))
+    },
+    () => inbox.hasBacklog
+  )
   const schedule = (task: () => void) => scheduler.makeDispatcher().scheduleTask(task, 0)
   const turn = () => Array.from(immediates).forEach((callback) => immediates.delete(callback) && callback())
   const acceptingTurn = (durationMs = 1) => {
@@ -29,7 +33,7 @@ const makeLoop = () => {
     }
     return clock.nowMs - startMs - taskMs
   }
-  return { acceptingTurn, clock, immediates, schedule, scheduler, turn, waitInFloodMs }
+  return { acceptingTurn, clock, immediates, inbox, schedule, scheduler, turn, waitInFloodMs }
 }
 
 it("without connections, a task takes one immediate, and no reading of the clock", () => {
@@ -77,6 +81,21 @@ it("if a flood fills the turns by itself, occasional tasks run in their first tu
 it("holds work again soon after the process was paused in a hold", () => {
   const { acceptingTurn, clock, waitInFloodMs } = makeLoop()
   acceptingTurn(60_000)
+  clock.nowMs += maxHoldMs
+  assert.strictEqual(waitInFloodMs(), maxHoldMs)
+})
+
+it("a backlog of messages ends a hold with its turn, and holds work again once the backlog is gone", () => {
+  const { acceptingTurn, clock, inbox, schedule, waitInFloodMs } = makeLoop()
+  const ran: Array<number> = []
+  schedule(() => ran.push(1))
+  acceptingTurn()
+  assert.isEmpty(ran)
+  inbox.hasBacklog = true
+  acceptingTurn()
+  assert.deepStrictEqual(ran, [1])
+  assert.deepStrictEqual([waitInFloodMs(5), waitInFloodMs(5), waitInFloodMs(5)], [1, 1, 1])
+  inbox.hasBacklog = false
   clock.nowMs += maxHoldMs
   assert.strictEqual(waitInFloodMs(), maxHoldMs)
 })

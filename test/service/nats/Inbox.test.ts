@@ -33,3 +33,24 @@ it.effect("a burst of small messages is handed over in slices, whole and in orde
     assert.isAtMost(Math.max(...chunks.map(({ length }) => length)), 128)
   })
 )
+
+it.effect.each([
+  { unit: "messages", payloadBytes: 80, perChunk: 128 },
+  { unit: "bytes", payloadBytes: 64 * 1024, perChunk: 2 }
+])(
+  "the inbox reports a backlog only while more than four chunks wait, counted in $unit",
+  ({ payloadBytes, perChunk }) =>
+    Effect.gen(function* () {
+      const reports: Array<boolean> = []
+      const inbox = yield* Inbox.make(() => assert.fail("dropped")).pipe(
+        Effect.provideService(Inbox.ReportBacklog, (hasBacklog) => void reports.push(hasBacklog))
+      )
+      const message = { payload: new Uint8Array(payloadBytes) }
+      for (let count = 0; count < 4 * perChunk; count++) inbox.offer(message)
+      assert.notInclude(reports, true)
+      inbox.offer(message)
+      assert.isTrue(reports.at(-1))
+      yield* Stream.runHead(inbox.messages)
+      assert.isFalse(reports.at(-1))
+    })
+)
