@@ -42,13 +42,19 @@ export const retryLater = ({ content }: Response): Response => ({
   content: { type: contentTypes.events, body: `: ${typeof content?.body === "string" ? content.body : ""}\n\n` }
 })
 
+/** A stream's share of a limit. */
+export interface Slot {
+  /** Frees the slot before its scope does. Freeing it twice does no harm. */
+  readonly free: Effect.Effect<void>
+}
+
 /** Takes a slot for a stream until the scope closes. It never waits. */
-export type TakeSlot = (client: Client) => Effect.Effect<void, Unavailable, Scope.Scope>
+export type TakeSlot = (client: Client) => Effect.Effect<Slot, Unavailable, Scope.Scope>
 
 /** Makes `limit` slots. If none is free, a new stream displaces a stalled one, or else is refused. */
 export const makeSlots = (limit: number, what: string): TakeSlot => {
   const holders = new Set<Client>()
-  const take = (client: Client): Effect.Effect<Client, Unavailable> => {
+  const take = (client: Client): Effect.Effect<Slot, Unavailable> => {
     if (holders.size === limit) {
       const stalled = findDisplaceable(holders)
       if (stalled === undefined) {
@@ -60,11 +66,11 @@ export const makeSlots = (limit: number, what: string): TakeSlot => {
     // A copy, because one connection can pipeline several streams, and each of them counts.
     const holder = { ...client }
     holders.add(holder)
-    return Effect.succeed(holder)
+    return Effect.succeed({ free: Effect.sync(() => void holders.delete(holder)) })
   }
   return (client) =>
     Effect.acquireRelease(
       Effect.suspend(() => take(client)),
-      (holder) => Effect.sync(() => holders.delete(holder))
+      ({ free }) => free
     )
 }

@@ -158,6 +158,27 @@ describe.concurrent("event streams", () => {
     )
   )
 
+  it.live("a client that closes as many announcements as the limit allows can at once make them all again", () =>
+    live(
+      Effect.gen(function* () {
+        const { port, send, signal } = yield* standalone()
+        const keys = Array.from({ length: limits.announcements }, (_, index) => `k${index}`)
+        const announceAll = Effect.forEach(keys, (key) =>
+          Effect.tap(bare(port), ({ write }) => write(`${head(`PUT /v1/announcements/${key}`, "Content-Length: 1")}1`))
+        )
+        const outcome = /event: announced|its limit/
+        const before = yield* announceAll
+        for (const { read } of before) assert.include(yield* read(outcome), "event: announced")
+        // The pause lets the node see all of the new connections before it has withdrawn a key.
+        yield* signal("SIGSTOP")
+        for (const { socket } of before) socket.destroy()
+        const after = yield* Effect.ensuring(announceAll, Effect.orDie(signal("SIGCONT")))
+        for (const { read } of after) assert.include(yield* read(outcome), "event: announced")
+        assertProblem(yield* send("PUT", "/v1/announcements/more", { body: "1" }), 503, "announcements")
+      })
+    )
+  )
+
   it.live("a connection beyond the limit gets 503 until one has closed, but liveness never fails", () =>
     live(
       Effect.gen(function* () {

@@ -166,12 +166,15 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
     },
 
     announce: Effect.fnUntraced(function* ({ exchange, params: { key } }) {
-      yield* takeAnnouncementSlot(exchange.client)
+      const slot = yield* takeAnnouncementSlot(exchange.client)
       const lost = yield* Deferred.make<void>()
       const onLost = () => void Deferred.doneUnsafe(lost, Effect.void)
       const version = yield* withValue(exchange, mapLimits.announcedBytes, (value) =>
         Problems.mapRefusal(map.announce(key, value, { onLost }))
       )
+      // Finalizers run in reverse order, so this one frees the slot before the withdrawal, which may wait behind others.
+      // Withdrawals cannot pile up: the next announcement in this slot waits behind the withdrawal, and keeps the slot.
+      yield* Effect.addFinalizer(() => slot.free)
       const parts = () => EventStreams.format("announced", [JSON.stringify({ type: "announced", key, version })])
       const announced = Stream.succeed({ parts, pin: undefined })
       return EventStreams.respond(Stream.concat(announced, Stream.fromEffectDrain(Deferred.await(lost))))
