@@ -7,7 +7,7 @@ import type { Finding, Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import * as Evidence from "./evidence/Evidence.ts"
 import * as EvidenceText from "./EvidenceText.ts"
-import { shortenSentence } from "./PlainText.ts"
+import { logTail, shortenSentence } from "./PlainText.ts"
 import * as Terminal from "./Terminal.ts"
 
 const maxProblems = 25
@@ -29,6 +29,30 @@ export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => 
   ...(verdict.ineffective_faults ?? []).map(({ text }) => text),
   ...(history.overload === undefined ? [] : [history.overload])
 ]
+
+const maxLogs = 2
+
+/**
+ * Formats the log tails of the nodes that failed or did not reply, with the failed nodes first. `hint` follows the
+ * count of the logs that are left out.
+ */
+export const logs = ({ history: { failures = [] }, verdict }: Report, hint = ""): ReadonlyArray<string> => {
+  const failed = new Set(failures.map(({ node }) => node))
+  const all = Object.entries(verdict.logs ?? {})
+    .filter(([, lines]) => lines.length > 0)
+    .toSorted(([a], [b]) => Number(failed.has(b)) - Number(failed.has(a)))
+  const hidden = all.length - maxLogs
+  return [
+    ...all
+      .slice(0, maxLogs)
+      .flatMap(([node, lines]) => [
+        "",
+        `the last lines of ${node} on standard error:`,
+        ...logTail(lines).map((line) => `  ${line}`)
+      ]),
+    ...(hidden > 0 ? [`and of ${plural(hidden, "other node", "other nodes")}${hint}`] : [])
+  ].map(Terminal.line)
+}
 
 /** The problems that are not anomalies. Anomalies are shown with their evidence instead. */
 export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): ReadonlyArray<string> => {

@@ -18,7 +18,7 @@ import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
-import { logTail, shortenSentence } from "./PlainText.ts"
+import { shortenSentence } from "./PlainText.ts"
 import * as Figures from "./Figures.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { formatLocation } from "../checker/Defects.ts"
@@ -54,7 +54,6 @@ const formatAdvice = (advice: string, { flags = false, settingNames = flags ? "f
 
 const maxRows = 10
 const maxDefects = 3
-const maxLogs = 2
 const maxFaults = 12
 
 /** The column width of the propagation table. */
@@ -175,24 +174,6 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
     `${number(verdict.defect_count)} ${verdict.defect_count === 1 ? "defect" : "defects"} of the program:`,
     ...shown,
     ...(hidden > 0 ? [`  and ${plural(hidden, "other", "others")}${flags ? " (--json lists them all)" : ""}`] : [])
-  ]
-}
-
-/** The log tails of the nodes that failed or did not reply. */
-const logs = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
-  const all = Record.toEntries(verdict.logs ?? {}).filter(([, lines]) => lines.length > 0)
-  const hidden = all.length - maxLogs
-  return [
-    ...all
-      .slice(0, maxLogs)
-      .flatMap(([node, lines]) => [
-        "",
-        `the last lines of ${node} on standard error:`,
-        ...logTail(lines).map((line) => `  ${line}`)
-      ]),
-    ...(hidden > 0
-      ? [`and of ${plural(hidden, "other node", "other nodes")}${flags ? " (--json lists them all)" : ""}`]
-      : [])
   ]
 }
 
@@ -374,7 +355,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),
     ...evidence(report, options),
-    ...logs(report, options),
+    ...ProblemText.logs(report, options.flags === true ? " (--json lists them all)" : ""),
     "",
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),
     ...entry(

@@ -16,7 +16,7 @@ import { betweenServers, type Failure as NodeFailure, type History } from "../hi
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
-import { caveats, isWorthShowing } from "../report/ProblemText.ts"
+import { caveats, isWorthShowing, logs } from "../report/ProblemText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import { durationOf, truncate } from "./Edits.ts"
 import * as Script from "./Script.ts"
@@ -42,7 +42,7 @@ export interface Failure {
   readonly count: number
   /** Whether the failure is unconfirmed: correct nodes might fail in this way if they lacked time. Default: false. */
   readonly isDoubtful?: boolean
-  /** The lines to print: the main finding with its likely causes and requests, then other findings and warnings. */
+  /** The lines to print: the main finding with its likely causes and requests, other findings, logs and warnings. */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
   /** When the workload began, in ms since the start of the run. */
@@ -154,12 +154,8 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
   const times = [...named.map(({ completed }) => completed), ...(event ? [event.at] : [])]
   const failed = history.failures?.find(({ at, node }) => at === event?.at && node === event.node)
   const exited = failed?.cause === "exit" || failed?.cause === "signal" ? failed.node : undefined
-  // Different crashes have the same exit code, so only the logged exception tells them apart. The evidence already
-  // quotes that exception, so a line of stderr is added only if no exception was recognized.
+  // Different crashes have the same exit code, so only the logged exception tells them apart.
   const exception = exited === undefined ? undefined : history.crashes?.[exited]
-  const stderr = exited === undefined || exception !== undefined ? [] : (history.logs?.[exited] ?? [])
-  // Take the last line that says something. Node.js prints its version as the last line of every crash.
-  const shown = stderr.findLast((line) => !/^(Node\.js v.*)?$/.test(line))
   const error = finding.category === "availability" && failed === undefined ? finding.text : exception
   return {
     kind: finding.kind,
@@ -168,8 +164,8 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
     exception: error && patternFor(history.nodes)(error),
     evidence: [
       ...EvidenceText.format(evidence, { isBrief: true }).slice(1),
-      ...(shown === undefined ? [] : Terminal.entry("  stderr: ", shown)),
       ...EvidenceText.format(further, { isBrief: true }),
+      ...logs(report),
       ...caveats(report).flatMap((text) => ["", ...Terminal.paragraph(`warning: ${text}`)])
     ],
     hasSilence: (history.silences ?? []).length > 0,

@@ -73,3 +73,30 @@ it("two failures of one kind count as different if a node's output was ignored i
   assert.strictEqual(ignored?.kind, heard?.kind)
   assert.isFalse(ignored && heard && isSame(ignored, heard))
 })
+
+const logs = { n0: ["n0 is fine"], n1: ["n1 refused \u0007 a message"], n2: ["n2 gives up"] }
+
+it.each([
+  { who: "does not reply", rest: {}, shown: ["n1 refused \\u0007 a message"] },
+  {
+    who: "fails its setup",
+    rest: { failures: [{ node: "n2", at: 5, text: "did not answer init", cause: "timeout", hasRun: true }] },
+    shown: ["n1 refused \\u0007 a message", "n2 gives up"]
+  }
+] as const)("a search shows the same log tails as test if a node $who", ({ rest, shown }) => {
+  const report = reportOf({ ...rest, logs })
+  for (const lines of [account(report), outcomeOf(report).failure?.evidence ?? []]) {
+    assert.sameMembers(
+      lines.map((line) => line.trim()).filter((line) => /^n\d (is fine|refused|gives up)/.test(line)),
+      [...shown]
+    )
+  }
+})
+
+it("the logs of nodes that never replied do not hide the log of a node that exited", () => {
+  const report = new Script()
+    .ask("n0", { type: "read" }, undefined, [10, 20])
+    .ask("n1", { type: "read" }, undefined, [10, 20])
+    .report(gSet, { logs, failures: [{ node: "n2", at: 15, text: "exited", cause: "exit", hasRun: true }] })
+  assertMentions(outcomeOf(report).failure?.evidence.join("\n"), "n2 gives up")
+})
