@@ -90,15 +90,29 @@ export const noteIgnoredNode = ({ notes, run: { history } }: Case): void => {
   if (first !== undefined) notes.push(formatSilence(history.operations, first))
 }
 
-/** Notes the requests that timed out although their node read them, and did nothing that the network shows. */
+/** Whether a message is the reply to a server's call, or the first reply to a client's request. */
+const isAnswer = (found: Case, message: Transmission): boolean => {
+  const operation = found.run.attribution().operationOf(message)
+  return found.isReply(message) || (operation !== undefined && found.clientMessagesOf(operation)[1] === message)
+}
+
+/** Notes the requests that timed out although their node read them, and to which no further message is attributed. */
 export const noteSilence = (found: Case): void => {
   for (const operation of found.operations.filter((one) => causeOf(one) === "timeout").slice(0, maxNotes)) {
     const [request, ...others] = found.messagesOf(operation)
     const at = request && readAt(request)
     if (request === undefined || at === undefined || others.length > 0) continue
-    if (wasIgnored(found, operation.node, operation.completed)) continue
+    const { completed, node } = operation
+    if (wasIgnored(found, node, completed)) continue
+    // Only answers are attributed exactly. Any other message that the node sent meanwhile may belong to this request.
+    const mayHaveReacted = found.run.history.transmissions.some(
+      (one) => (one.by ?? one.src) === node && at <= one.sent && one.sent <= completed && !isAnswer(found, one)
+    )
+    const outcome = mayHaveReacted
+      ? "never answered it; the messages that it sent meanwhile may belong to this request or to others"
+      : "sent nothing in response"
     found.highlight(request, "never answered")
-    found.notes.push(`${operation.node} received ${found.cite(operation)} at ${ms(at)}, and sent nothing in response`)
+    found.notes.push(`${node} received ${found.cite(operation)} at ${ms(at)}, and ${outcome}`)
   }
 }
 

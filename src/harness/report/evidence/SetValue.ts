@@ -85,6 +85,8 @@ interface Flow {
    * server's last read.
    */
   readonly drops: ReadonlyArray<Transmission>
+  /** For each node that sent the value to itself and to no other server: its first such message. */
+  readonly sentOnlyToSelf: ReadonlyArray<Transmission>
 }
 
 /** When the last read of each of these nodes reached it. What arrives later need not show in the reply. */
@@ -108,9 +110,8 @@ const follow = (
 ): Flow => {
   const isInTime = (message: Transmission) => (readAt(message) ?? Infinity) < (lastReadAt.get(message.dest) ?? Infinity)
   const isBetweenServers = betweenServers(history)
-  const messages = history.transmissions.filter(
-    (one) => one.sent >= since && one.dest !== origin && isBetweenServers(one)
-  )
+  const later = history.transmissions.filter((one) => one.sent >= since && isBetweenServers(one))
+  const messages = later.filter(({ dest }) => dest !== origin)
   // A part of a message may equal the value by chance, so it counts only if the sender had the value by then.
   const passesOn = (message: Transmission, senderLearnedAt: number) =>
     (message.src === origin || senderLearnedAt <= message.sent) && carries(message)
@@ -131,7 +132,12 @@ const follow = (
   const drops = messages.filter(
     (one) => !isInTime(one) && learnedAt(one.dest) > endedAt(one) && passesOn(one, learnedAt(one.src))
   )
-  return { deliveries, drops }
+  const sentOnlyToSelf = Object.entries(Arr.groupBy(later, ({ src }) => src)).flatMap(([node, sent]) => {
+    const hasValue = (one: Transmission) => passesOn(one, learnedAt(node))
+    const toSelf = sent.find((one) => one.dest === node && hasValue(one))
+    return toSelf === undefined || sent.some((one) => one.dest !== node && hasValue(one)) ? [] : [toSelf]
+  })
+  return { deliveries, drops, sentOnlyToSelf }
 }
 
 /** How many nodes get a note of their own. */
@@ -140,7 +146,8 @@ const maxNodes = 4
 const describe = ({ sent, src, type }: Transmission): string => `the ${type} that ${src} sent at ${ms(sent)}`
 
 /** Notes why the value never reached these nodes. */
-const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { deliveries, drops }: Flow): void => {
+const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, flow: Flow): void => {
+  const { deliveries, drops, sentOnlyToSelf } = flow
   const byNode = new Map(Object.entries(Arr.groupBy(drops, ({ dest }) => dest)))
   const attempts = nodes.flatMap((node) => {
     const same = byNode.get(node)
@@ -165,9 +172,13 @@ const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { 
   // The messages do not show what a node wrote after the network began to ignore its output.
   if ((found.run.history.silences ?? []).length > 0) return
   const ignored = nodes.filter((node) => !byNode.has(node))
-  if (deliveries.size + drops.length === 0 && nodes.length > 0)
-    found.notes.push(`no message between nodes mentions ${id}`)
-  else if (ignored.length > 0) found.notes.push(`no message to ${abbreviate(ignored, ", ")} mentions ${id}`)
+  if (ignored.length === 0) return
+  for (const message of sentOnlyToSelf.slice(0, maxNodes)) {
+    found.highlight(message, "to itself")
+    found.notes.push(`${message.src} sent ${id} only to itself`)
+  }
+  if (deliveries.size + drops.length > 0) found.notes.push(`no message to ${abbreviate(ignored, ", ")} mentions ${id}`)
+  else if (sentOnlyToSelf.length === 0) found.notes.push(`no message between nodes mentions ${id}`)
 }
 
 /** Notes the nodes that had the value and lack it in the end, and whether they crashed in between. */

@@ -45,6 +45,23 @@ describe("the evidence for a set", () => {
     assert.notInclude(steps.join(), "ping")
   })
 
+  it("the evidence shows the message of a node that sent a value only to itself", () => {
+    const share = { type: "share", items: [7] }
+    const atOrigin = evidenceOf(endingWith(adding().send("n0", "n0", share, 20), [7], [], []).report(gSet), "lost")
+    assertEachMentions(atOrigin.notes, ["n0", "7", "only to itself"])
+    assertMentions(atOrigin.highlighted[0], "n0 → n0", "[7]")
+    // Here n0 sends the value to itself too, but not only to itself.
+    const relayed = adding().send("n0", "n0", share, 20).send("n0", "n1", share, 20).send("n1", "n1", share, 30)
+    const { notes } = evidenceOf(endingWith(relayed, [7], [7], []).report(gSet), "lost")
+    assertEachMentions(notes, ["n1", "7", "only to itself"], ["no message to n2", "7"])
+  })
+
+  it("a node's message to itself without the value is no evidence for the loss of that value", () => {
+    const script = adding().send("n0", "n0", { type: "tick" }, 20)
+    const { notes } = evidenceOf(endingWith(script, [7], [], []).report(gSet), "lost")
+    assertEachMentions(notes, ["no message between nodes", "7"])
+  })
+
   it("the evidence does not claim that a value was never sent if values cannot be seen in the messages", () => {
     const script = adding().send("n0", "n1", { type: "share", bitmap: "gA==" }, 20)
     assertEachMentions(evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost").notes, ["do not show", "7"])
@@ -232,6 +249,30 @@ describe("the evidence for requests that did not succeed", () => {
       .report(uniqueIds, {}, 1)
     assertMentions(evidenceOf(report, "unavailable: error").steps.at(-1), "n0", "11", "lock is busy")
     assertEachMentions(evidenceOf(report, "unavailable: timeout").notes, ["n0", "#1", "40 ms", "nothing"])
+  })
+
+  const ignoring = () => succeeding().ask("n0", generate, undefined, [40, 540])
+  const later = { type: "generate_ok", id: 2 }
+  const [cas, refusal] = [{ type: "cas" }, { type: "error", code: 22 }]
+
+  it.each([
+    { what: "answered another client", script: ignoring().ask("n0", generate, later, [50, 60]), isSilent: true },
+    { what: "answered a peer", script: ignoring().call("n1", "n0", cas, refusal, 50), isSilent: true },
+    { what: "called a service before", script: ignoring().call("n0", "lin-kv", cas, refusal, 30), isSilent: true },
+    {
+      what: "called a service for a concurrent request",
+      script: ignoring().ask("n0", generate, later, [50, 60]).call("n0", "lin-kv", cas, refusal, 51),
+      isSilent: false
+    },
+    {
+      what: "answered another client twice",
+      script: ignoring().ask("n0", generate, later, [50, 60]).send("n0", "c2", later, 61),
+      isSilent: false
+    }
+  ])("a node that ignored a request and $what is named, and called silent: $isSilent", ({ isSilent, script }) => {
+    const { notes } = evidenceOf(script.report(uniqueIds, {}, 1), "unavailable: timeout")
+    assertEachMentions(notes, ["n0", "#1", "40 ms"])
+    assert.strictEqual(notes.join().includes("sent nothing"), isSilent)
   })
 
   it("a timeout is shown with the call that was dropped", () => {
