@@ -3,6 +3,7 @@
  * types: with a static import anywhere, a program that does not use NATS would not bundle without the package.
  */
 import type * as Nats from "@nats-io/transport-node"
+import * as Predicate from "effect/Predicate"
 
 /** The exports that this project uses. */
 export type ClientPackage = Pick<
@@ -15,19 +16,40 @@ export type ClientPackage = Pick<
   | "usernamePasswordAuthenticator"
 >
 
+const isClient = (exports: unknown): exports is ClientPackage =>
+  Predicate.hasProperty(exports, "connect") && Predicate.isFunction(exports.connect)
+
+/** The client among a module's exports. With `--splitting`, esbuild offers this CommonJS package only as `default`. */
+const findClient = (exports: unknown): ClientPackage | undefined => {
+  if (isClient(exports)) return exports
+  return Predicate.hasProperty(exports, "default") && isClient(exports.default) ? exports.default : undefined
+}
+
+/** For a CommonJS bundle that leaves the package external: its `import()` fails under jest, and ignores `NODE_PATH`. */
+const requireClient = (): ClientPackage | undefined => {
+  try {
+    return findClient(require("@nats-io/transport-node"))
+  } catch {
+    return undefined
+  }
+}
+
+const importClient = async (): Promise<ClientPackage | undefined> => {
+  // Each `try` tells bundlers that the package may be missing. If the package is installed, they still include it.
+  try {
+    return findClient(await import("@nats-io/transport-node"))
+  } catch (error) {
+    return requireClient() ?? Promise.reject(error)
+  }
+}
+
 /** Kept, so that a reconnect does not depend on the files in `node_modules`. */
 let loaded: ClientPackage | undefined
 
-/** Returns the package. If the package is missing, it fails with the error of the module loader. */
+/** Returns the package. If the package is missing, it fails with an error whose `code` ends in `MODULE_NOT_FOUND`. */
 export const load = async (): Promise<ClientPackage> => {
+  loaded ??= await importClient()
   if (loaded !== undefined) return loaded
-  // The `try` tells bundlers that the package may be missing. If the package is installed, they still include it.
-  try {
-    const namespace: ClientPackage & { readonly default?: ClientPackage } = await import("@nats-io/transport-node")
-    // The package is CommonJS. With `--splitting`, esbuild offers its exports only under `default`.
-    loaded = namespace.default ?? namespace
-    return loaded
-  } catch (error) {
-    return Promise.reject(error)
-  }
+  // Vite 6 replaces a missing package with an empty object.
+  throw Object.assign(new Error("@nats-io/transport-node has no export connect"), { code: "MODULE_NOT_FOUND" })
 }

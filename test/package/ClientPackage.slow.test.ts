@@ -1,0 +1,77 @@
+/** How the built library finds the NATS client after a bundler or a test runner has changed its import. */
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as ChildProcess from "effect/process/ChildProcess"
+import * as esbuild from "esbuild"
+import { freePort } from "../nats/Servers.ts"
+import { emptyFolder, lib, live, root, text } from "../process/Executable.ts"
+
+const client = "@nats-io/transport-node"
+
+const runNode = Effect.fnUntraced(function* (cwd: string, args: ReadonlyArray<string>, NODE_PATH = "") {
+  const child = yield* ChildProcess.make(process.execPath, args, { cwd, env: { NODE_PATH } })
+  const [stdout, stderr, exitCode] = yield* Effect.all([text(child.stdout), text(child.stderr), child.exitCode], {
+    concurrency: "unbounded"
+  })
+  return { stdout, stderr, exitCode: Number(exitCode) }
+})
+
+/** Bundles a program that joins into `app.cjs` in a new folder. With `data`, `join` needs no server to answer. */
+const bundle = Effect.fnUntraced(function* (options: esbuild.BuildOptions) {
+  const folder = yield* emptyFolder
+  const contents = `import { join } from "./promises.js"
+    join({ servers: "127.0.0.1:${yield* freePort}", cluster: "c", data: "data" })
+      .then((node) => node.close())
+      .then(() => console.log("joined"), (error) => console.log(error.message))`
+  const files = { stdin: { contents, resolveDir: yield* lib }, outfile: `${folder}/app.cjs` }
+  yield* Effect.promise(() => esbuild.build({ bundle: true, platform: "node", target: "node20", ...files, ...options }))
+  return folder
+})
+
+it.live("a CommonJS bundle finds an external NATS client through NODE_PATH, and where import() is not allowed", () =>
+  live(
+    Effect.gen(function* () {
+      const folder = yield* bundle({ external: [client] })
+      // As jest loads a module by default.
+      const inVm = ["-e", 'vm.compileFunction(fs.readFileSync("app.cjs", "utf8"), ["require"])(require)']
+      for (const args of [["app.cjs"], inVm]) {
+        const { stderr, stdout } = yield* runNode(folder, args, `${root}node_modules`)
+        assert.strictEqual(stdout, "joined\n", stderr)
+      }
+      assert.include((yield* runNode(folder, ["app.cjs"])).stdout, `npm install ${client}`)
+    })
+  )
+)
+
+it.live("join says what to install if a bundler has replaced the missing NATS client with an empty object", () =>
+  live(
+    Effect.gen(function* () {
+      const stub = `${yield* emptyFolder}/stub.mjs`
+      writeFileSync(stub, "export default {}")
+      const folder = yield* bundle({ alias: { [client]: stub } })
+      assert.include((yield* runNode(folder, ["app.cjs"])).stdout, `npm install ${client}`)
+    })
+  )
+)
+
+it.live("the library loads a vi.mock of the NATS client that has no default export", () =>
+  live(
+    Effect.gen(function* () {
+      const folder = yield* emptyFolder
+      mkdirSync(`${folder}/node_modules`)
+      for (const name of ["vitest", "@nats-io"])
+        symlinkSync(`${root}node_modules/${name}`, `${folder}/node_modules/${name}`)
+      writeFileSync(
+        `${folder}/mock.test.mjs`,
+        `import { connect } from "${client}"
+        import { assert, test, vi } from "vitest"
+        import { load } from "${yield* lib}/service/nats/ClientPackage.js"
+        vi.mock("${client}", () => ({ connect: vi.fn() }))
+        test("mock", async () => assert.strictEqual((await load()).connect, connect), 600_000)`
+      )
+      const { exitCode, stderr, stdout } = yield* runNode(folder, ["node_modules/vitest/vitest.mjs", "run"])
+      assert.strictEqual(exitCode, 0, stdout + stderr)
+    })
+  )
+)
