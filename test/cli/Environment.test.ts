@@ -6,7 +6,7 @@ import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
 import { variables } from "../../src/cli/Environment.ts"
 import { withEnvironment } from "../../src/service/nats/Options.ts"
-import { assertMentions } from "../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../Mentions.ts"
 import { assertRefused, live, run as execute } from "../process/Executable.ts"
 import { run } from "./CommandLine.ts"
 
@@ -60,6 +60,21 @@ describe("settings as people have them", () => {
         assert.notMatch(result.stderr, /\r|secret/)
       })
     )
+  )
+
+  it.live.each(["remove", "rm", "list", "watch", "import no-such-file"])(
+    "%s warns of each earlier --prefix that differs from the last",
+    (command) =>
+      live(
+        Effect.gen(function* () {
+          const warningsOf = (flags: string) =>
+            Effect.map(run(`${command} ${flags}`.split(" ")), ({ stderr }) =>
+              stderr.split("\n").filter((line) => line.includes("WARN"))
+            )
+          assertEachMentions(yield* warningsOf("--prefix a/ --prefix=b/ --prefix c/"), ["--prefix", "a/", "b/", "c/"])
+          for (const flags of ["--prefix a/", "--prefix a/ --prefix=a/"]) assert.isEmpty(yield* warningsOf(flags))
+        })
+      )
   )
 
   it.effect("quotes and line ends are stripped from the NATS variables, but not from the password", () =>
