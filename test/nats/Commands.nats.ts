@@ -1,6 +1,7 @@
 /**
  * `broadcast -`, `read` and `watch` against a real server, with real nodes and with stubs.
  */
+import { writeFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
@@ -11,7 +12,7 @@ import * as Node from "../../src/node/runtime/loop/Node.ts"
 import * as Handler from "../../src/node/runtime/parts/Handler.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import * as NatsTransport from "../../src/service/nats/NatsTransport.ts"
-import { live, run as runExecutable, start } from "../process/Executable.ts"
+import { emptyFolder, live, run as runExecutable, start } from "../process/Executable.ts"
 import { client, cluster, node, pollSchedule, run, server } from "./Servers.ts"
 
 const broadcastLines = (url: string, input: string) =>
@@ -121,6 +122,29 @@ describe.concurrent("broadcast, read and watch", () => {
         ;(yield* nextRead).answer({ messages: [1], next: 1 })
         ;(yield* nextRead).answer({ type: "error", code: 13 })
         assert.strictEqual(yield* reading.exitCode, 1)
+      })
+    )
+  )
+
+  it.live("after max_payload was lowered, watch reports a larger value once, and prints all others", () =>
+    live(
+      Effect.gen(function* () {
+        const file = `${yield* emptyFolder}/nats.conf`
+        writeFileSync(file, "")
+        const { kill, start: restart, url } = yield* server("-c", file)
+        const [, requests] = yield* Effect.all([node(url, "a"), client(url)])
+        for (const value of ["before", "x".repeat(200_000), "after"]) yield* requests.add(value, "a")
+        writeFileSync(file, "max_payload: 65536")
+        yield* Effect.all([kill, restart, requests.has("a", 3)])
+        const watching = yield* start({ args: ["watch", "--nats", url, "--cluster", cluster] })
+        assert.deepStrictEqual([yield* watching.next, yield* watching.next], ['"before"', '"after"'])
+        yield* requests.add("new", "a")
+        assert.strictEqual(yield* watching.next, '"new"')
+        yield* watching.signal("SIGTERM")
+        assert.lengthOf(
+          (yield* watching.rest).log.filter((line) => line.includes("max_payload")),
+          1
+        )
       })
     )
   )

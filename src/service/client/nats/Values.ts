@@ -87,19 +87,38 @@ const pages = (requests: Requests, status: Status) =>
     })
   )
 
-/** The pages of one node's values, for as long as it answers. */
-const follow = (requests: Requests, node: string) =>
-  Stream.unfold(
+/** Whether a node could not send a page of values. The code 13 has other causes too; all versions give this advice. */
+const isPageTooLarge = (error: Failure): boolean =>
+  error._tag === "Crash" && error.text.endsWith("a read may ask for a part")
+
+/**
+ * The pages of one node's values, for as long as it answers. It skips a value that is too large for a message.
+ * `reported` has the node and the offset of each such value that has had its warning.
+ */
+const follow = (requests: Requests, node: string, reported: Set<string>) => {
+  const skip = Effect.fnUntraced(function* (after: number) {
+    const id = `${node} ${after}`
+    const warning = `value number ${after + 1} at the node ${node} is too large for a message, and is not shown`
+    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; raise max_payload of the NATS servers`)
+    reported.add(id)
+    return { messages: [], next: after + 1 }
+  })
+  return Stream.unfold(
     0,
     Effect.fnUntraced(function* (after) {
       const { messages, next } = yield* LongPoll.paced(
         readPage(requests, node, { after, wait_ms: LongPoll.waitMs }),
         (page) => page.messages.length === 0
+      ).pipe(
+        // A page may have several values, so skip its first value only if that value does not fit alone either.
+        Effect.catchIf(isPageTooLarge, () => readPage(requests, node, { after, limit: 1 })),
+        Effect.catchIf(isPageTooLarge, () => skip(after))
       )
       // A node that has fewer values than before has restarted, and may have another order.
       return next < after ? ([[], 0] as const) : ([messages, next] as const)
     })
   )
+}
 
 const broadcast = (value: Value) => ({ request: { type: "broadcast", message: forRequest(value) }, reply: BroadcastOk })
 
@@ -139,7 +158,8 @@ export const make = (
   const pick = Effect.tap(askGivenOrAny(requests, given, AnyNode.getStatus), (status) =>
     warnIfStale(status.node, status)
   )
-  const followAny = Stream.unwrap(Effect.map(pick, ({ node }) => follow(requests, node)))
+  const reported = new Set<string>()
+  const followAny = Stream.unwrap(Effect.map(pick, ({ node }) => follow(requests, node, reported)))
   return {
     add: (value) =>
       Effect.asVoid(

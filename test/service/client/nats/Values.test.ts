@@ -1,11 +1,16 @@
-/** `read` at a node that restarts, or learns values, between two requests. */
+/** `read` at a node that restarts or learns values between two requests, and `watch` at a node with large values. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as Logger from "effect/Logger"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
+import * as TestClock from "effect/testing/TestClock"
+import * as CallError from "../../../../src/node/runtime/parts/CallError.ts"
 import * as Values from "../../../../src/service/client/nats/Values.ts"
 import type { Requests } from "../../../../src/service/nats/Requests.ts"
+import { assertEachMentions } from "../../../Mentions.ts"
 
 it.effect.each([
   { later: [1, null, 3, 4, 5], isComplete: true },
@@ -83,5 +88,32 @@ it.effect.each([
     const values = yield* readFrom((request) => range(5 + request), statusAt)
     assert.isAtLeast(values.length, 6)
     assert.deepStrictEqual(values, range(values.length))
+  })
+)
+
+it.effect("watch skips only the values that are too large, and reports each once, even if it starts over", () =>
+  Effect.gen(function* () {
+    const all = ["a", "large", "b", "large", "large", "c"]
+    const [printed, warnings] = [new Array<unknown>(), new Array<string>()]
+    let hasHitBug = false
+    const ask: Requests["ask"] = (_, { reply, request }) => {
+      const crash = (text: string) => Effect.fail(new CallError.Crash({ dest: "a", request: request.type, text }))
+      const from = Number(request["after"] ?? 0)
+      const messages = all.slice(from, from + Number(request["limit"] ?? 2))
+      if (from === all.length) return Effect.never
+      if (request.type === "read" && messages.includes("large")) return crash("too large; a read may ask for a part")
+      if (messages.includes("c") && !hasHitBug) return ((hasHitBug = true), crash("a bug"))
+      const body = { type: `${request.type}_ok`, node: "a", messages, next: from + messages.length }
+      return Effect.orDie(Schema.decodeEffect(reply)(body))
+    }
+    const { watchValues } = Values.make({ ask, askAll: () => Effect.never }, "a")
+    const watcher = yield* Stream.runForEach(watchValues, (page) => Effect.sync(() => printed.push(...page))).pipe(
+      Effect.provide(Logger.layer([Logger.make(({ message }) => void warnings.push(String(message)))])),
+      Effect.forkChild
+    )
+    yield* TestClock.adjust("10 seconds")
+    yield* Fiber.interrupt(watcher)
+    assert.deepStrictEqual(printed, ["a", "b", "a", "b", "c"])
+    assertEachMentions(warnings, ["2", "max_payload"], ["4", "max_payload"], ["5", "max_payload"], ["a bug"])
   })
 )
