@@ -1,8 +1,11 @@
 /** An application that has bundled the library together with the optional NATS client. */
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as ChildProcess from "effect/process/ChildProcess"
 import * as esbuild from "esbuild"
-import { emptyFolder, lib, live, run } from "../process/Executable.ts"
+import { npx } from "../examples/Bundles.ts"
+import { emptyFolder, lib, live, root, run } from "../process/Executable.ts"
 import { server } from "./Servers.ts"
 
 /** The NATS client is CommonJS, so a bundle of ES modules must give it `require`. */
@@ -21,6 +24,25 @@ it.live.each([
       yield* Effect.promise(() => esbuild.build({ bundle: true, platform: "node", ...files, ...options }))
       const { stderr, stdout } = yield* run("", { folder, file: `stdin${extension}`, cwd: folder })
       assert.strictEqual(stdout, "joined\n", stderr)
+    })
+  )
+)
+
+it.live("the command of docs/PROMISES.md bundles its example, which then joins without node_modules", () =>
+  live(
+    Effect.gen(function* () {
+      const [{ url }, folder] = [yield* server(), yield* emptyFolder, yield* lib]
+      const page = readFileSync(`${root}docs/PROMISES.md`, "utf8")
+      const findBlock = (start: string) => new RegExp(`^${start}.*?(?=^\`{3})`, "ms").exec(page)?.[0] ?? ""
+      writeFileSync(`${folder}/blocklist.ts`, findBlock("// blocklist.ts"))
+      mkdirSync(`${folder}/node_modules`)
+      symlinkSync(root, `${folder}/node_modules/maelstrom-gossip`)
+      const command = npx + findBlock("npx esbuild")
+      const shell = yield* ChildProcess.make("sh", ["-ec", command], { cwd: folder, stderr: "ignore" })
+      assert.strictEqual(Number(yield* shell.exitCode), 0)
+      rmSync(`${folder}/node_modules`, { recursive: true })
+      const { stderr, stdout } = yield* run("", { folder, file: "blocklist.mjs", cwd: folder, env: { NATS_URL: url } })
+      assert.match(stdout, /^true .*app-/s, stderr)
     })
   )
 )

@@ -137,6 +137,7 @@ class Project extends Context.Service<
       yield* write("comments.test.ts", imports([...inComments.keys()].map((name) => name.replace(".ts", ""))))
       yield* write("answers.test.ts", answers)
       yield* write("rejected.ts", rejected)
+      yield* write("failing.test.js", 'import { expect, it } from "vitest"\nit("fails", () => expect(41).toBe(42))')
       return {
         folder,
         packed: packed.stdout.split("\n").flatMap((file) => (file === "" ? [] : [file.replace("./", "")])),
@@ -377,6 +378,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         assert.sameMembers(
           [...names],
           [
+            "vitest.config.ts",
+            "root-import.ts",
             "echo.ts",
             "forget.ts",
             "counter.ts",
@@ -452,6 +455,16 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       ]
       const { stderr } = yield* succeed(folder, ["node_modules/vitest/vitest.mjs", "run", ...options, ...tests])
       assert.notInclude(stderr, "layerNoDeps")
+    })
+  )
+
+  it.effect("with the vitest.config.ts of docs/LIBRARY.md, a failing test shows its assertion, on Node 20 too", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* Project
+      const { exitCode, stderr } = yield* run(folder, ["node_modules/vitest/vitest.mjs", "run", "failing.test.js"])
+      assert.strictEqual(exitCode, 1)
+      assert.include(stderr, "expected 41 to be 42")
+      assert.notInclude(stderr, "groupBy")
     })
   )
 
