@@ -29,7 +29,11 @@ const rows: ReadonlyArray<Benchmark.Row> = [
   { id: "newP99Ms", label: "the same, p99" },
   { id: "openP50Ms", label: "ms for a read on an open connection, p50" },
   { id: "openP99Ms", label: "the same, p99" },
-  { id: "floodWrites", label: "writes a second of one writer, in a flood of connections" }
+  { id: "p50Ratio", label: "new ÷ open connection, p50" },
+  { id: "p99Ratio", label: "the same, p99" },
+  { id: "quietWrites", label: "writes a second of one writer, without other load" },
+  { id: "floodWrites", label: "writes a second of one writer, in a flood of connections" },
+  { id: "floodRatio", label: "in a flood ÷ without other load" }
 ]
 
 const measureMs = Effect.fnUntraced(function* (action: Effect.Effect<unknown, Error>) {
@@ -65,14 +69,16 @@ const startNode = Effect.fnUntraced(function* (dist: string, seconds: number) {
       ],
       concurrently
     )
-    return {
-      writes,
-      newP50Ms: median(newMs),
-      newP99Ms: quantile(newMs, 0.99),
-      openP50Ms: median(openMs),
-      openP99Ms: quantile(openMs, 0.99),
-      floodWrites: yield* Effect.scoped(Effect.andThen(Flood.start(port, read), measureWriteRate(1)))
+    const [newP50Ms, newP99Ms] = [median(newMs), quantile(newMs, 0.99)]
+    const [openP50Ms, openP99Ms] = [median(openMs), quantile(openMs, 0.99)]
+    const quietWrites = yield* measureWriteRate(1)
+    const floodWrites = yield* Effect.scoped(Effect.andThen(Flood.start(port, read), measureWriteRate(1)))
+    const ratios = {
+      p50Ratio: newP50Ms / openP50Ms,
+      p99Ratio: newP99Ms / openP99Ms,
+      floodRatio: floodWrites / quietWrites
     }
+    return { writes, newP50Ms, newP99Ms, openP50Ms, openP99Ms, quietWrites, floodWrites, ...ratios }
   })
 
   return { dist, measure, measureWriteRate, samples: new Array<Benchmark.Sample>() }

@@ -172,7 +172,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       const version = yield* withValue(exchange, mapLimits.announcedBytes, (value) =>
         Problems.mapRefusal(map.announce(key, value, { onLost }))
       )
-      // Finalizers run in reverse order, so this one frees the slot before the withdrawal, which may wait behind others.
+      // Finalizers run in reverse order, so this one frees the slot before the withdrawal, which may have to wait.
       // Withdrawals cannot pile up: the next announcement in this slot waits behind the withdrawal, and keeps the slot.
       yield* Effect.addFinalizer(() => slot.free)
       const parts = () => EventStreams.format("announced", [JSON.stringify({ type: "announced", key, version })])
