@@ -33,14 +33,14 @@ export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => 
 const maxLogs = 2
 
 /**
- * Formats the log tails of the nodes that failed or did not reply, with the failed nodes first. `hint` follows the
- * count of the logs that are left out.
+ * Formats the log tails of the nodes that failed or did not reply. The node that failed first comes first, because it
+ * may have caused the other failures. `hint` follows the count of the logs that are left out.
  */
-export const logs = ({ history: { failures = [] }, verdict }: Report, hint = ""): ReadonlyArray<string> => {
-  const failed = new Set(failures.map(({ node }) => node))
-  const all = Object.entries(verdict.logs ?? {})
+export const logs = ({ history: { failures = [], nodes }, verdict }: Report, hint = ""): ReadonlyArray<string> => {
+  const tails = new Map(Object.entries(verdict.logs ?? {}))
+  const all = [...new Set([...failures.map(({ node }) => node), ...nodes])]
+    .map((node) => [node, tails.get(node) ?? []] as const)
     .filter(([, lines]) => lines.length > 0)
-    .toSorted(([a], [b]) => Number(failed.has(b)) - Number(failed.has(a)))
   const hidden = all.length - maxLogs
   return [
     ...all

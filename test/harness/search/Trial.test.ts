@@ -93,10 +93,7 @@ it.each([
   }
 })
 
-it("the logs of nodes that never replied do not hide the log of a node that exited", () => {
-  const report = new Script()
-    .ask("n0", { type: "read" }, undefined, [10, 20])
-    .ask("n1", { type: "read" }, undefined, [10, 20])
-    .report(gSet, { logs, failures: [{ node: "n2", at: 15, text: "exited", cause: "exit", hasRun: true }] })
-  assertMentions(outcomeOf(report).failure?.evidence.join("\n"), "n2 gives up")
+it("the logs of nodes that fail later do not hide the log of the node that failed first", () => {
+  const failures = ["n2", "n0", "n1"].map((node, at) => ({ node, at, text: "exited", hasRun: true }))
+  assertMentions(outcomeOf(reportOf({ logs, failures })).failure?.evidence.join("\n"), "n2 gives up", "n0 is fine")
 })

@@ -91,9 +91,10 @@ export const noteIgnoredNode = ({ notes, run: { history } }: Case): void => {
 }
 
 /** Whether a message is the reply to a server's call, or the first reply to a client's request. */
-const isAnswer = (found: Case, message: Transmission): boolean => {
+const isReplyToServerOrClient = (found: Case, message: Transmission): boolean => {
   const operation = found.run.attribution().operationOf(message)
-  return found.isReply(message) || (operation !== undefined && found.clientMessagesOf(operation)[1] === message)
+  const [, firstReply] = operation === undefined ? [] : found.clientMessagesOf(operation)
+  return found.isReply(message) || message === firstReply
 }
 
 /** Notes the requests that timed out although their node read them, and to which no further message is attributed. */
@@ -104,12 +105,12 @@ export const noteSilence = (found: Case): void => {
     if (request === undefined || at === undefined || others.length > 0) continue
     const { completed, node } = operation
     if (wasIgnored(found, node, completed)) continue
-    // Only answers are attributed exactly. Any other message that the node sent meanwhile may belong to this request.
+    // Only replies are attributed exactly. This request may have caused any other message that the node sent later.
     const mayHaveReacted = found.run.history.transmissions.some(
-      (one) => (one.by ?? one.src) === node && at <= one.sent && one.sent <= completed && !isAnswer(found, one)
+      (one) => (one.by ?? one.src) === node && one.sent >= at && !isReplyToServerOrClient(found, one)
     )
     const outcome = mayHaveReacted
-      ? "never answered it; the messages that it sent meanwhile may belong to this request or to others"
+      ? "never answered it; its later messages may or may not belong to this request"
       : "sent nothing in response"
     found.highlight(request, "never answered")
     found.notes.push(`${node} received ${found.cite(operation)} at ${ms(at)}, and ${outcome}`)

@@ -259,6 +259,7 @@ describe("the evidence for requests that did not succeed", () => {
     { what: "answered another client", script: ignoring().ask("n0", generate, later, [50, 60]), isSilent: true },
     { what: "answered a peer", script: ignoring().call("n1", "n0", cas, refusal, 50), isSilent: true },
     { what: "called a service before", script: ignoring().call("n0", "lin-kv", cas, refusal, 30), isSilent: true },
+    { what: "called a service too late", script: ignoring().call("n0", "lin-kv", cas, refusal, 600), isSilent: false },
     {
       what: "called a service for a concurrent request",
       script: ignoring().ask("n0", generate, later, [50, 60]).call("n0", "lin-kv", cas, refusal, 51),
@@ -269,7 +270,7 @@ describe("the evidence for requests that did not succeed", () => {
       script: ignoring().ask("n0", generate, later, [50, 60]).send("n0", "c2", later, 61),
       isSilent: false
     }
-  ])("a node that ignored a request and $what is named, and called silent: $isSilent", ({ isSilent, script }) => {
+  ])("a node left a request unanswered and $what: it is named; it sent nothing: $isSilent", ({ isSilent, script }) => {
     const { notes } = evidenceOf(script.report(uniqueIds, {}, 1), "unavailable: timeout")
     assertEachMentions(notes, ["n0", "#1", "40 ms"])
     assert.strictEqual(notes.join().includes("sent nothing"), isSilent)
