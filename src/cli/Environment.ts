@@ -65,7 +65,9 @@ export const warnOfStrays = Effect.fnUntraced(function* (args: ReadonlyArray<str
 
 /** Warns if a command ignores an earlier `--prefix`, because a user may expect the command to work on each prefix. */
 export const warnOfIgnoredPrefixes = (args: ReadonlyArray<string>): Effect.Effect<void> => {
-  const prefixes = flagsOf(args).flatMap(([name, value = ""]) => (name === "prefix" ? [JSON.stringify(value)] : []))
+  const prefixes = flagsOf(args).flatMap(([name, value]) =>
+    name === "prefix" && value !== undefined ? [JSON.stringify(value)] : []
+  )
   const last = prefixes.at(-1)
   const ignored = [...new Set(prefixes)].filter((earlier) => earlier !== last)
   if (ignored.length === 0) return Effect.void
