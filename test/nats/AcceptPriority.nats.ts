@@ -18,7 +18,8 @@ it.live("serve postpones no write while its NATS inbox has a backlog, but does w
         for (let count = 0; count < messageCount; count++) {
           connection.publish(`gossip.${cluster}.a.test`, '{"type":"broadcast","message":1}')
         }
-        return connection.flush
+        // The pause lets the NATS server pass the messages on to the node's socket.
+        return Effect.andThen(connection.flush, Effect.sleep("200 millis"))
       })
       const statusOfLastRead = Effect.tap(makeStatusOfLastRead(node, publish), answered("a"))
       for (let round = 0; round < 5; round++) assert.strictEqual(yield* statusOfLastRead, "200")

@@ -44,7 +44,7 @@ export const retryLater = ({ content }: Response): Response => ({
 
 /** A stream's share of a limit. */
 export interface Slot {
-  /** Frees the slot before its scope does. Freeing it twice does no harm. */
+  /** Frees the slot before the scope closes. It is idempotent. */
   readonly free: Effect.Effect<void>
 }
 

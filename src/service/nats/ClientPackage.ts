@@ -25,7 +25,10 @@ const findClient = (exports: unknown): ClientPackage | undefined => {
   return Predicate.hasProperty(exports, "default") && isClient(exports.default) ? exports.default : undefined
 }
 
-/** For a CommonJS bundle that leaves the package external: its `import()` fails under jest, and ignores `NODE_PATH`. */
+/**
+ * The fallback for a CommonJS bundle that leaves the package external. There, `import()` fails under jest, and ignores
+ * `NODE_PATH`.
+ */
 const requireClient = (): ClientPackage | undefined => {
   try {
     return findClient(require("@nats-io/transport-node"))
@@ -46,10 +49,10 @@ const importClient = async (): Promise<ClientPackage | undefined> => {
 /** Kept, so that a reconnect does not depend on the files in `node_modules`. */
 let loaded: ClientPackage | undefined
 
-/** Returns the package. If the package is missing, it fails with an error whose `code` ends in `MODULE_NOT_FOUND`. */
+/** Returns the package. If `require` cannot load it either, it fails with the error of `import()`. */
 export const load = async (): Promise<ClientPackage> => {
   loaded ??= await importClient()
   if (loaded !== undefined) return loaded
-  // Vite 6 replaces a missing package with an empty object.
+  // Vite 6 replaces a missing package with an empty object. Callers recognize a missing package by this code.
   throw Object.assign(new Error("@nats-io/transport-node has no export connect"), { code: "MODULE_NOT_FOUND" })
 }

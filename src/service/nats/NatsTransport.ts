@@ -104,6 +104,7 @@ const makeSender = Effect.fnUntraced(function* (
         onDrop()
         return reason
       }
+      // Keep the end of this text: the command `watch` recognizes the error by it.
       const error = ErrorReply.make({ code: ErrorCode.crash, text: `${reason}; a read may ask for a part` })
       return publish({ ...message, body: error }, print)
     }

@@ -73,7 +73,7 @@ it.effect("closed announcements free their slots before they are withdrawn, and 
 )
 
 it.effect.each(["close", "reset"])(
-  "if clients announce and %s their connections without a pause, the pending requests stay below twice the limit",
+  "if clients announce and %s their connections without a pause, pending requests never exceed twice the limit",
   (ending) =>
     Effect.gen(function* () {
       const { connect, counts } = yield* start

@@ -87,19 +87,22 @@ const pages = (requests: Requests, status: Status) =>
     })
   )
 
-/** Whether a node could not send a page of values. The code 13 has other causes too; all versions give this advice. */
+/**
+ * Whether a page was too large for a NATS message. Error 13 has other causes too, so this matches the end of the text,
+ * which is the same in all versions.
+ */
 const isPageTooLarge = (error: Failure): boolean =>
   error._tag === "Crash" && error.text.endsWith("a read may ask for a part")
 
 /**
  * The pages of one node's values, for as long as it answers. It skips a value that is too large for a message.
- * `reported` has the node and the offset of each such value that has had its warning.
+ * `reported` holds the node and the offset of each skipped value, so that each is logged only once.
  */
 const follow = (requests: Requests, node: string, reported: Set<string>) => {
   const skip = Effect.fnUntraced(function* (after: number) {
     const id = `${node} ${after}`
     const warning = `value number ${after + 1} at the node ${node} is too large for a message, and is not shown`
-    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; raise max_payload of the NATS servers`)
+    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; raise max_payload of NATS, and watch again`)
     reported.add(id)
     return { messages: [], next: after + 1 }
   })
@@ -110,7 +113,7 @@ const follow = (requests: Requests, node: string, reported: Set<string>) => {
         readPage(requests, node, { after, wait_ms: LongPoll.waitMs }),
         (page) => page.messages.length === 0
       ).pipe(
-        // A page may have several values, so skip its first value only if that value does not fit alone either.
+        // If the limit has just been lowered, a page of several small values may be too large. So try one value alone.
         Effect.catchIf(isPageTooLarge, () => readPage(requests, node, { after, limit: 1 })),
         Effect.catchIf(isPageTooLarge, () => skip(after))
       )

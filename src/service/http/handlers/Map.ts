@@ -173,7 +173,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
         Problems.mapRefusal(map.announce(key, value, { onLost }))
       )
       // Finalizers run in reverse order, so this one frees the slot before the withdrawal, which may have to wait.
-      // Withdrawals cannot pile up: the next announcement in this slot waits behind the withdrawal, and keeps the slot.
+      // Pending withdrawals stay bounded: a new announcement queues behind them, and holds its slot while it waits.
       yield* Effect.addFinalizer(() => slot.free)
       const parts = () => EventStreams.format("announced", [JSON.stringify({ type: "announced", key, version })])
       const announced = Stream.succeed({ parts, pin: undefined })
