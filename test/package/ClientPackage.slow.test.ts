@@ -2,20 +2,14 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as ChildProcess from "effect/process/ChildProcess"
 import * as esbuild from "esbuild"
 import { freePort } from "../nats/Servers.ts"
-import { emptyFolder, lib, live, root, text } from "../process/Executable.ts"
+import { emptyFolder, lib, live, root, run } from "../process/Executable.ts"
 
 const client = "@nats-io/transport-node"
 
-const runNode = Effect.fnUntraced(function* (cwd: string, args: ReadonlyArray<string>, NODE_PATH = "") {
-  const child = yield* ChildProcess.make(process.execPath, args, { cwd, env: { NODE_PATH } })
-  const [stdout, stderr, exitCode] = yield* Effect.all([text(child.stdout), text(child.stderr), child.exitCode], {
-    concurrency: "unbounded"
-  })
-  return { stdout, stderr, exitCode: Number(exitCode) }
-})
+const runIn = (folder: string, file: string, NODE_PATH = "") =>
+  run("", { folder, file, cwd: folder, env: { NODE_PATH } })
 
 /** Bundles a program that joins into `app.cjs` in a new folder. With `data`, `join` needs no server to answer. */
 const bundle = Effect.fnUntraced(function* (options: esbuild.BuildOptions) {
@@ -34,12 +28,13 @@ it.live("a CommonJS bundle finds an external NATS client through NODE_PATH, and 
     Effect.gen(function* () {
       const folder = yield* bundle({ external: [client] })
       // As jest loads a module by default.
-      const inVm = ["-e", 'vm.compileFunction(fs.readFileSync("app.cjs", "utf8"), ["require"])(require)']
-      for (const args of [["app.cjs"], inVm]) {
-        const { stderr, stdout } = yield* runNode(folder, args, `${root}node_modules`)
+      const inVm = 'require("node:vm").compileFunction(require("node:fs").readFileSync("app.cjs", "utf8"), ["require"])'
+      writeFileSync(`${folder}/vm.cjs`, `${inVm}(require)`)
+      for (const file of ["app.cjs", "vm.cjs"]) {
+        const { stderr, stdout } = yield* runIn(folder, file, `${root}node_modules`)
         assert.strictEqual(stdout, "joined\n", stderr)
       }
-      assert.include((yield* runNode(folder, ["app.cjs"])).stdout, `npm install ${client}`)
+      assert.include((yield* runIn(folder, "app.cjs")).stdout, `npm install ${client}`)
     })
   )
 )
@@ -50,7 +45,7 @@ it.live("join says what to install if a bundler has replaced the missing NATS cl
       const stub = `${yield* emptyFolder}/stub.mjs`
       writeFileSync(stub, "export default {}")
       const folder = yield* bundle({ alias: { [client]: stub } })
-      assert.include((yield* runNode(folder, ["app.cjs"])).stdout, `npm install ${client}`)
+      assert.include((yield* runIn(folder, "app.cjs")).stdout, `npm install ${client}`)
     })
   )
 )
@@ -70,7 +65,12 @@ it.live("the library loads a vi.mock of the NATS client that has no default expo
         vi.mock("${client}", () => ({ connect: vi.fn() }))
         test("mock", async () => assert.strictEqual((await load()).connect, connect), 600_000)`
       )
-      const { exitCode, stderr, stdout } = yield* runNode(folder, ["node_modules/vitest/vitest.mjs", "run"])
+      const { exitCode, stderr, stdout } = yield* run("", {
+        folder,
+        file: "node_modules/vitest/vitest.mjs",
+        cwd: folder,
+        args: ["run"]
+      })
       assert.strictEqual(exitCode, 0, stdout + stderr)
     })
   )
