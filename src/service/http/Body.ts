@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
+import { identity } from "effect/Function"
 import * as Result from "effect/Result"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
@@ -72,11 +73,15 @@ const heapBytesOf = (bytes: Uint8Array): number => {
 /**
  * Parses the body of a request, and passes it to `write`. JSON that nodes cannot replicate unaltered is refused. A body
  * over the limit is refused without waiting for its end.
+ *
+ * `enqueue` lets a complete body wait in a queue before it is parsed. While it waits, the body takes none of
+ * `limits.parsedBytes`, which other writes need. Default: no queue.
  */
 export type WithValue = <A, E, R>(
   exchange: Exchange,
   maxBytes: number,
-  write: (value: Value) => Effect.Effect<A, E, R>
+  write: (value: Value) => Effect.Effect<A, E, R>,
+  enqueue?: <E2>(parseAndWrite: Effect.Effect<A, E2, R>) => Effect.Effect<A, E2 | Unavailable, R>
 ) => Effect.Effect<A, BadRequest | E | TooLarge | Unavailable, R>
 
 /**
@@ -86,20 +91,15 @@ export type WithValue = <A, E, R>(
 export const make = (): WithValue => {
   const receive = Uploads.make()
   const whenRoom = FifoSemaphore.make(limits.parsedBytes).run
-  return ({ incoming, outgoing }, maxBytes, write) => {
+  return ({ incoming, outgoing }, maxBytes, write, enqueue = identity) => {
     if (Number(incoming.headers["content-length"]) > maxBytes) return Effect.fail(Uploads.tooLarge(maxBytes))
     // Send `100 Continue` only after the checks, so that a client does not upload a body that is refused anyway.
     if (expectationOf(incoming) !== undefined) outgoing.writeContinue()
-    return receive(incoming, maxBytes, (bytes) =>
-      whenRoom(
-        heapBytesOf(bytes),
-        Effect.flatMap(
-          Effect.suspend(() =>
-            Effect.fromResult(Result.mapError(parse(bytes), (detail) => new BadRequest({ detail })))
-          ),
-          write
-        )
+    return receive(incoming, maxBytes, (bytes) => {
+      const parsed = Effect.suspend(() =>
+        Effect.fromResult(Result.mapError(parse(bytes), (detail) => new BadRequest({ detail })))
       )
-    )
+      return enqueue(whenRoom(heapBytesOf(bytes), Effect.flatMap(parsed, write)))
+    })
   }
 }

@@ -23,6 +23,8 @@ export interface Exchange {
   readonly client: Stalls.Client
   /** Whether its connection was accepted although the server was at its connection limit. */
   readonly isSurplus: boolean
+  /** Done when the client has closed its side of the connection, or has reset the connection. */
+  readonly clientClosed: Deferred.Deferred<void>
   /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
   readonly ending: Deferred.Deferred<void>
   /** The open event streams on this connection. Pipelined responses behind them cannot be sent until they end. */
@@ -104,6 +106,7 @@ interface Connection extends Stalls.Client {
 type Fork = (effect: Effect.Effect<void>) => Fiber.Fiber<void>
 
 const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork, log: ResetLog.Log): Connection => {
+  const clientClosed = Deferred.makeUnsafe<void>()
   const ending = Deferred.makeUnsafe<void>()
   const endStreams = () => void Deferred.doneUnsafe(ending, Effect.void)
   const openStreams = new Set<ServerResponse>()
@@ -146,6 +149,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     else blocking.once("finish", pipeline.startNext)
   }
 
+  for (const event of ["end", "error"]) socket.once(event, () => Deferred.doneUnsafe(clientClosed, Effect.void))
   socket.once("end", endStreams)
   socket.once("close", () => fibers.forEach((fiber) => fiber.interruptUnsafe()))
 
@@ -159,7 +163,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     onRequest: (incoming, outgoing) => {
       ;[previous, last] = [last, outgoing]
       pipeline.onRequest(incoming)
-      start(app.handle({ incoming, outgoing, client, isSurplus, ending, openStreams, startNext }))
+      start(app.handle({ incoming, outgoing, client, isSurplus, clientClosed, ending, openStreams, startNext }))
     },
     onError: (error) => {
       if (hasFailed) return

@@ -9,7 +9,7 @@ export const limits = {
    * has the same limit, so that a client can post it back.
    */
   bodyBytes: 1024 * 1024,
-  /** A body of up to this size never waits for others. */
+  /** A body of up to this size is received without waiting for other uploads. It can still wait for `parsedBytes`. */
   smallBodyBytes: 16 * 1024,
   /**
    * Bodies are received without waiting until together they hold this much. The uploads that are then queued and

@@ -3,7 +3,6 @@
  */
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
-import * as Semaphore from "effect/Semaphore"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import type { Api } from "../../map/ReplicatedMap.ts"
@@ -20,9 +19,6 @@ const decodeStrictly = Schema.decodeUnknownEffect(PutAllBody, { onExcessProperty
 
 /** Concurrent puts share their fsync. More than these would keep other clients waiting for too long. */
 const maxPutsInFlight = 256
-
-/** The limit of concurrent batches. A few keep the node busy, and each needs a fiber for every put in flight. */
-const maxBatches = 4
 
 const announced = new Problems.Conflict({
   detail: "node: the entry is announced, and so only there while a process lives; without this field it is written"
@@ -48,8 +44,6 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
 
 /** Makes the function that carries out the body of a request. */
 export const make = (map: Api<Value>) => {
-  const batches = Semaphore.makeUnsafe(maxBatches)
-
   /**
    * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node
    * would refuse all further entries too.
@@ -75,6 +69,6 @@ export const make = (map: Api<Value>) => {
       decodeStrictly(body),
       ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
     )
-    return respond(yield* batches.withPermit(Effect.forEach(entries, put, { concurrency: maxPutsInFlight })))
+    return respond(yield* Effect.forEach(entries, put, { concurrency: maxPutsInFlight }))
   })
 }

@@ -20,6 +20,7 @@ import * as Reader from "../../map/Reader.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
 import * as Watchers from "../../map/Watchers.ts"
+import * as BatchQueue from "../BatchQueue.ts"
 import type * as Body from "../Body.ts"
 import { etagOf, versionOf } from "../Conditions.ts"
 import * as EventStreams from "../EventStreams.ts"
@@ -98,10 +99,12 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
       const gossip = mapIn(Ref.getUnsafe(state))
       if (gossip === undefined || !tooLargeLabels(gossip).has(key)) return Effect.succeed(noSuchKey)
-      const detail = "the key's value is too large to reach this node: raise max_payload of the NATS servers"
+      const detail =
+        "the key's value is too large to reach this node: raise max_payload of the NATS servers, and restart them"
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
   const putAll = Batch.make(map)
+  const batches = yield* BatchQueue.make
   const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
@@ -114,7 +117,8 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
         return Effect.map(written, (version) => json({ version }, { etag: etagOf(version) }))
       }),
 
-    putAll: ({ exchange }) => withValue(exchange, limits.bodyBytes, putAll),
+    putAll: ({ exchange }) =>
+      withValue(exchange, limits.bodyBytes, putAll, (batch) => batches.run(exchange.clientClosed, batch)),
 
     get: ({ params: { key } }) => lookUp(key, valueOf),
 
