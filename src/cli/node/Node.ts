@@ -16,6 +16,7 @@ import * as Range from "../../node/text/Range.ts"
 import * as StdioTransport from "../../node/runtime/transport/StdioTransport.ts"
 import * as Process from "../Process.ts"
 import * as MeetingWarmUp from "./MeetingWarmUp.ts"
+import * as ReadAhead from "./ReadAhead.ts"
 
 export { type Options, parts, peerChoices }
 
@@ -99,7 +100,7 @@ export const serve = Effect.fnUntraced(
     const node = Effect.flatMap(NodeState, (state) =>
       Node.runIn(state, Layer.provideMerge(MeetingWarmUp.layer, parts(options)))
     )
-    yield* withReports(options, Effect.provide(node, StdioTransport.layer)).pipe(
+    yield* withReports(options, Effect.provide(node, Layer.provide(StdioTransport.layer, ReadAhead.layer))).pipe(
       Effect.provideService(Node.LatestReply, latestReply)
     )
   },
