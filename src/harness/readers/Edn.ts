@@ -16,7 +16,7 @@ import * as Result from "effect/Result"
 import type * as Schema from "effect/Schema"
 import * as Value from "../../node/protocol/Value.ts"
 import { excerpt } from "./Invalid.ts"
-import * as Numbers from "./Numbers.ts"
+import * as Numbers from "../history/Numbers.ts"
 
 /** What is wrong with a text, and at which character. */
 export class EdnError {

@@ -6,7 +6,7 @@ import * as Schema from "effect/Schema"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import type { Invalid, Location } from "./Invalid.ts"
-import * as Numbers from "./Numbers.ts"
+import * as Numbers from "../history/Numbers.ts"
 
 /** An operation that was read from a file, but not yet decoded for a workload. */
 export interface Recorded {

@@ -16,7 +16,7 @@ import * as Words from "../../node/text/Words.ts"
 import { clientOf, type Collector, Process, type Recorded, Time } from "./Format.ts"
 import { formatLocation, Invalid, type Location } from "./Invalid.ts"
 import * as JepsenValues from "./JepsenValues.ts"
-import * as Numbers from "./Numbers.ts"
+import * as Numbers from "../history/Numbers.ts"
 
 /** The nodes and client threads of a test. A history does not record which node a process talked to. */
 export interface Cluster {

@@ -9,7 +9,7 @@ import { operationCauses } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import { clientOf, type Collector, Process, type Recorded, Time } from "./Format.ts"
 import { Invalid } from "./Invalid.ts"
-import * as Numbers from "./Numbers.ts"
+import * as Numbers from "../history/Numbers.ts"
 
 const Fields = Schema.Record(Schema.String, Schema.Unknown)
 

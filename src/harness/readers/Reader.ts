@@ -13,7 +13,7 @@ import { findHeapShortage } from "./HeapGuard.ts"
 import { describeRepeatedKey, Invalid } from "./Invalid.ts"
 import * as Jepsen from "./Jepsen.ts"
 import * as Native from "./Native.ts"
-import * as Numbers from "./Numbers.ts"
+import * as Numbers from "../history/Numbers.ts"
 import { type Entry, Splitter } from "./Splitter.ts"
 import * as Text from "./Text.ts"
 

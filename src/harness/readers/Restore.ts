@@ -10,7 +10,7 @@ import * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
 import type { Recorded } from "./Format.ts"
 import { formatLocation, Invalid } from "./Invalid.ts"
-import * as Numbers from "./Numbers.ts"
+import * as Numbers from "../history/Numbers.ts"
 
 /** The operations of a workload, with its checker. */
 export interface Restored {

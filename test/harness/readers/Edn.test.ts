@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Edn from "../../../src/harness/readers/Edn.ts"
-import { unseal } from "../../../src/harness/readers/Numbers.ts"
+import { unseal } from "../../../src/harness/history/Numbers.ts"
 
 const toJson = (edn: string): string => unseal(JSON.stringify(Result.getOrThrow(Edn.parse(edn))))
 

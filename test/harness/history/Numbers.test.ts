@@ -2,7 +2,7 @@
  * Numbers in histories are compared and printed exactly.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { asClojure, byValue, parseJson, unseal } from "../../../src/harness/readers/Numbers.ts"
+import { asClojure, byValue, parseJson, unseal } from "../../../src/harness/history/Numbers.ts"
 
 describe("exact numbers", () => {
   it.each([
