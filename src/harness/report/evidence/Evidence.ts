@@ -14,6 +14,7 @@ import { endedAt, readAt } from "../../history/Transmissions.ts"
 import { Case, index, type Run } from "./Case.ts"
 import * as Counter from "./Counter.ts"
 import * as Excerpt from "./Excerpt.ts"
+import * as Ids from "./Ids.ts"
 import * as Logs from "./Logs.ts"
 import * as Network from "./Network.ts"
 import * as NodeFaults from "./NodeFaults.ts"
@@ -61,6 +62,7 @@ const analyze = (found: Case): void => {
     return Services.noteStaleReads(found)
   }
   showAllMessages(found)
+  if (kind === "duplicate-id" && value !== undefined) Ids.noteRounding(found, value)
   Services.noteStaleReads(found)
   if (kind === "wrong-sum" && typeof value === "number") return Counter.analyze(found, value)
   Services.noteOverwrites(found)

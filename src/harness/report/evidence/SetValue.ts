@@ -145,8 +145,31 @@ const maxNodes = 4
 
 const describe = ({ sent, src, type }: Transmission): string => `the ${type} that ${src} sent at ${ms(sent)}`
 
+/** How many messages are highlighted that may carry a value in an unknown form. */
+const maxCandidates = 4
+
+/**
+ * Highlights the first messages to other servers that an addition caused, undelivered messages first. They may carry
+ * the value although it is not recognized: for example, Go's `omitempty` leaves out a 0. Returns whether there are any.
+ */
+const highlightCandidates = (found: Case, addition: Operation): boolean => {
+  const candidates = found
+    .serverMessagesOf(addition)
+    // With a false `src`, a message may have been meant for another server, whatever its `dest` is.
+    .filter(({ by, dest, src }) => dest !== src || by !== undefined)
+    .toSorted((a, b) => Number(a.fate._tag === "Delivered") - Number(b.fate._tag === "Delivered"))
+  for (const message of candidates.slice(0, maxCandidates)) found.highlight(message)
+  return candidates.length > 0
+}
+
 /** Notes why the value never reached these nodes. */
-const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, flow: Flow): void => {
+const noteUnreached = (
+  found: Case,
+  id: string,
+  addition: Operation,
+  nodes: ReadonlyArray<NodeId>,
+  flow: Flow
+): void => {
   const { deliveries, drops, sentOnlyToSelf } = flow
   const byNode = new Map(Object.entries(Arr.groupBy(drops, ({ dest }) => dest)))
   const attempts = nodes.flatMap((node) => {
@@ -173,11 +196,17 @@ const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, fl
   if ((found.run.history.silences ?? []).length > 0) return
   const ignored = nodes.filter((node) => !byNode.has(node))
   if (ignored.length === 0) return
+  const isRecognized = deliveries.size + drops.length > 0
+  if (!isRecognized && highlightCandidates(found, addition)) {
+    found.show(sentOnlyToSelf)
+    found.notes.push(`${id} was not recognized in the messages between nodes that followed ${found.cite(addition)}`)
+    return
+  }
   for (const message of sentOnlyToSelf.slice(0, maxNodes)) {
     found.highlight(message, "to itself")
     found.notes.push(`${message.src} sent ${id} only to itself`)
   }
-  if (deliveries.size + drops.length > 0) found.notes.push(`no message to ${abbreviate(ignored, ", ")} mentions ${id}`)
+  if (isRecognized) found.notes.push(`no message to ${abbreviate(ignored, ", ")} mentions ${id}`)
   else if (sentOnlyToSelf.length === 0) found.notes.push(`no message between nodes mentions ${id}`)
 }
 
@@ -261,10 +290,11 @@ export const analyze = (found: Case, value: Value): void => {
   noteHolders(found, id, addition, holders)
   if (finalReads.some(({ hasValue, node }) => hasValue && !isReached(node))) {
     found.notes.push(`the messages do not show how ${id} spread: no field holds it as it is`)
+    highlightCandidates(found, addition)
     return found.show(found.messagesOf(addition))
   }
   const unreached = history.nodes.filter((node) => lacking.has(node) && !isReached(node))
-  noteUnreached(found, id, unreached, flow)
+  noteUnreached(found, id, addition, unreached, flow)
   // In a large cluster, most deliveries are beside the point.
   const involved = new Set([
     ...[...found.highlights.keys()].map(({ src }) => src),

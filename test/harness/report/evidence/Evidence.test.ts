@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { ClockError, Fault } from "../../../../src/harness/history/History.ts"
+import { byValue } from "../../../../src/harness/history/Numbers.ts"
 import { gCounter } from "../../../../src/harness/workload/Counter.ts"
 import { gSet } from "../../../../src/harness/workload/GSet.ts"
 import { kafka } from "../../../../src/harness/workload/Kafka.ts"
@@ -60,6 +61,37 @@ describe("the evidence for a set", () => {
     const script = adding().send("n0", "n0", { type: "tick" }, 20)
     const { notes } = evidenceOf(endingWith(script, [7], [], []).report(gSet), "lost")
     assertEachMentions(notes, ["no message between nodes", "7"])
+  })
+
+  it("a dropped message that an addition caused is shown, although the value is not recognized in it", () => {
+    const script = adding().send("n0", "n0", { type: "keep", item: 7 }, 10)
+    for (let copy = 0; copy < 30; copy++) script.send("n0", "n1", { type: "share", item: "7" }, 10)
+    script.send("n0", "n2", { type: "share", item: "7" }, 10, lost(10))
+    const { highlighted, notes } = evidenceOf(endingWith(script, [7], [], []).report(gSet), "lost")
+    assertEachMentions(notes, ["7", "not recognized", "#1"])
+    assertMentions(highlighted.join(), "n0 → n2", "dropped")
+    assert.isBelow(highlighted.length, 8)
+  })
+
+  it("the dropped message of an unrecognized value is highlighted, also if another node has learned the value", () => {
+    const script = adding().send("n0", "n1", { type: "share" }, 10).send("n0", "n2", { type: "share" }, 10, lost(10))
+    const { highlighted } = evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost")
+    assertMentions(highlighted.join(), "n0 → n2", "dropped")
+  })
+
+  it.each(["n0", "n1"])("the evidence shows a message that n0 has sent to %s under the name n1", (dest) => {
+    const script = endingWith(adding().send("n1", dest, { type: "share", item: 7 }, 10), [7], [], [])
+    const transmissions = script
+      .history()
+      .transmissions.map((one) => (one.type === "share" ? { ...one, by: "n0" } : one))
+    const { highlighted, notes } = evidenceOf(script.report(gSet, { transmissions }), "lost")
+    assertEachMentions(notes, ["7", "not recognized"])
+    assertMentions(highlighted[0], `n1 → ${dest}`, "written by n0")
+  })
+
+  it("a heartbeat long after an addition does not hide that the node sent the value only to itself", () => {
+    const script = adding().send("n0", "n0", { type: "share", item: 7 }, 10).send("n0", "n1", { type: "ping" }, 500)
+    assertEachMentions(evidenceOf(endingWith(script, [7], [], []).report(gSet), "lost").notes, ["only to itself"])
   })
 
   it("the evidence does not claim that a value was never sent if values cannot be seen in the messages", () => {
@@ -334,4 +366,23 @@ it("the evidence follows a message whose unset fields are null, as serde prints 
     .ask("n1", { type: "read" }, { type: "read_ok", value: 4 }, [900, 901])
     .report(gCounter)
   assertMentions(evidenceOf(report, "wrong-sum").notes.join(), "push", "twice")
+})
+
+it.each([
+  { id: "1152921504606846976", literal: "1152921504606846976", isNoted: true },
+  { id: "-9007199254740992", literal: "-9007199254740992", isNoted: true },
+  { id: "1.152921504606847e+18", literal: "1.152921504606847e+18", isNoted: true },
+  { id: byValue("1152921504606846976"), literal: undefined, isNoted: true },
+  { id: "1152921504606846976", literal: '"1152921504606846976"', isNoted: false },
+  { id: 9007199254740991, literal: "9007199254740991", isNoted: false }
+])("a duplicated id that was sent as $literal gets a note on rounding: $isNoted", ({ id, isNoted, literal }) => {
+  const [request, reply] = [{ type: "generate" }, { type: "generate_ok", id }]
+  const script = new Script().ask("n0", request, reply, [10, 11]).ask("n0", request, reply, [20, 21])
+  // A history that `judge` has read has no messages.
+  const transmissions =
+    literal === undefined
+      ? []
+      : script.history().transmissions.map((one) => ({ ...one, text: one.text.replace(JSON.stringify(id), literal) }))
+  const { notes } = evidenceOf(script.report(uniqueIds, { transmissions }), "duplicate-id")
+  assert.strictEqual(notes.join().includes("2^53"), isNoted)
 })
