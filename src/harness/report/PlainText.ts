@@ -32,6 +32,15 @@ export const shortenSentence = (text: string): string => shorten(text, maxSenten
 
 const [maxLogLines, maxLogLineChars] = [12, 200]
 
+/** The last line often says why the node exited, and may quote a whole message. */
+const maxLastLogLineChars = 4000
+
+/**
+ * What may follow the last line that a node logs: an empty line, or a line that Node.js or `go run` adds to every
+ * crash.
+ */
+const trailer = /^(Node\.js v.*|exit status \d+|\s*)$/
+
 const isPlace = (line = ""): boolean => /^\s+at /.test(line)
 
 /** Rust gives each frame two lines: its number and function, and its place. */
@@ -46,7 +55,7 @@ export const logTail = (lines: ReadonlyArray<string>): ReadonlyArray<string> => 
   const isDeepFrame = (index: number) =>
     [0, 1, 2, 3].every((back) => isStackFrame(plain[index - back], plain[index - back + 1]))
   const kept = plain.flatMap((line, index) => (!isDeepFrame(index) ? [line] : isDeepFrame(index - 1) ? [] : ["    …"]))
-  return (kept.length > maxLogLines ? ["…", ...kept.slice(-maxLogLines)] : kept).map((line) =>
-    shorten(line, maxLogLineChars, 0.25)
-  )
+  const tail = kept.length > maxLogLines ? ["…", ...kept.slice(-maxLogLines)] : kept
+  const lastIndex = tail.findLastIndex((line) => !trailer.test(line))
+  return tail.map((line, index) => shorten(line, index === lastIndex ? maxLastLogLineChars : maxLogLineChars, 0.25))
 }
