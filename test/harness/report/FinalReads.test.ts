@@ -87,6 +87,11 @@ it("if kafka's final polls time out, messages are listed as unseen only among Je
   )
 })
 
+it("kafka's final polls are called too slow only if they were answered", () => {
+  assert.notMatch(textOf(log().ask("n1", poll(0), undefined, [900, 5900]).report(kafka())), /too\s+slow/)
+  assertMentions(textOf(log().ask("n1", poll(0), polled(0), [900, 4900]).report(kafka())), "too slow")
+})
+
 it("no kafka message is reported as unseen if the final polls are too slow to reach the end of the log", () => {
   const report = log().ask("n1", poll(0), polled(0), [900, 4900]).report(kafka())
   assertOnlySlow(report)

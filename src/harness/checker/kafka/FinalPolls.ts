@@ -2,7 +2,7 @@
  * Distinguishes lost messages from messages that the final polls did not reach.
  *
  * Jepsen calls every acknowledged message that no poll shows `unseen`, and so does the verdict. But a poll that timed
- * out proves only that its node is slow, so the finding is then about that poll.
+ * out says nothing about its node's data, so the finding is then about that poll.
  */
 import { number, plural } from "../../../node/text/Words.ts"
 import type { Operation } from "../../history/History.ts"
@@ -62,7 +62,7 @@ export const report = (poll: Poll, unreached: ReadonlyArray<Unreached>): Readonl
       // These polls cannot be repeated. With this category, a search replays the run with a longer quiet period, in
       // case the nodes only had a backlog.
       category: "convergence",
-      text: `the final polls ${cause === "timeout" ? "were too slow" : "failed"} to reach ${what}: ${why}`,
+      text: `the final polls ${poll.ending === "ok" ? "were too slow" : "failed"} to reach ${what}: ${why}`,
       operations: [poll]
     }),
     1

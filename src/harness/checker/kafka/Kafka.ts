@@ -76,7 +76,10 @@ const findMessageAnomalies = (log: Log, isCutShort: boolean) => {
         requests: [acknowledged]
       })
       if (passing?.poll !== undefined) {
-        const text = `#1 sent ${what()}, but polls skipped it, though #2 went on to ${formatMessage(passing)}`
+        const other = formatMessage(passing)
+        const instead =
+          message.last === passing.first ? `polled ${other}, which has the same offset` : `went on to ${other}`
+        const text = `#1 sent ${what()}, but polls skipped it, though #2 ${instead}`
         anomalies.push({ name: "lost-write", category, text, requests: [acknowledged, passing.poll] })
       }
     }
@@ -93,6 +96,12 @@ const findMessageAnomalies = (log: Log, isCutShort: boolean) => {
 
 /** The difference between the log indices of two messages; 1 (adjacent) if either is unknown. */
 const distance = (from: Message, to: Message): number => (from.last < 0 || to.last < 0 ? 1 : to.last - from.last)
+
+/** The clause that says where `to` is in the log, given that it is not after `from`. */
+const describeOrder = (from: Message, to: Message): string => {
+  if (from === to) return "again"
+  return distance(from, to) === 0 ? "which has the same offset" : "which comes before it in the log"
+}
 
 /** A client's position in a log: a message, and the operation that polled or sent it. */
 interface Position {
@@ -111,8 +120,9 @@ const classifyPoll = (log: Log, from: Position, to: Position): ReadonlyArray<Ano
   const requests = isWithin ? [from.by] : [from.by, to.by]
   const steps = distance(from.message, to.message)
   if (steps < 1) {
-    const why = steps === 0 ? "again" : "which comes before it in the log"
-    return [{ name: `${prefix}nonmonotonic-poll`, text: `${what}, ${why}`, requests }]
+    return [
+      { name: `${prefix}nonmonotonic-poll`, text: `${what}, ${describeOrder(from.message, to.message)}`, requests }
+    ]
   }
   const [skipped] = log.order[from.message.last + 1]?.messages ?? []
   if (skipped === undefined) return []
@@ -126,7 +136,7 @@ const classifyPoll = (log: Log, from: Position, to: Position): ReadonlyArray<Ano
  */
 const classifySend = (log: Log, from: Position, to: Position): ReadonlyArray<Anomaly.Anomaly> => {
   if (distance(from.message, to.message) > 1) return []
-  const text = `#1 sent ${formatMessage(from.message)} to ${log.name} and then #2 sent ${formatMessage(to.message)}, which comes before it in the log`
+  const text = `#1 sent ${formatMessage(from.message)} to ${log.name} and then #2 sent ${formatMessage(to.message)}, ${describeOrder(from.message, to.message)}`
   const requests = [...new Set([from.by, to.by, ...offsetWitness(from.message), ...offsetWitness(to.message)])]
   return [{ name: "nonmonotonic-send", text, requests }]
 }
