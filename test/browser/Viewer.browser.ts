@@ -22,6 +22,14 @@ const open = Effect.fnUntraced(function* (options: PageOptions = {}, flags = sce
 /** The texts of parts of a diagram. */
 const allTexts = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).allTextContents())
 
+type Box = Readonly<Record<"bottom" | "left" | "right" | "top", number>>
+
+/** The bounding boxes of parts of a diagram. */
+const boxesOf = (page: Page, selector: string) =>
+  Effect.promise(() =>
+    page.locator(selector).evaluateAll((all) => all.map((one): Box => one.getBoundingClientRect().toJSON()))
+  )
+
 const title = (page: Page) => page.locator("section:has(#trace) h2").innerText()
 
 /** The position of the scrubber, which moves during playback. */
@@ -44,6 +52,31 @@ browse("the diagrams of a run", (it) => {
       for (const sentence of sentences) assert.include(stdout.replaceAll(/\n */g, " "), sentence)
       assert.deepStrictEqual(consoleOutput, [])
       assert.lengthOf(requests, 1)
+    })
+  )
+
+  it.effect("the lengths of skipped gaps stand above the times of the axis, are never 0, and have a legend", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open({}, "--latency 0.1 --latency-dist exponential --nemesis partition --seed 9")
+      const lengths = yield* allTexts(page, "#trace .fold-length")
+      assert.include(lengths.join(), "<1 ms")
+      const [[length], [time]] = [yield* boxesOf(page, "#trace .fold-length"), yield* boxesOf(page, "#trace .tick")]
+      assert.isAtMost(length?.bottom ?? NaN, time?.top ?? NaN)
+      assertMentions((yield* allTexts(page, "section:has(#trace)")).join(), "grey band")
+    })
+  )
+
+  it.effect("the label of a node's highest lag stands at that lag, not at a later and lower one", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open({}, "--nemesis partition --time-limit 20 --rate 10 --seed 1")
+      const [darkest, all] = [yield* boxesOf(page, "#timeline .lag-4"), yield* boxesOf(page, "#timeline .lag")]
+      const peak = darkest[0] ?? assert.fail("no node lacked 16 values")
+      const isInRow = ({ bottom, top }: Box) => top < peak.bottom && bottom > peak.top
+      const later = all.findLast(isInRow)
+      const label = (yield* boxesOf(page, "#timeline .on-bar")).find(isInRow)
+      assert.isAbove(later?.left ?? NaN, peak.right + 100)
+      assert.isBelow(label?.left ?? NaN, peak.right + 30)
+      assert.isAbove(label?.right ?? NaN, peak.left)
     })
   )
 

@@ -70,12 +70,15 @@ export const terms = (recording: Recording, index: number): string => {
 }
 
 /** The legend of the space-time diagram. */
-export const spaceTime = ({ isReadable, nodeCount }: Recording, { range }: ViewState): string =>
+export const spaceTime = ({ isReadable, nodeCount }: Recording, { range, scene }: ViewState): string =>
   (isReadable
     ? `Blue arrows ${range === undefined ? "delivered the value to a node that lacked it" : "carried values"}. ` +
       "Red ones were dropped. Other messages are faint. Click one to read it."
     : "A bar is a client's request until its reply. Arrows are messages among nodes and services; red ones were dropped. " +
       "Click one to read it.") +
+  (scene.segments.some(({ isFolded }) => isFolded)
+    ? " A grey band is a gap that the time axis skips, with its length in italics."
+    : "") +
   (nodeCount > maxRows ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes.` : "")
 
 /** The legend of the cluster diagram. */

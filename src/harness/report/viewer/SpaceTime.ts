@@ -14,6 +14,7 @@ import { label, type Line, lines, segment, svg, widthOf } from "./Svg.ts"
 import { duration, ms, seconds } from "../recording/Time.ts"
 
 const foldWidth = 72
+const foldLabelHeight = 14
 
 /**
  * The maximum number of rows. In a larger cluster, the nodes that passed the value on have priority, then those that
@@ -82,24 +83,29 @@ const notesOn = (recording: Recording, value: number): ReadonlyArray<Note> => {
   })
 }
 
-/** Draws the folds, and the ticks between them. */
-const grid = (on: Axis, left: number, top: number, bottom: number): ReadonlyArray<SVGElement> => {
-  const folds = on
+/** Draws the folds as grey bands. Each has its length inside, where it cannot be mistaken for a time of the axis. */
+const foldBands = (on: Axis, left: number, top: number, bottom: number): ReadonlyArray<SVGElement> =>
+  on
     .filter(({ isFolded }) => isFolded)
-    .map((fold) => {
-      const time = duration(fold.to - fold.from)
-      const text = [`${time} pass`, time].find((some) => widthOf(some) < fold.right - fold.left + 8) ?? ""
-      return { ...fold, text, middle: left + (fold.left + fold.right) / 2, half: widthOf(text) / 2 }
+    .flatMap((fold) => {
+      const [x, width, lengthUs] = [left + fold.left, fold.right - fold.left, fold.to - fold.from]
+      const length = lengthUs < 1000 ? "<1 ms" : duration(lengthUs)
+      const text = [`${length} pass`, length].find((some) => widthOf(some, 10) < width + 4) ?? ""
+      return [
+        svg("rect", { class: "fold", x, y: top, width, height: bottom - top }),
+        label(text, x + width / 2, bottom - 4, "fold-length inside small")
+      ]
     })
-  const ticks = ticksOf(on, 64)
-    .map(({ position, step, time }) => ({ x: left + position, text: seconds(time, step) }))
-    // Drop the ticks that would overlap a fold's label, which is more informative.
-    .filter(({ text, x }) => folds.every(({ half, middle }) => Math.abs(middle - x) > half + widthOf(text) / 2 + 4))
+
+/** Draws the ticks between the folds. */
+const grid = (on: Axis, left: number, top: number, bottom: number): ReadonlyArray<SVGElement> => {
+  const ticks: Array<{ readonly x: number; readonly text: string }> = []
+  for (const { position, step, time } of ticksOf(on, 64)) {
+    const [x, text] = [left + position, seconds(time, step)]
+    // The labels on both sides of a narrow fold could overlap.
+    if (x - (ticks.at(-1)?.x ?? -Infinity) > widthOf(text) + 4) ticks.push({ x, text })
+  }
   return [
-    ...folds.flatMap((fold) => [
-      svg("rect", { class: "fold", x: left + fold.left, y: top, width: fold.right - fold.left, height: bottom - top }),
-      label(fold.text, fold.middle, bottom + 16, "tick")
-    ]),
     lines(
       "grid",
       ticks.map(({ x }) => [x, top, x, bottom])
@@ -147,7 +153,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   const during = recording.faults.filter(({ from, to }) => to > begin && from < last)
   const faults = Faults.draw(during, x, 2, right)
   const top = 4 + faults.height
-  const bottom = top + row * nodes.length
+  const bottom = top + row * nodes.length + (on.some(({ isFolded }) => isFolded) ? foldLabelHeight : 0)
   const rowCentres = new Map(nodes.map((node, index) => [node, top + row * (index + 0.5)]))
   const y = (node: number): number | undefined => rowCentres.get(node)
 
@@ -178,6 +184,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   const diagram = svg(
     "svg",
     { width, height, viewBox: `0 0 ${width} ${height}` },
+    ...foldBands(on, left, top, bottom),
     ...grid(on, left, top, bottom),
     ...faults.elements,
     ...Faults.boxes(during, x, y, row - 2),

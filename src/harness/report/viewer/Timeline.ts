@@ -44,6 +44,14 @@ const shaded = (lacking: ReadonlyArray<Lag>) => {
   return found
 }
 
+/** A node's highest lag, the end of the episode of unbroken lag that has it, and the start of the next episode. */
+const peakOf = (spans: ReadonlyArray<Lag>): Readonly<Record<"count" | "nextFrom" | "to", number>> => {
+  const count = spans.reduce((most, span) => Math.max(most, span.count), 0)
+  const rest = spans.slice(spans.findIndex((span) => span.count === count))
+  const last = rest.findIndex(({ to }, index) => rest[index + 1]?.from !== to)
+  return { count, to: rest[last]?.to ?? 0, nextFrom: rest[last + 1]?.from ?? Infinity }
+}
+
 /** The nodes that lagged, sorted by their total lag, largest first. */
 const laggingNodes = (recording: Recording) =>
   lags(recording)
@@ -112,10 +120,12 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     const middle = middles.get(node) ?? 0
     const bar = (className: string, from: number, to: number) =>
       svg("rect", { class: className, x: from, y: middle - 9, width: Math.max(1, to - from), height: row - 4 })
-    const most = spans.reduce((one, { count }) => Math.max(one, count), 0)
-    const text = `lacked up to ${most}`
-    const until = x(spans.at(-1)?.to ?? 0)
-    const isRoom = until + widthOf(text) + 10 < right
+    const peak = peakOf(spans)
+    const text = `lacked up to ${peak.count}`
+    const until = x(peak.to)
+    // The label follows the peak's episode if it fits before the next episode. Otherwise it ends with its episode.
+    const isRoom = until + widthOf(text) + 10 < x(peak.nextFrom)
+    const labelLeft = isRoom ? until + 6 : Math.max(left + 4, until - 4 - widthOf(text))
     return {
       shapes: [
         bar("bar", left, right),
@@ -123,7 +133,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
       ],
       labels: [
         nameLabel(names[node] ?? "", left - 12, left - 8, middle + 4, "name"),
-        isRoom ? label(text, until + 6, middle + 4, "on-bar") : label(text, until - 4, middle + 4, "name on-bar")
+        label(text, labelLeft, middle + 4, "on-bar")
       ]
     }
   }
