@@ -7,6 +7,7 @@ import * as Effect from "effect/Effect"
 import * as Semaphore from "effect/Semaphore"
 import type * as Stream from "effect/Stream"
 import type { GossipStatusOk } from "../../node/api/Status.ts"
+import { byteLength } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Change, Entry } from "../map/Messages.ts"
 
@@ -135,13 +136,16 @@ export const writeAll = <A, E extends Failure>(
     return Effect.forEach(items, send, { concurrency })
   })
 
-/** The limit of bytes in flight. Further writes would only queue at the node, and time out. */
-const windowBytes = 4 * 1024 * 1024
+/**
+ * The limit of bytes in flight. The last write of a window waits until the link has carried the whole window. To stay
+ * within the 5 s timeout of a NATS request, this size needs a link of 2 Mbit/s.
+ */
+const windowBytes = 1024 * 1024
 
-/** Wraps `put` so that the values in flight total at most `windowBytes`. */
+/** Wraps `put` so that the writes in flight total at most `windowBytes`. */
 export const withWindow = <A, E>(put: (write: Write) => Effect.Effect<A, E>): typeof put => {
   const window = Semaphore.makeUnsafe(windowBytes)
-  return (write) => window.withPermits(Math.min(windowBytes, JSON.stringify(write.value).length))(put(write))
+  return (write) => window.withPermits(Math.min(windowBytes, byteLength(JSON.stringify(write))))(put(write))
 }
 
 /**
