@@ -70,7 +70,7 @@ export const make = Effect.fnUntraced(function* (
   fsyncedOrStalled: Effect.Effect<"synced" | "stalled">
 ): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
   const byPrefix = new Map<string, Set<Watcher>>()
-  let prefixes = Prefixes.make([])
+  const prefixes = Prefixes.make([])
   let last: View | undefined
   const follower = yield* FiberHandle.make<void, never>()
 
@@ -87,8 +87,8 @@ export const make = Effect.fnUntraced(function* (
     return view
   }
 
-  const reindex = Effect.suspend(() => {
-    prefixes = Prefixes.make([...byPrefix.keys()])
+  /** The follower runs only while there are watchers. */
+  const startOrStopFollower = Effect.suspend(() => {
     if (byPrefix.size > 0) {
       return FiberHandle.run(
         follower,
@@ -112,12 +112,16 @@ export const make = Effect.fnUntraced(function* (
           Effect.suspend(() => {
             unseen = refresh()
             byPrefix.set(prefix, (byPrefix.get(prefix) ?? new Set<Watcher>()).add(watcher))
-            return Effect.asVoid(reindex)
+            Prefixes.add(prefixes, prefix)
+            return Effect.asVoid(startOrStopFollower)
           }),
           () => {
-            if (byPrefix.get(prefix)?.size === 1) byPrefix.delete(prefix)
-            else byPrefix.get(prefix)?.delete(watcher)
-            return reindex
+            byPrefix.get(prefix)?.delete(watcher)
+            if (byPrefix.get(prefix)?.size === 0) {
+              byPrefix.delete(prefix)
+              Prefixes.remove(prefixes, prefix)
+            }
+            return startOrStopFollower
           }
         )
         const emit = (advance: Advance) => Effect.as(fsynced, [advance] as const)
