@@ -53,11 +53,14 @@ export const formatOf = (args: ReadonlyArray<string>): Effect.Effect<Format, Con
   return Config.withDefault(choice(formats, variables.format), "logfmt")
 }
 
-/** The level that the variable names. With `--log-level` the variable is not read, and the parser sets the level. */
-export const levelOf = (args: ReadonlyArray<string>): Effect.Effect<LogLevel.LogLevel, Config.ConfigError> =>
-  peek(args, "--log-level") === undefined
-    ? Effect.map(Config.withDefault(choice(levelNames, variables.level), "info"), (name) => levels[name])
-    : Effect.succeed("Info")
+/**
+ * The level that the arguments name, or else the variable. An invalid `--log-level` is left for the parser to report.
+ */
+export const levelOf = (args: ReadonlyArray<string>): Effect.Effect<LogLevel.LogLevel, Config.ConfigError> => {
+  const given = peek(args, "--log-level")
+  if (given !== undefined) return Effect.succeed(levels[levelNames.find((name) => name === given) ?? "info"])
+  return Effect.map(Config.withDefault(choice(levelNames, variables.level), "info"), (name) => levels[name])
+}
 
 /**
  * Writes the log to standard error, with control characters escaped. Log lines include names that peers choose, and

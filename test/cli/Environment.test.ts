@@ -78,6 +78,21 @@ describe("settings as people have them", () => {
       )
   )
 
+  it.live.each([
+    ["--log-level error", 0],
+    ["--log-level=none", 0],
+    ["--log-level warn", 2],
+    ["--log-level loud", 2]
+  ] as const)("with %s, two mistakes in flags get %d warnings, and the error is still printed", ([level, count]) =>
+    live(
+      Effect.gen(function* () {
+        const { stderr } = yield* run(`list --prefix a/ --prefix "b/" ${level}`.split(" "))
+        assert.lengthOf(stderr.match(/WARN/g) ?? [], count)
+        assert.include(stderr, "maelstrom-gossip: ")
+      })
+    )
+  )
+
   it.effect("quotes and line ends are stripped from the NATS variables, but not from the password", () =>
     Effect.gen(function* () {
       const env = { NATS_URL: '"tls://m1"\r', NATS_CA: "'/ca.pem'\n", NATS_TLSFIRST: "true\n", NATS_PASSWORD: '"x"' }
