@@ -118,7 +118,7 @@ const makeSender = Effect.fnUntraced(function* (
     const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
     if (nowMs - warnedMs < warningIntervalMs) return Effect.void
     warnedMs = nowMs
-    return Effect.logWarning(`${reason}: it is dropped; raise max_payload of the NATS server`)
+    return Effect.logWarning(`${reason}: it is dropped; raise max_payload of the NATS server, and restart it`)
   }
 
   return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>

@@ -183,6 +183,8 @@ export const assess = (state: State): Readiness.Readiness => {
   const [ahead] = peersAhead(state)
   if (ahead === undefined) return Readiness.current
   const isTooLarge = tooLargeLabels(state).size > 0
-  const advice = isTooLarge ? "raise max_payload of the NATS servers" : "if that lasts, look at the link between them"
+  const advice = isTooLarge
+    ? "raise max_payload of the NATS servers, and restart them"
+    : "if that lasts, look at the link between them"
   return Readiness.stale(`lacks some of what ${ahead} has: ${advice}`)
 }

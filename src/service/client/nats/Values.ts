@@ -102,7 +102,9 @@ const follow = (requests: Requests, node: string, reported: Set<string>) => {
   const skip = Effect.fnUntraced(function* (after: number) {
     const id = `${node} ${after}`
     const warning = `value number ${after + 1} at the node ${node} is too large for a message, and is not shown`
-    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; raise max_payload of NATS, and watch again`)
+    // A reload is not enough, because the node keeps the limit that its server named when the node connected.
+    const advice = "raise max_payload of the NATS servers, restart them, and watch again"
+    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; ${advice}`)
     reported.add(id)
     return { messages: [], next: after + 1 }
   })

@@ -65,7 +65,7 @@ const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = 
   const named = omitted.length === 0 ? {} : { omitted: omitted.map(({ seq }) => seq) }
   const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries, ...named }
   const notes = omitted.map(({ key }): Note => {
-    const text = `map: no message can carry the announcement of ${JSON.stringify(key)}: raise max_payload of the NATS servers`
+    const text = `map: no message can carry the announcement of ${JSON.stringify(key)}: raise max_payload of the NATS servers, and restart them`
     return { _tag: "Note", level: "Warn", topic: "announcement too large", text }
   })
   return [...receivers.map((to) => send(to, body)), ...notes]

@@ -114,6 +114,6 @@ it.effect("watch skips only the values that are too large, and reports each once
     yield* TestClock.adjust("10 seconds")
     yield* Fiber.interrupt(watcher)
     assert.deepStrictEqual(printed, ["a", "b", "a", "b", "c"])
-    assertEachMentions(warnings, ["2", "max_payload"], ["4", "max_payload"], ["5", "max_payload"], ["a bug"])
+    assertEachMentions(warnings, ["2", "max_payload", "restart"], ["4", "max_payload"], ["5", "max_payload"], ["a bug"])
   })
 )
