@@ -34,7 +34,8 @@ it.live("the command of docs/PROMISES.md bundles its example, which then joins w
       const [{ url }, folder] = [yield* server(), yield* emptyFolder, yield* lib]
       const page = readFileSync(`${root}docs/PROMISES.md`, "utf8")
       const findBlock = (start: string) => new RegExp(`^${start}.*?(?=^\`{3})`, "ms").exec(page)?.[0] ?? ""
-      writeFileSync(`${folder}/blocklist.ts`, findBlock("// blocklist.ts"))
+      // The banner must not collide with the names that a program uses for the same purpose.
+      writeFileSync(`${folder}/blocklist.ts`, `${banner.js}; require("node:os")\n${findBlock("// blocklist.ts")}`)
       mkdirSync(`${folder}/node_modules`)
       symlinkSync(root, `${folder}/node_modules/maelstrom-gossip`)
       const command = npx + findBlock("npx esbuild")

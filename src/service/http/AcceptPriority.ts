@@ -14,9 +14,8 @@
  * Messages from peers outrank new connections. Replication runs in tasks, so holds could leave the node seconds behind
  * its peers. So while the node's inbox has a backlog, a hold ends with its current turn.
  *
- * Reads run in I/O callbacks, so holds do not help at a node that is saturated with reads. Holding reads too would
- * drain the listen queue there. In a flood of connections, though, that halved the read rate of keep-alive clients, and
- * raised their p99 from 7 to 80 ms.
+ * Reads run in I/O callbacks, so holds do not help at a node that is saturated with reads. Reads are not held,
+ * because a flood of connections would then delay the reads of keep-alive clients too.
  */
 import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"

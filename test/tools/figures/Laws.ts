@@ -15,6 +15,8 @@ const alone = { meeting_ms: 0, repair_interval_ms: 0 }
 
 /** The fraction of a large cluster that infect-and-die reaches with this fanout: the solution of z = 1 − e^(−Kz). */
 const fixedPoint = (fanout: number): number => {
+  // Up to K = 1, the only solution is 0. The iteration would approach it too slowly.
+  if (fanout <= 1) return 0
   let z = 1
   for (let step = 0; step < 1000; step++) z = 1 - Math.exp(-fanout * z)
   return z

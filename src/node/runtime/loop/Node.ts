@@ -34,8 +34,8 @@ import * as SetupWarnings from "../parts/SetupWarnings.ts"
  * The reply deadline: how long after reading a request a node may still answer it. Default: no deadline.
  *
  * Maelstrom's clients time out after 5 seconds. A later reply is addressed to a client that no longer exists, and
- * Maelstrom then stops reading that node's output. So under Maelstrom the node uses 4 seconds, which leaves time for
- * the request's transit.
+ * Maelstrom then stops reading that node's output. So the executable sets 4 seconds, which leaves time for the
+ * request's transit. A node of your own has no deadline unless you set one, as in the example.
  *
  * At the deadline the sender gets error 0, which leaves open whether the request took effect, and the handler is
  * interrupted. With `Effect.uninterruptible`, a handler can finish work that must not stay half done, but its outputs
