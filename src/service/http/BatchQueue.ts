@@ -10,6 +10,7 @@ import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
 import type * as Scope from "effect/Scope"
+import type { Exchange } from "./Connections.ts"
 import { Unavailable } from "./Problems.ts"
 
 /** The limit of concurrent batches. A few keep the node busy, and each needs a fiber for every put in flight. */
@@ -17,7 +18,8 @@ export const maxRunning = 4
 
 /**
  * TCP does not say whether a client that has closed its side still wants its batch written. `nc -N` closes its side
- * right after the request, and so does a client that never reads the response. So only a later close is a timeout.
+ * right after the request, and so does a client that never reads the response. So a close counts as giving up only
+ * after the batch has been queued for this long.
  */
 const halfCloseGraceMs = 500
 
@@ -28,6 +30,9 @@ const dropped = new Unavailable({
   detail:
     "the client closed its side of the connection while its batch was queued; nothing was written, so send it again"
 })
+
+/** A shutdown is too short to parse each queued batch, only to refuse it. So the queue refuses them all at once. */
+const shuttingDown = new Unavailable({ detail: "this node is shutting down; nothing was written, so ask another one" })
 
 /** Fails when the client of a batch that has just been queued gives up. */
 const failOnGiveUp = Effect.fnUntraced(function* (clientClosed: Deferred.Deferred<void>) {
@@ -61,47 +66,55 @@ const makeDropLog: Effect.Effect<() => Effect.Effect<void>, never, Scope.Scope> 
 
 /** The queue of one server. */
 export interface BatchQueue {
-  /** Runs a batch in its turn, unless its client gives up before. A batch that has begun is not interrupted. */
+  /**
+   * Runs a batch in its turn, unless its client gives up or the server shuts down before. A batch that has begun is not
+   * interrupted.
+   */
   readonly run: <A, E, R>(
-    clientClosed: Deferred.Deferred<void>,
+    exchange: Pick<Exchange, "clientClosed" | "serverClosing">,
     batch: Effect.Effect<A, E, R>
   ) => Effect.Effect<A, E | Unavailable, R>
 }
 
-/** Opens when a batch gets its turn. */
-type Turn = Latch.Latch
+interface Waiter {
+  /** Opens when the batch gets its turn. */
+  readonly turn: Latch.Latch
+  readonly clientClosed: Deferred.Deferred<void>
+}
 
 /** Makes a queue, which logs its dropped batches until the scope closes. */
 export const make: Effect.Effect<BatchQueue, never, Scope.Scope> = Effect.map(makeDropLog, (logDrop) => {
   /** Oldest first. A connection has at most one batch here, so the array is short enough to search. */
-  const waiting: Array<Turn> = []
+  const waiting: Array<Waiter> = []
   let runningCount = 0
   let hasClientGivenUp = false
-  let overtaken: Turn | undefined
-
   /**
-   * Clients may give up before every turn, and a batch without a timeout would then starve. So a batch at the head of
-   * the queue is overtaken only once.
+   * The batch that was last overtaken at the head of the queue. It is not overtaken again. Otherwise it could starve,
+   * because other clients may give up before every turn.
    */
-  const takeNext = (): Turn | undefined => {
+  let overtaken: Waiter | undefined
+
+  const takeNext = (): Waiter | undefined => {
     const takesNewest = hasClientGivenUp && waiting[0] !== overtaken
     hasClientGivenUp = false
-    if (!takesNewest) return waiting.shift()
+    // A client that has closed its side early may send its next batch without waiting, so its batches keep their order.
+    const index = takesNewest ? waiting.findLastIndex(({ clientClosed }) => !Deferred.isDoneUnsafe(clientClosed)) : 0
+    if (index <= 0) return waiting.shift()
     overtaken = waiting[0]
-    return waiting.pop()
+    return waiting.splice(index, 1)[0]
   }
 
   const passTurn: Effect.Effect<unknown> = Effect.suspend(() => {
     const next = takeNext()
-    if (next !== undefined) return next.open
+    if (next !== undefined) return next.turn.open
     runningCount--
     return Effect.void
   })
 
   /** Takes a batch out of the queue, or passes its turn on if it has one. */
-  const leave = (turn: Turn): Effect.Effect<unknown> =>
+  const leave = (waiter: Waiter): Effect.Effect<unknown> =>
     Effect.suspend(() => {
-      const index = waiting.indexOf(turn)
+      const index = waiting.indexOf(waiter)
       if (index === -1) return passTurn
       waiting.splice(index, 1)
       return Effect.void
@@ -112,19 +125,20 @@ export const make: Effect.Effect<BatchQueue, never, Scope.Scope> = Effect.map(ma
     return logDrop()
   }
 
-  const run: BatchQueue["run"] = (clientClosed, batch) =>
+  const run: BatchQueue["run"] = ({ clientClosed, serverClosing }, batch) =>
     Effect.uninterruptibleMask((restore) => {
       if (runningCount < maxRunning) {
         runningCount++
         return Effect.ensuring(batch, passTurn)
       }
-      const turn = Latch.makeUnsafe()
-      waiting.push(turn)
-      return restore(Effect.raceFirst(turn.await, failOnGiveUp(clientClosed))).pipe(
-        Effect.tapError(onGiveUp),
-        Effect.andThen(batch),
-        Effect.ensuring(leave(turn))
-      )
+      const waiter: Waiter = { turn: Latch.makeUnsafe(), clientClosed }
+      waiting.push(waiter)
+      const awaitTurn = Effect.raceAllFirst([
+        waiter.turn.await,
+        Effect.tapError(failOnGiveUp(clientClosed), onGiveUp),
+        Effect.andThen(Deferred.await(serverClosing), Effect.fail(shuttingDown))
+      ])
+      return restore(awaitTurn).pipe(Effect.andThen(batch), Effect.ensuring(leave(waiter)))
     })
 
   return { run }

@@ -25,6 +25,8 @@ export interface Exchange {
   readonly isSurplus: boolean
   /** Done when the client has closed its side of the connection, or has reset the connection. */
   readonly clientClosed: Deferred.Deferred<void>
+  /** Done when the server shuts down. */
+  readonly serverClosing: Deferred.Deferred<void>
   /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
   readonly ending: Deferred.Deferred<void>
   /** The open event streams on this connection. Pipelined responses behind them cannot be sent until they end. */
@@ -38,7 +40,7 @@ export interface Exchange {
 
 /** What answers requests. */
 export interface App {
-  /** It is interrupted if the connection closes. */
+  /** It is interrupted if the connection closes. A batch that has begun defers that until it is written. */
   readonly handle: (exchange: Exchange) => Effect.Effect<void>
   /** The error response to a request that Node cannot parse. Node's default response has no body. */
   readonly refuse: (failure: Failure) => { readonly headers: Headers; readonly body: string }
@@ -105,7 +107,14 @@ interface Connection extends Stalls.Client {
 
 type Fork = (effect: Effect.Effect<void>) => Fiber.Fiber<void>
 
-const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork, log: ResetLog.Log): Connection => {
+const makeConnection = (
+  socket: Socket,
+  isSurplus: boolean,
+  app: App,
+  fork: Fork,
+  log: ResetLog.Log,
+  serverClosing: Deferred.Deferred<void>
+): Connection => {
   const clientClosed = Deferred.makeUnsafe<void>()
   const ending = Deferred.makeUnsafe<void>()
   const endStreams = () => void Deferred.doneUnsafe(ending, Effect.void)
@@ -163,7 +172,19 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     onRequest: (incoming, outgoing) => {
       ;[previous, last] = [last, outgoing]
       pipeline.onRequest(incoming)
-      start(app.handle({ incoming, outgoing, client, isSurplus, clientClosed, ending, openStreams, startNext }))
+      start(
+        app.handle({
+          incoming,
+          outgoing,
+          client,
+          isSurplus,
+          clientClosed,
+          serverClosing,
+          ending,
+          openStreams,
+          startNext
+        })
+      )
     },
     onError: (error) => {
       if (hasFailed) return
@@ -193,6 +214,7 @@ export const listen = Effect.fnUntraced(function* (
   const run = Effect.runForkWith(yield* Effect.context<never>())
   const fork: Fork = (effect) => Fiber.runIn(run(effect), requests)
   const log = yield* ResetLog.make(name)
+  const serverClosing = yield* Deferred.make<void>()
 
   const server = createServer({
     requestTimeout: limits.requestTimeoutMs,
@@ -223,7 +245,7 @@ export const listen = Effect.fnUntraced(function* (
     if (admitted.size < maxPrioritizedConnections) onAccept()
     if (admitted.size >= limits.connections) evict(Stalls.findDisplaceable(admitted), "displaced")
     const isSurplus = admitted.size >= limits.connections
-    const connection = makeConnection(socket, isSurplus, app, fork, log)
+    const connection = makeConnection(socket, isSurplus, app, fork, log, serverClosing)
     connections.set(socket, connection)
     socket.once("close", () => {
       connections.delete(socket)
@@ -260,6 +282,7 @@ export const listen = Effect.fnUntraced(function* (
         )
   })
   const close = Effect.callback<void>((resume) => {
+    Deferred.doneUnsafe(serverClosing, Effect.void)
     for (const { endStreams } of connections.values()) endStreams()
     server.close(() => resume(Effect.void))
   }).pipe(

@@ -25,7 +25,10 @@ const start = Effect.gen(function* () {
       Effect.map(() => finished.push(name)),
       Effect.andThen(outcome)
     )
-    const fiber = yield* Effect.forkDetach(queue.run(closed, batch), { startImmediately: true })
+    const fiber = yield* Effect.forkDetach(
+      queue.run({ clientClosed: closed, serverClosing: Deferred.makeUnsafe() }, batch),
+      { startImmediately: true }
+    )
     return { fiber, close: Deferred.succeed(closed, undefined) }
   })
   /** Finishes this many batches, one after the other. */
@@ -118,6 +121,16 @@ it.effect.each([1, 3])("after %d clients have given up, exactly one turn goes to
     for (const { close } of abandoned) yield* close
     yield* finish(4)
     assert.strictEqual(begun.join(""), "dabc")
+  })
+)
+
+it.effect("the batches of a client that sends and closes keep their order when another client gives up", () =>
+  Effect.gen(function* () {
+    const { begun, finish, post } = yield* start
+    const abandoned = yield* post("abandoned")
+    for (const name of "abc") yield* (yield* post(name)).close
+    yield* Effect.all([pass(1000), abandoned.close, finish(3)])
+    assert.strictEqual(begun.join(""), "abc")
   })
 )
 

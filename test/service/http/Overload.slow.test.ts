@@ -1,13 +1,16 @@
 /** The real handlers on real sockets, over a map whose batches hang until the test lets them go on. */
+import type { Socket } from "node:net"
 import { assert, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import { constVoid } from "effect/Function"
 import * as Latch from "effect/Latch"
 import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
 import * as Queue from "effect/Queue"
 import * as Ref from "effect/Ref"
+import * as Scope from "effect/Scope"
 import { Self } from "../../../src/node/runtime/parts/Self.ts"
 import * as State from "../../../src/node/runtime/step/State.ts"
 import { maxRunning } from "../../../src/service/http/BatchQueue.ts"
@@ -27,7 +30,8 @@ import { nextTurn } from "./Uploading.ts"
 /** A server whose turns for batches are all taken. */
 const start = Effect.gen(function* () {
   const [port, canWrite] = [yield* freePort, yield* Latch.make()]
-  const [received, log] = [yield* Queue.unbounded<void>(), yield* Queue.unbounded<string>()]
+  const log = yield* Queue.unbounded<string>()
+  let onReceived = constVoid
   const keys: Array<string> = []
   const map = Layer.mock(ReplicatedMap, {
     put: (key) => Effect.map(key === "flag" ? Effect.void : canWrite.await, () => `version ${keys.push(key)}`)
@@ -41,7 +45,7 @@ const start = Effect.gen(function* () {
     node
   )
   const handle = (exchange: Connections.Exchange) => {
-    exchange.incoming.once("end", () => Queue.offerUnsafe(received, undefined))
+    exchange.incoming.once("end", () => onReceived())
     const handler = exchange.incoming.method === "PUT" ? put : putAll
     return Effect.match(handler({ exchange, params: { key: "flag" }, query: {} } as never), {
       onSuccess: (response) => response,
@@ -51,18 +55,36 @@ const start = Effect.gen(function* () {
       Effect.scoped
     )
   }
-  yield* Connections.listen("http", { host: "127.0.0.1", port }, { handle, refuse: () => ({ headers: {}, body: "" }) })
+  const server = yield* Scope.fork(yield* Effect.scope)
+  yield* Connections.listen(
+    "http",
+    { host: "127.0.0.1", port },
+    { handle, refuse: () => ({ headers: {}, body: "" }) }
+  ).pipe(Scope.provide(server))
 
-  /** Sends a request, and waits until the server has its body. */
-  const request = Effect.fnUntraced(function* (line: string, body: string) {
-    const { read, socket, write } = yield* bare(port)
-    yield* write(head(line, `Content-Length: ${body.length}`) + body)
-    yield* Effect.andThen(Queue.take(received), nextTurn)
+  /** Sends a request, and waits until the server has its body. `close` runs at that moment, before any timer. */
+  const request = Effect.fnUntraced(function* (line: string, body: string, close?: (socket: Socket) => void) {
+    const { read, socket } = yield* bare(port)
+    yield* Effect.callback<void>((resume) => {
+      onReceived = () => {
+        close?.(socket)
+        resume(nextTurn)
+      }
+      socket.write(head(line, `Content-Length: ${body.length}`) + body)
+    })
     return { socket, response: read(/}/) }
   })
-  const post = (key: string, value = "") => request("POST /v1/keys", JSON.stringify({ entries: [{ key, value }] }))
+  const post = (key: string, value = "", close?: (socket: Socket) => void) =>
+    request("POST /v1/keys", JSON.stringify({ entries: [{ key, value }] }), close)
   yield* Effect.replicateEffect(post("first"), maxRunning)
-  return { canWrite, nextLog: Queue.take(log), post, request, written: () => keys.filter((key) => key !== "first") }
+  return {
+    shutDown: Scope.close(server, Exit.void),
+    canWrite,
+    nextLog: Queue.take(log),
+    post,
+    request,
+    written: () => keys.filter((key) => key !== "first")
+  }
 })
 
 /** The server's timers are in this process too, so they are done after this, however busy the machine is. */
@@ -95,20 +117,33 @@ it.live.each(["end", "destroy", "resetAndDestroy"] as const)(
     })
 )
 
-it.live.each(["end", "destroy"] as const)(
-  "a queued batch is written after an early socket.%s(), even if a pause makes the server see the close late",
-  (close) =>
-    Effect.gen(function* () {
-      const { canWrite, post, written } = yield* start
-      const early = yield* post("early")
-      early.socket[close]()
-      // `end` only queues its system call, so the pause would hold the close back.
-      if (close === "end")
-        yield* Effect.callback<void>((resume) => void early.socket.once("finish", () => resume(Effect.void)))
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700)
-      const patient = yield* post("patient")
-      yield* Effect.all([outlastGrace, canWrite.open, patient.response])
-      if (close === "end") assertMentions(yield* early.response, "200")
-      assert.sameMembers(written(), ["early", "patient"])
+it.live("a queued batch is written after an early close, even if a pause makes the server see the close late", () =>
+  Effect.gen(function* () {
+    const { canWrite, post, written } = yield* start
+    yield* post("early", "", (socket) => {
+      socket.destroy()
+      setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700))
     })
+    const patient = yield* post("patient")
+    yield* Effect.all([outlastGrace, canWrite.open, patient.response])
+    assert.sameMembers(written(), ["early", "patient"])
+  })
+)
+
+it.live("a queued batch is answered if its client closes its sending side right after the request", () =>
+  Effect.gen(function* () {
+    const { canWrite, post } = yield* start
+    const { response } = yield* post("half-closed", "", (socket) => socket.end())
+    yield* Effect.andThen(outlastGrace, canWrite.open)
+    assertMentions(yield* response, "200", '"written":1')
+  })
+)
+
+it.live("at a shutdown, a queued batch gets 503 without waiting for its turn", () =>
+  Effect.gen(function* () {
+    const { post, shutDown } = yield* start
+    const { response } = yield* post("queued")
+    const [text] = yield* Effect.all([response, shutDown], { concurrency: 2 })
+    assertMentions(text, "503", "nothing was written")
+  })
 )

@@ -117,8 +117,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
         return Effect.map(written, (version) => json({ version }, { etag: etagOf(version) }))
       }),
 
-    putAll: ({ exchange }) =>
-      withValue(exchange, limits.bodyBytes, putAll, (batch) => batches.run(exchange.clientClosed, batch)),
+    putAll: ({ exchange }) => withValue(exchange, limits.bodyBytes, putAll, (batch) => batches.run(exchange, batch)),
 
     get: ({ params: { key } }) => lookUp(key, valueOf),
 
