@@ -117,11 +117,24 @@ export interface Client {
 /** The outcome of a write that the node has acknowledged. */
 export const written: Outcome = { _tag: "Written" }
 
+/**
+ * The limit of bytes in flight. The last write of a window waits until the link has carried the whole window. To stay
+ * within the 5 s timeout of a NATS request, this size needs a link of 2 Mbit/s.
+ */
+const windowBytes = 1024 * 1024
+
+interface WriteOptions<A, E> {
+  readonly concurrency: number
+  readonly isRefusal: (error: E) => boolean
+  /** How much of `windowBytes` an item takes while it is in flight. Default: nothing. */
+  readonly bytesOf?: (item: A) => number
+}
+
 /** Sends writes, `concurrency` at a time. It continues after a refusal, but stops sending after any other failure. */
 export const writeAll = <A, E extends Failure>(
   items: ReadonlyArray<A>,
   write: (item: A) => Effect.Effect<unknown, E>,
-  { concurrency, isRefusal }: { readonly concurrency: number; readonly isRefusal: (error: E) => boolean }
+  { concurrency, isRefusal, bytesOf = () => 0 }: WriteOptions<A, E>
 ): Effect.Effect<ReadonlyArray<Outcome>> =>
   Effect.suspend(() => {
     let unanswered: Outcome | undefined
@@ -133,20 +146,15 @@ export const writeAll = <A, E extends Failure>(
       unanswered === undefined
         ? Effect.match(write(item), { onSuccess: () => written, onFailure })
         : Effect.succeed(unanswered)
-    return Effect.forEach(items, send, { concurrency })
+    const window = Semaphore.makeUnsafe(windowBytes)
+    // Suspended, because another write may go unanswered while this one waits for the window.
+    const sendInWindow = (item: A) =>
+      window.withPermits(Math.min(windowBytes, bytesOf(item)))(Effect.suspend(() => send(item)))
+    return Effect.forEach(items, sendInWindow, { concurrency })
   })
 
-/**
- * The limit of bytes in flight. The last write of a window waits until the link has carried the whole window. To stay
- * within the 5 s timeout of a NATS request, this size needs a link of 2 Mbit/s.
- */
-const windowBytes = 1024 * 1024
-
-/** Wraps `put` so that the writes in flight total at most `windowBytes`. */
-export const withWindow = <A, E>(put: (write: Write) => Effect.Effect<A, E>): typeof put => {
-  const window = Semaphore.makeUnsafe(windowBytes)
-  return (write) => window.withPermits(Math.min(windowBytes, byteLength(JSON.stringify(write))))(put(write))
-}
+/** About how many bytes a write takes on the link. */
+export const bytesOfWrite = (write: Write): number => byteLength(JSON.stringify(write))
 
 /**
  * Makes a function to call with each reply. It logs when the replies stop or resume being up to date. It ignores

@@ -5,10 +5,11 @@ import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
-import { withWindow } from "../../../src/service/client/Client.ts"
+import { bytesOfWrite, ClientError, writeAll } from "../../../src/service/client/Client.ts"
 
 const bytesPerMs = 2_000_000 / 8 / 1000
 const roundTripMs = 100
+const options = { concurrency: 500, isRefusal: () => false, bytesOf: bytesOfWrite }
 
 it.effect.each([
   { what: "values of 20 kB", count: 150, key: "k", value: "x".repeat(20_000) },
@@ -19,17 +20,34 @@ it.effect.each([
   Effect.gen(function* () {
     const transferMs = Buffer.byteLength(key + value) / bytesPerMs
     let linkFreeAtMs = 0
-    const put = withWindow(() =>
+    const latenciesMs: Array<number> = []
+    const put = () =>
       Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
         linkFreeAtMs = Math.max(linkFreeAtMs, nowMs) + transferMs
         const latencyMs = linkFreeAtMs + roundTripMs - nowMs
-        return Effect.as(Effect.sleep(latencyMs), latencyMs)
+        latenciesMs.push(latencyMs)
+        return Effect.sleep(latencyMs)
       })
-    )
     const writes = Arr.replicate({ key, value, ttlMs: undefined }, count)
-    const writing = yield* Effect.forkChild(Effect.forEach(writes, put, { concurrency: "unbounded" }))
+    const writing = yield* Effect.forkChild(writeAll(writes, put, options))
     while (writing.pollUnsafe() === undefined) yield* TestClock.adjust(50)
-    assert.isBelow(Math.max(...(yield* Fiber.join(writing))), 5000)
+    assert.lengthOf(latenciesMs, count)
+    assert.isBelow(Math.max(...latenciesMs), 5000)
     assert.isBelow(linkFreeAtMs, 1.1 * count * transferMs)
+  })
+)
+
+it.effect("writes that wait for the window are not sent after another write has timed out", () =>
+  Effect.gen(function* () {
+    let sentCount = 0
+    const put = () => (sentCount++, Effect.delay(Effect.fail(new ClientError({ message: "timed out" })), 5000))
+    const writes = Arr.replicate({ key: "k", value: "x".repeat(600_000), ttlMs: undefined }, 3)
+    const writing = yield* Effect.forkChild(writeAll(writes, put, options))
+    while (writing.pollUnsafe() === undefined) yield* TestClock.adjust(1000)
+    assert.deepStrictEqual(
+      (yield* Fiber.join(writing)).map(({ _tag }) => _tag),
+      ["Unanswered", "Unanswered", "Unanswered"]
+    )
+    assert.strictEqual(sentCount, 1)
   })
 )

@@ -14,12 +14,12 @@ import type { Value } from "../../../node/protocol/Value.ts"
 import { limits } from "../../http/Limits.ts"
 import { Entry } from "../../map/Messages.ts"
 import {
+  bytesOfWrite,
   type Client,
   makeStaleWarning,
   type Page,
   type Removal,
   type Status,
-  withWindow,
   type Write,
   writeAll
 } from "../Client.ts"
@@ -167,7 +167,7 @@ export const connect = Effect.fnUntraced(function* (
     beginPuts: Effect.succeed({
       putAll: (writes) =>
         Effect.catchIf(Batches.putAll(requests, writes), hasStatus(405), () =>
-          writeAll(writes, withWindow(put), { concurrency: maxConnections, isRefusal })
+          writeAll(writes, put, { concurrency: maxConnections, isRefusal, bytesOf: bytesOfWrite })
         ),
       end: Effect.void
     }),

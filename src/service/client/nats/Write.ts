@@ -16,7 +16,7 @@ import * as Words from "../../../node/text/Words.ts"
 import { type GetOk, limits, PutOk, RemoveOk, RemovePrefixOk } from "../../map/Messages.ts"
 import { NoResponders, PublishDenied } from "../../nats/NatsError.ts"
 import type { Requests } from "../../nats/Requests.ts"
-import { ClientError, type Puts, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
+import { bytesOfWrite, ClientError, type Puts, type Removal, type Write, writeAll } from "../Client.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as Nodes from "./Nodes.ts"
 
@@ -183,13 +183,13 @@ export const beginPuts = Effect.fnUntraced(function* (requests: Requests, given:
   const node = yield* Nodes.pick(requests, given)
   const session = yield* open(requests, node)
   let last: Written | undefined
-  const send = withWindow((write) =>
+  const send = (write: Write) =>
     Effect.map(sendPut(requests, write)(node, []), (version) => {
       last = { key: write.key, node, version, replaced: new Set() }
     })
-  )
   return {
-    putAll: (writes) => writeAll(writes, send, { concurrency: maxPutsInFlight, isRefusal: Nodes.isRefusal }),
+    putAll: (writes) =>
+      writeAll(writes, send, { concurrency: maxPutsInFlight, isRefusal: Nodes.isRefusal, bytesOf: bytesOfWrite }),
     end: Effect.suspend(() =>
       last === undefined
         ? Effect.void
