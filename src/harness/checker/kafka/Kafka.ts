@@ -136,7 +136,8 @@ const classifyPoll = (log: Log, from: Position, to: Position): ReadonlyArray<Ano
  */
 const classifySend = (log: Log, from: Position, to: Position): ReadonlyArray<Anomaly.Anomaly> => {
   if (distance(from.message, to.message) > 1) return []
-  const text = `#1 sent ${formatMessage(from.message)} to ${log.name} and then #2 sent ${formatMessage(to.message)}, ${describeOrder(from.message, to.message)}`
+  const what = `#1 sent ${formatMessage(from.message)} to ${log.name} and then #2 sent ${formatMessage(to.message)}`
+  const text = `${what}, ${describeOrder(from.message, to.message)}`
   const requests = [...new Set([from.by, to.by, ...offsetWitness(from.message), ...offsetWitness(to.message)])]
   return [{ name: "nonmonotonic-send", text, requests }]
 }
