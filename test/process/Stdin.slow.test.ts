@@ -4,7 +4,8 @@ import { assert, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { dist, emptyFolder, init, live, request, root, text } from "./Executable.ts"
+import { dist, emptyFolder, init, live, root, text } from "./Executable.ts"
+import { broadcast, read } from "./Pipes.ts"
 
 /** Runs the node with these arguments and redirections, and returns the bodies that it prints. */
 const runInShell = Effect.fnUntraced(function* (rest: string, cwd = root, env = {}) {
@@ -40,9 +41,8 @@ it.live("a file of many chunks on stdin is read whole and in order, even without
   live(
     Effect.gen(function* () {
       const [folder, values] = [yield* emptyFolder, Arr.range(2, 5000)]
-      const broadcasts = values.map((message) => request("c1", "n1", { type: "broadcast", msg_id: message, message }))
-      const read = request("c1", "n1", { type: "read", msg_id: 1 })
-      writeFileSync(`${folder}/input`, [init("n1"), ...broadcasts, read].join("\n"))
+      const broadcasts = values.map((value) => broadcast(value, value))
+      writeFileSync(`${folder}/input`, [init("n1"), ...broadcasts, read(1)].join("\n"))
       assert.deepStrictEqual((yield* runInShell("< input", folder)).at(-1).messages, values)
     })
   )

@@ -31,7 +31,7 @@ const dropped = new Unavailable({
     "the client closed its side of the connection while its batch was queued; nothing was written, so send it again"
 })
 
-/** A shutdown is too short to parse each queued batch, only to refuse it. So the queue refuses them all at once. */
+/** A shutdown leaves no time to give each queued batch its turn. So the queue refuses them all at once, unparsed. */
 const shuttingDown = new Unavailable({ detail: "this node is shutting down; nothing was written, so ask another one" })
 
 /** Fails when the client of a batch that has just been queued gives up. */

@@ -58,6 +58,12 @@ export const peersAhead = (state: State): ReadonlyArray<NodeId> => [
   ...lagsOf(state).flatMap(([peer, { overdueMs, shownMs }]) => (shownMs >= overdueMs ? [peer] : []))
 ]
 
+/**
+ * What to do about a value that is too large to reach a node. A reload of a NATS server is not enough, because a node
+ * keeps the limit that its server named when the node connected.
+ */
+export const tooLargeAdvice = "raise max_payload of the NATS servers, and restart them"
+
 /** The labels of the items that pulls could not bring, because they are too large for a message. */
 export const tooLargeLabels = ({ lease }: State): ReadonlySet<string> =>
   new Set([...lease.lags.values()].flatMap(({ tooLarge }) => tooLarge))
@@ -183,8 +189,6 @@ export const assess = (state: State): Readiness.Readiness => {
   const [ahead] = peersAhead(state)
   if (ahead === undefined) return Readiness.current
   const isTooLarge = tooLargeLabels(state).size > 0
-  const advice = isTooLarge
-    ? "raise max_payload of the NATS servers, and restart them"
-    : "if that lasts, look at the link between them"
+  const advice = isTooLarge ? tooLargeAdvice : "if that lasts, look at the link between them"
   return Readiness.stale(`lacks some of what ${ahead} has: ${advice}`)
 }

@@ -8,7 +8,7 @@ import * as Semaphore from "effect/Semaphore"
 import * as Stream from "effect/Stream"
 import { mapIn } from "../../../node/api/Replicas.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import { tooLargeLabels } from "../../../node/gossip/transitions/Currency.ts"
+import { tooLargeAdvice, tooLargeLabels } from "../../../node/gossip/transitions/Currency.ts"
 import * as Chunked from "../../../node/runtime/parts/Chunked.ts"
 import { NodeState } from "../../../node/runtime/step/State.ts"
 import * as ChangeLog from "../../map/data/ChangeLog.ts"
@@ -99,8 +99,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
       const gossip = mapIn(Ref.getUnsafe(state))
       if (gossip === undefined || !tooLargeLabels(gossip).has(key)) return Effect.succeed(noSuchKey)
-      const detail =
-        "the key's value is too large to reach this node: raise max_payload of the NATS servers, and restart them"
+      const detail = `the key's value is too large to reach this node: ${tooLargeAdvice}`
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
   const putAll = Batch.make(map)

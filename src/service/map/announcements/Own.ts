@@ -10,6 +10,7 @@ import * as Admission from "../../../node/gossip/Admission.ts"
 import * as Batches from "../../../node/gossip/data/Batches.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import { maxMessageBytes, maxSharedBytes, update } from "../../../node/gossip/State.ts"
+import { tooLargeAdvice } from "../../../node/gossip/transitions/Currency.ts"
 import * as Outbound from "../../../node/gossip/transitions/Outbound.ts"
 import { byteLength } from "../../../node/protocol/JsonText.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -65,7 +66,7 @@ const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = 
   const named = omitted.length === 0 ? {} : { omitted: omitted.map(({ seq }) => seq) }
   const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries, ...named }
   const notes = omitted.map(({ key }): Note => {
-    const text = `map: no message can carry the announcement of ${JSON.stringify(key)}: raise max_payload of the NATS servers, and restart them`
+    const text = `map: no message can carry the announcement of ${JSON.stringify(key)}: ${tooLargeAdvice}`
     return { _tag: "Note", level: "Warn", topic: "announcement too large", text }
   })
   return [...receivers.map((to) => send(to, body)), ...notes]
