@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as esbuild from "esbuild"
+import * as GossipFlags from "../cli/node/GossipFlags.ts"
 import * as Licences from "./Licences.ts"
 
 const bundle = (options: esbuild.BuildOptions) =>
@@ -96,7 +97,7 @@ const externalizeNats: esbuild.Plugin = {
 const executable = bundle({
   entryPoints: {
     "maelstrom-gossip": "src/bin.ts",
-    "cli/Node": "src/cli/node/Node.ts",
+    "cli/Node": "src/cli/node/Main.ts",
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
     "cli/JudgeThread": "src/cli/judge/ThreadMain.ts",
@@ -104,6 +105,7 @@ const executable = bundle({
     "cli/Serve": "src/cli/commands/Serve.ts"
   },
   plugins: [externalizeNats],
+  define: { gossipFlagNames: JSON.stringify(GossipFlags.names.join(" ")) },
   // With `require`, Node need not start its ES module loader and scan NATS's client for exports.
   supported: { "dynamic-import": false },
   format: "cjs",

@@ -82,6 +82,8 @@ describe("invalid options", () => {
 
   it.live.each([
     { start: "--fanout many", expected: [`--fanout: ${range}`] },
+    { start: "MAELSTROM_GOSSIP_FANOUT=many --profile fast", expected: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
+    { start: "MAELSTROM_GOSSIP_DURABILITY=never --profile fast", expected: ["MAELSTROM_GOSSIP_DURABILITY"] },
     { start: "MAELSTROM_GOSSIP_FANOUT=-1", expected: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
     { start: "MAELSTROM_GOSSIP_FANOUT=many", expected: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
     {
@@ -97,6 +99,21 @@ describe("invalid options", () => {
     )
   )
 })
+
+it.live.each([
+  { start: "--profile fast --meeting-ms 100 --peers all", unused: "Main.cjs" },
+  { start: "--profile fast --log-level warn", unused: "Node.cjs" }
+])("a node with $start does not load the bundle $unused", ({ start, unused }) =>
+  live(
+    Effect.gen(function* () {
+      const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+      yield* fs.copy(yield* dist, folder)
+      yield* fs.remove(`${folder}/cli/${unused}`)
+      const { stdout } = yield* run(yield* sample("2-read.in"), { folder, ...parseStart(start) })
+      assert.strictEqual(stdout, yield* sample("2-read.out"))
+    })
+  )
+)
 
 describe("the samples", () => {
   it.live("the executable works from a copy of dist alone, and from another working directory", () =>

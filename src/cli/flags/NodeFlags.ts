@@ -88,17 +88,14 @@ const withVariable = <A>(flag: string, variable: string, description: string, pa
   variable
 })
 
-/** The environment variable for the data folder. */
-export const dataVariable = "MAELSTROM_GOSSIP_DATA"
-
 const data = withVariable(
   "--data DIR",
-  dataVariable,
+  Node.dataVariable,
   "Keeps a journal in this folder, one subfolder per node; a restarted node recovers from it",
   last(Flag.String("data")).pipe(
     Flag.withMetavar("dir"),
     Flag.map((folder): string | undefined => folder),
-    orVariable(Config.withDefault(Config.String(dataVariable), undefined)),
+    orVariable(Config.withDefault(Config.String(Node.dataVariable), undefined)),
     Flag.filterMap(
       (folder) => (folder === "" ? Option.none() : Option.some(folder)),
       () => "the name of a folder"
@@ -106,17 +103,15 @@ const data = withVariable(
   )
 )
 
-const durabilityVariable = "MAELSTROM_GOSSIP_DURABILITY"
-
 const durability = choice(
   "durability",
   durabilities,
-  Config.Literals(durabilities, durabilityVariable).pipe(Config.withDefault("disk")),
+  Config.Literals(durabilities, Node.durabilityVariable).pipe(Config.withDefault("disk")),
   {
     description:
       "With --data: disk means that an acknowledged write survives a power cut (fsync); process means that it survives only a crash of the process",
     defaultText: "disk",
-    variable: durabilityVariable
+    variable: Node.durabilityVariable
   }
 )
 

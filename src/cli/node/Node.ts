@@ -1,5 +1,5 @@
 /**
- * Runs one node on stdin and stdout. This is all that the executable does without arguments.
+ * Runs one node on stdin and stdout. This is all that the executable does without a command.
  */
 import * as Config from "effect/Config"
 import * as Console from "effect/Console"
@@ -28,6 +28,12 @@ export const maxMemoryVariable = "MAELSTROM_GOSSIP_MAX_MEMORY_MB"
 
 /** The environment variable that makes a node refuse `configure`. */
 export const refuseConfigureVariable = "MAELSTROM_GOSSIP_REFUSE_CONFIGURE"
+
+/** The environment variable for the data folder. */
+export const dataVariable = "MAELSTROM_GOSSIP_DATA"
+
+/** The environment variable for the durability of the journal. */
+export const durabilityVariable = "MAELSTROM_GOSSIP_DURABILITY"
 
 /** The node's options, read from environment variables. */
 export const config = {
@@ -109,10 +115,3 @@ export const serve = Effect.fnUntraced(
     Process.isBrokenPipe(error) ? Effect.logInfo("standard output was closed by its reader") : Effect.void
   )
 )
-
-/** Runs a node as this process, its options read from the environment. */
-export const main = (): void =>
-  Effect.flatMap(Config.all(config), serve).pipe(
-    Effect.catchTag("ConfigError", (error) => new Process.UsageError({ message: Process.formatConfigError(error) })),
-    Process.run
-  )

@@ -68,6 +68,14 @@ const wholeProcess: Figures = Effect.map(inputFile, ({ path }) => [
     baseline: Children.untilExit(idle, init)
   },
   {
+    name: "start to init_ok with flags, beside none",
+    unit: "ms",
+    limit: 1.2,
+    runs: 21,
+    ours: Children.untilAnswer([...node, "--profile", "fast", "--fanout", "3"], init),
+    baseline: Children.untilAnswer(node, init)
+  },
+  {
     name: "resident memory after init_ok",
     unit: "MiB",
     limit: 1.5,

@@ -1,0 +1,23 @@
+/**
+ * The entry points of the plain node's bundle, which has neither the full parser of command lines nor a journal.
+ */
+import * as Config from "effect/Config"
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Process from "../Process.ts"
+import * as GossipFlags from "./GossipFlags.ts"
+import * as Node from "./Node.ts"
+
+/** Runs a node as this process, its options read from the environment. */
+export const main = (): void =>
+  Effect.flatMap(Config.all(Node.config), Node.serve).pipe(
+    Effect.catchTag("ConfigError", (error) => new Process.UsageError({ message: Process.formatConfigError(error) })),
+    Process.run
+  )
+
+/** Runs a node with these gossip flags as this process. If they need the full parser, it only calls `fallBack`. */
+export const mainWithFlags = (args: ReadonlyArray<string>, fallBack: () => void): void =>
+  Option.match(Effect.runSync(GossipFlags.read(args)), {
+    onNone: fallBack,
+    onSome: (options) => Process.run(Node.serve(options))
+  })
