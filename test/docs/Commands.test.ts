@@ -88,8 +88,7 @@ describe("the README", () => {
           /^(dist\S+ [^\n]*<<EOF\n.*?)```\n\n```\n(.*?)```/ms.exec(yield* file(root, "README.md")) ?? []
         yield* dist
         const shell = yield* ChildProcess.make("sh", ["-ec", command], { cwd: root })
-        // A meeting may add a line before the node sees the end of its input.
-        assert.include(yield* text(shell.all), output ?? assert.fail("the README shows no answers"))
+        assert.strictEqual(yield* text(shell.all), output ?? assert.fail("the README shows no answers"))
       })
     )
   )

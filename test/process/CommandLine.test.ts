@@ -9,8 +9,8 @@ import { live, run, sample } from "./Executable.ts"
 import { receivers } from "./Receivers.ts"
 
 /**
- * Stops the node's clocks and timers. On Node 24, a meeting can otherwise come due between the last line and the end of
- * the input, and add a message.
+ * Stops the node's clocks and timers. On a busy machine the test may close the node's input late, and a meeting would
+ * then add a message.
  */
 const frozenTime = {
   NODE_OPTIONS:

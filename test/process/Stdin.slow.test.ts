@@ -1,10 +1,10 @@
-/** The executable with a file as its stdin, and with no stdin. The clock is real. */
+/** The executable with a file or a here-document as its stdin, and with no stdin. The clock is real. */
 import { writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { dist, emptyFolder, init, live, root, text } from "./Executable.ts"
+import { dist, emptyFolder, init, live, root, sample, text } from "./Executable.ts"
 import { broadcast, read } from "./Pipes.ts"
 
 /** Runs the node with these arguments and redirections, and returns the bodies that it prints. */
@@ -29,6 +29,20 @@ it.live.each(["", "--fanout 2"])(
     live(
       Effect.gen(function* () {
         const bodies = yield* runInShell(`${flags} < test/samples/1-broadcast.in`, root, slowDisk)
+        assert.deepStrictEqual(
+          bodies.map(({ type }) => type),
+          ["init_ok", "gossip", "gossip", "broadcast_ok"]
+        )
+      })
+    )
+)
+
+it.live.each(["", "--log-level warn"])(
+  "sample 1 from a here-document causes no extra gossip, even with a meeting every ms, with flags '%s'",
+  (flags) =>
+    live(
+      Effect.gen(function* () {
+        const bodies = yield* runInShell(`--meeting-ms 1 ${flags} <<EOF\n${yield* sample("1-broadcast.in")}\nEOF`)
         assert.deepStrictEqual(
           bodies.map(({ type }) => type),
           ["init_ok", "gossip", "gossip", "broadcast_ok"]

@@ -1,9 +1,6 @@
 /**
- * Reads one chunk ahead if stdin is a regular file, so that the node gets the last lines together with the end of the
- * file. Otherwise a timer could fire during the read that finds the end, and a short file would cause extra gossip in
- * some runs.
- *
- * A pipe or a terminal is never read ahead, because its writer may wait for a reply before it sends more.
+ * Lets the node see the end of a short input together with its last lines. Otherwise a timer could fire during the read
+ * that finds the end, and the same input would cause extra gossip in some runs.
  */
 import { fstatSync } from "node:fs"
 import * as Effect from "effect/Effect"
@@ -16,12 +13,25 @@ const isStdinFile: Effect.Effect<boolean> = Effect.try(() => fstatSync(0).isFile
   Effect.orElseSucceed(() => false)
 )
 
+/** For a regular file: holds each chunk back until the next chunk, or the end, has been read. */
+const readOneChunkAhead = <A, E>(input: Stream.Stream<A, E>): Stream.Stream<A, E> =>
+  Stream.map(Stream.zipWithNext(input), ([chunk]) => chunk)
+
+/**
+ * For a pipe or a terminal, whose writer may wait for a reply before it sends more: never waits for input. Yielding
+ * lets the event loop poll once, and so see an end that has already arrived, as that of a here-document has.
+ */
+const yieldBeforeFirstChunk = <A, E>(input: Stream.Stream<A, E>): Stream.Stream<A, E> =>
+  Stream.mapArrayEffect(input, (chunks, index) =>
+    index === 0 ? Effect.as(Effect.yieldNow, chunks) : Effect.succeed(chunks)
+  )
+
 /** Wraps the standard streams of this process. */
 export const layer: Layer.Layer<Stdio.Stdio, never, Stdio.Stdio> = Layer.effect(
   Stdio.Stdio,
   Effect.gen(function* () {
     const stdio = yield* Stdio.Stdio
-    if (!(yield* isStdinFile)) return stdio
-    return { ...stdio, stdin: Stream.map(Stream.zipWithNext(stdio.stdin), ([chunk]) => chunk) }
+    const stdin = (yield* isStdinFile) ? readOneChunkAhead(stdio.stdin) : yieldBeforeFirstChunk(stdio.stdin)
+    return { ...stdio, stdin }
   })
 )

@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
 import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as References from "effect/References"
@@ -16,8 +17,8 @@ import type { Envelope } from "../../../src/node/protocol/Wire.ts"
 import { init, message } from "../../node/runtime/Cluster.ts"
 
 /**
- * The log of a node after 11 s, at this level and above. The node has a third peer to forward to. Its input is these
- * messages, or stays open if there are none.
+ * The log of a node, at this level and above. The node has a third peer to forward to. It runs until it has handled
+ * these messages. If there are none, its input stays open, and it runs for 11 s.
  */
 const logAt = (level: "Info" | "Debug", ...messages: ReadonlyArray<Envelope>) =>
   Effect.gen(function* () {
@@ -27,12 +28,13 @@ const logAt = (level: "Info" | "Debug", ...messages: ReadonlyArray<Envelope>) =>
     )
     const input = Stream.encodeText(Stream.fromIterable(messages.map((one) => `${print(one)}\n`)))
     const stdio = Stdio.layerTest({ stdin: messages.length > 0 ? input : Stream.never, stdout: () => Sink.drain })
-    yield* Node.serve({ profile: "default", settings: { fanout: 3 }, peers: "all" }).pipe(
+    const node = yield* Node.serve({ profile: "default", settings: { fanout: 3 }, peers: "all" }).pipe(
       Effect.provide([stdio, Logger.layer([logger])]),
       Effect.provideService(References.MinimumLogLevel, level),
       Effect.forkScoped
     )
-    yield* TestClock.adjust("11 seconds")
+    // `TestClock.adjust` gives other fibers only a few turns, so it does not wait for the node's end.
+    yield* messages.length > 0 ? Fiber.join(node) : TestClock.adjust("11 seconds")
     return log
   })
 
