@@ -4,6 +4,7 @@ import * as Effect from "effect/Effect"
 import { assertMentions } from "../Mentions.ts"
 import { freePort } from "../nats/Servers.ts"
 import { live } from "../process/Executable.ts"
+import { omitJsonParseWarning } from "../process/JsonParseWarning.ts"
 import { serve } from "../service/http/Sidecar.ts"
 
 describe("settings as people have them", () => {
@@ -23,7 +24,9 @@ describe("settings as people have them", () => {
         const node = yield* serve([], { env })
         assert.containSubset((yield* node.get("/v1/status")).json, { node: '"n1"', settings: { fanout: 7 } })
         yield* node.signal("SIGTERM")
-        const warnings = (yield* node.log).split("\n").filter((line) => JSON.parse(line).level === "WARN")
+        const warnings = omitJsonParseWarning(yield* node.log)
+          .split("\n")
+          .filter((line) => JSON.parse(line).level === "WARN")
         assert.lengthOf(warnings, 1)
         assertMentions(warnings[0], "MAELSTROM_GOSSIP_NODE", "quotes")
       })

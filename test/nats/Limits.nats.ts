@@ -6,6 +6,7 @@ import * as Queue from "effect/Queue"
 import * as Schema from "effect/Schema"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { dist, emptyFolder, linesOf, live } from "../process/Executable.ts"
+import { isJsonParseWarning } from "../process/JsonParseWarning.ts"
 import { client, cluster, node, pollSchedule, server } from "./Servers.ts"
 
 /** Starts a node through a shell command, which runs it as `"$@"`. */
@@ -16,7 +17,8 @@ const nodeViaShell = Effect.fnUntraced(function* (command: string, folder: strin
     ["-c", command, "sh", ...program, "--nats", url, "--cluster", cluster, "--data", data],
     { forceKillAfter: "1 second" }
   )
-  return { exitCode: Effect.map(child.exitCode, Number), log: yield* linesOf(child.stderr) }
+  const nextLog = Effect.repeat(Queue.take(yield* linesOf(child.stderr)), { while: isJsonParseWarning })
+  return { exitCode: Effect.map(child.exitCode, Number), nextLog }
 })
 
 const decodeReply = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.JsonObject))
@@ -33,7 +35,7 @@ describe.concurrent("a node on NATS at its limits", () => {
         yield* requests.joined("a", "a")
         yield* requests.add("small", "a")
         const large = yield* Effect.forkScoped(requests.add("large".padEnd(5000), "a"))
-        assert.match(yield* Queue.take(full.log), /^maelstrom-gossip: .*\/a\/journal cannot be written \(EFBIG: .*\)$/)
+        assert.match(yield* full.nextLog, /^maelstrom-gossip: .*\/a\/journal cannot be written \(EFBIG: .*\)$/)
         assert.strictEqual(yield* full.exitCode, 3)
         assert.isUndefined(large.pollUnsafe())
         yield* node(url, "a", "--data", data)
@@ -58,7 +60,7 @@ describe.concurrent("a node on NATS at its limits", () => {
         const command = `if [ "$(id -u)" = 0 ]; then exec ${asNobody} "$@"; else exec "$@"; fi`
         const refused = yield* nodeViaShell(command, `${folder}/dist`, url, `${folder}/data`)
         assert.strictEqual(yield* refused.exitCode, 2)
-        assert.match(yield* Queue.take(refused.log), /^maelstrom-gossip: .*\/data\/a cannot be used \(EACCES: .*\)$/)
+        assert.match(yield* refused.nextLog, /^maelstrom-gossip: .*\/data\/a cannot be used \(EACCES: .*\)$/)
       })
     )
   )

@@ -19,6 +19,7 @@ import * as CommandLine from "../CommandLine.ts"
 import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as ServeFlags from "../flags/ServeFlags.ts"
+import * as JsonParseProbe from "../node/JsonParseProbe.ts"
 import * as Node from "../node/Node.ts"
 import * as Sidecar from "../node/Sidecar.ts"
 import * as Storage from "../node/Storage.ts"
@@ -74,6 +75,7 @@ const serve = Command.withHandler(
     const name = node ?? (flags.standalone ? StandaloneTransport.defaultName : hostname())
     const identity = { ...(cluster !== undefined && { cluster }), node: name, version: manifest.version }
     yield* Effect.annotateLogs(Effect.logInfo("starting"), identity)
+    yield* JsonParseProbe.warnIfFaulty
     if (flags.standalone && http === undefined)
       yield* Effect.logWarning("without --http-port, no client reaches this node")
     yield* disableInspectorSignal
