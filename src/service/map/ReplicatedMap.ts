@@ -12,6 +12,7 @@ import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
+import * as Predicate from "effect/Predicate"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
@@ -38,6 +39,7 @@ import * as Copies from "./data/Copies.ts"
 import * as Views from "./data/Views.ts"
 import * as Messages from "./Messages.ts"
 import * as Reader from "./Reader.ts"
+import * as Ttl from "./Ttl.ts"
 import * as Watchers from "./Watchers.ts"
 import * as Configuration from "../../node/api/Configuration.ts"
 
@@ -286,8 +288,12 @@ const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void>
     ? Effect.void
     : Effect.logWarning(`an announcement of ${JSON.stringify(key)} has ended early (${message})`)
 
-const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
+const ttlField = (options: PutOptions): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
+  if (Predicate.isDate(options)) return Effect.fail(invalid(Ttl.dateAsOptionsMessage))
+  const { ttl } = options
   if (ttl === undefined) return Effect.succeed({})
+  if (Ttl.hasMonthsOrYears(ttl))
+    return Effect.fail(invalid('ttl: months and years have no fixed length; use days, as in "30 days"'))
   const ttlMs = Option.getOrUndefined(Option.map(Duration.fromInput(ttl), Duration.toMillis))
   return ttlMs !== undefined && ttlMs > 0 && ttlMs <= limits.ttlMs
     ? Effect.succeed({ ttl_ms: Math.ceil(ttlMs) })
@@ -328,8 +334,10 @@ const make = Effect.gen(function* () {
     Effect.asVoid(write({ type: "map_remove", key, replaces }))
 
   return ReplicatedMap.of({
-    put: (key, value, { replaces = [], ttl } = {}) =>
-      Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field })),
+    put: (key, value, options = {}) => {
+      const { replaces = [] } = options
+      return Effect.flatMap(ttlField(options), (field) => write({ type: "map_put", key, value, replaces, ...field }))
+    },
     remove,
     announce: (key, value, { onLost } = {}) =>
       Effect.flatMap(requestOf({ type: "map_announce", key, value }), () =>

@@ -1,6 +1,7 @@
 /**
  * A time to live as people write it.
  */
+import * as Predicate from "effect/Predicate"
 import * as Durations from "../../node/text/Durations.ts"
 import { limits } from "./Messages.ts"
 
@@ -13,3 +14,14 @@ export const parseMs = (text: string): number | undefined => {
   const ms = Durations.parseMs(text)
   return ms !== undefined && ms <= limits.ttlMs ? ms : undefined
 }
+
+/**
+ * Whether a duration has months or years, as one from Temporal or date-fns can. Effect's `Duration` ignores these
+ * fields, so `{ months: 1, days: 1 }` would last one day.
+ */
+export const hasMonthsOrYears = (ttl: unknown): boolean =>
+  Predicate.isObject(ttl) && [ttl["months"], ttl["years"]].some((count) => Number(count ?? 0) !== 0)
+
+/** The error for `put(key, value, date)`. A `Date` would count as empty options, so the key would never expire. */
+export const dateAsOptionsMessage =
+  "options: must not be a Date; to let the key expire at a date, pass { ttl: date.getTime() - Date.now() }"

@@ -156,6 +156,7 @@ export const make = (map: Api<Value>, { iterate, run }: Runner): NodeMap => ({
   put: (key, value, options = {}) =>
     run(
       Effect.gen(function* () {
+        if (Predicate.isDate(options)) return yield* invalid(Ttl.dateAsOptionsMessage)
         const { replaces, ttl } = yield* checkOptions(options, ["ttl", "replaces"])
         return yield* map.put(key, yield* checkValue(value), { replaces, ttl: yield* ttlMsOf(ttl) })
       })

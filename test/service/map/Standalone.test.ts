@@ -219,20 +219,54 @@ describe("the map with promises", () => {
       assert.strictEqual(await map.get("k"), 1)
     }))
 
+  it.each([
+    ["a ttl with months", { ttl: { months: 1, days: 1 } }, /days/],
+    ["a ttl with only years", { ttl: { years: 1 } }, /days/],
+    ["a ttl with negative months", { ttl: { months: -1, days: 40 } }, /days/],
+    ["a ttl that inherits its months, as in Temporal", { ttl: Object.create({ months: 1, days: 1 }) }, /days/],
+    ["a Date as its options", new Date(), /Date.*ttl/]
+  ])("a put with %s rejects with advice, and writes nothing", (_, options, advice) =>
+    withNode({}, async ({ map }) => {
+      await expect(map.put("k", 1, options as object)).rejects.toThrow(advice)
+      assert.isUndefined(await map.get("k"))
+    })
+  )
+
+  it.each([{ days: 1 }, { years: 0, months: -0, days: 1 }, { years: null, months: undefined, hours: 24, sign: 1 }])(
+    "a ttl of %j lasts one day",
+    (ttl) =>
+      withNode({}, async ({ map }) => {
+        await map.put("k", 1, { ttl } as object)
+        assert.closeTo((await map.entries("k"))[0]?.ttlMs ?? NaN, 86_400_000, 600_000)
+      })
+  )
+
   it("a standalone node with servers is refused", () =>
     expect(join({ standalone: true, servers: "nats://127.0.0.1:1" } as StandaloneOptions)).rejects.toThrow(/servers/))
 })
 
+const startMap = Effect.gen(function* () {
+  const service = yield* Deferred.make<ReplicatedMap.ReplicatedMap["Service"]>()
+  const parts = Layer.provide(
+    Layer.effectDiscard(Deferred.into(ReplicatedMap.ReplicatedMap, service)),
+    ReplicatedMap.ReplicatedMap.layer
+  )
+  yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
+  return yield* Deferred.await(service)
+})
+
 describe("the map as a service", () => {
+  it.effect("the service refuses a ttl with months, and a Date as the options of a put", () =>
+    Effect.gen(function* () {
+      const map = yield* startMap
+      for (const options of [{ ttl: { months: 1, days: 1 } }, new Date()])
+        assert.include(yield* Effect.flip(map.put("k", 1, options as object)), { code: 12, kind: "invalid" })
+    })
+  )
+
   it.effect("values of a schema are stored in their JSON form, and one that does not fit fails with its key", () =>
     Effect.gen(function* () {
-      const service = yield* Deferred.make<ReplicatedMap.ReplicatedMap["Service"]>()
-      const parts = Layer.provide(
-        Layer.effectDiscard(Deferred.into(ReplicatedMap.ReplicatedMap, service)),
-        ReplicatedMap.ReplicatedMap.layer
-      )
-      yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
-      const map = yield* Deferred.await(service)
+      const map = yield* startMap
       const dates = ReplicatedMap.schema(map, Schema.Date)
       yield* dates.put("since", new Date(0))
       assert.deepStrictEqual(yield* map.get("since"), Option.some("1970-01-01T00:00:00.000Z"))
