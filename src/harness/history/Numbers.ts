@@ -43,6 +43,16 @@ export const asClojure: ReadNumber = (literal) => {
   return /^-?\d+$/.test(String(float)) ? `${marker}${float}.0` : float
 }
 
+/**
+ * Whether a literal is what a program prints for a float beyond 2^53: the float's exact value, or its shortest form.
+ * For 2^62, those are 4611686018427387904 and 4611686018427388000, with or without an exponent.
+ */
+export const isLargeFloat = (literal: string): boolean => {
+  const float = Number(literal)
+  if (!Number.isFinite(float) || Math.abs(float) <= Number.MAX_SAFE_INTEGER) return false
+  return [BigInt(float), float].some((form) => normalize(String(form)) === normalize(literal))
+}
+
 /** Whether a value is a sealed number. */
 export const isSealed = (value: unknown): value is string => Predicate.isString(value) && value.startsWith(marker)
 

@@ -374,6 +374,14 @@ it.each([
   { id: "1.152921504606847e+18", literal: "1.152921504606847e+18", isNoted: true },
   { id: byValue("1152921504606846976"), literal: undefined, isNoted: true },
   { id: "1152921504606846976", literal: '"1152921504606846976"', isNoted: false },
+  { id: "4611686018427388000", literal: "4611686018427388000", isNoted: true },
+  { id: "4611686018427387904.0", literal: "4611686018427387904.0", isNoted: true },
+  { id: 1e21, literal: "1e+21", isNoted: true },
+  { id: "4611686018427387905", literal: "4611686018427387905", isNoted: false },
+  { id: "4611686018427387900", literal: "4611686018427387900", isNoted: false },
+  { id: "-9007199254740993", literal: "-9007199254740993", isNoted: false },
+  { id: byValue("4611686018427387905"), literal: undefined, isNoted: false },
+  { id: byValue("1e999"), literal: undefined, isNoted: false },
   { id: 9007199254740991, literal: "9007199254740991", isNoted: false }
 ])("a duplicated id that was sent as $literal gets a note on rounding: $isNoted", ({ id, isNoted, literal }) => {
   const [request, reply] = [{ type: "generate" }, { type: "generate_ok", id }]
