@@ -3,10 +3,12 @@
  */
 import { spawn } from "node:child_process"
 import { networkInterfaces } from "node:os"
+import { dirname, relative, resolve as resolvePath } from "node:path"
 import { text } from "node:stream/consumers"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as Schema from "effect/Schema"
 import { dist, emptyFolder, file, live, root } from "../process/Executable.ts"
 import { freePort, pollSchedule, server } from "./Servers.ts"
 
@@ -15,11 +17,25 @@ const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ ad
 /** Only root can become another user; anybody else already is one. */
 const user = process.getuid?.() === 0 ? { uid: 1000, gid: 1000 } : undefined
 
+const decodeReport = Schema.decodeUnknownEffect(Schema.Struct({ sharedObjects: Schema.Array(Schema.String) }))
+
+/** Copies this Node to `bin/node`. Some builds, such as conda-forge's, also need shared libraries from `../lib`. */
+const copyNode = Effect.fnUntraced(function* (folder: string) {
+  const fs = yield* FileSystem.FileSystem
+  const prefix = resolvePath(process.execPath, "../..")
+  const { sharedObjects } = yield* decodeReport(process.report.getReport())
+  const copy = (from: string, to: string) =>
+    Effect.andThen(fs.makeDirectory(dirname(to), { recursive: true }), fs.copyFile(from, to))
+  yield* copy(process.execPath, `${folder}/bin/node`)
+  for (const library of sharedObjects.filter((path) => path.startsWith(`${prefix}/`)))
+    yield* copy(library, `${folder}/${relative(prefix, library)}`)
+})
+
 /** The image and the volume. The image has a Node of its own, because another user may not reach this one. */
 const files = Effect.gen(function* () {
   const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
   yield* fs.copy(yield* dist, `${folder}/opt/gossip`)
-  yield* fs.copyFile(process.execPath, `${folder}/node`)
+  yield* copyNode(folder)
   yield* fs.makeDirectory(`${folder}/data`)
   yield* fs.chmod(folder, 0o755)
   if (user !== undefined) yield* fs.chown(`${folder}/data`, user.uid, user.gid)
@@ -71,7 +87,7 @@ it.live(
         const start = Effect.gen(function* () {
           const child = yield* Effect.acquireRelease(
             Effect.sync(() =>
-              spawn(`${folder}/${program}`, [`${folder}${script}`, ...args], { env, cwd: "/", ...user })
+              spawn(`${folder}/bin/${program}`, [`${folder}${script}`, ...args], { env, cwd: "/", ...user })
             ),
             (started) => Effect.sync(() => started.kill("SIGKILL"))
           )

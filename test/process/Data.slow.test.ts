@@ -76,7 +76,8 @@ describe.concurrent("a node with --data", () => {
             }
             yield* node.signal("SIGKILL")
             const { lines } = yield* node.rest
-            for (const line of lines) {
+            // The kill can interrupt a write to stdout. Every line that has its line feed must be a whole message.
+            for (const line of (yield* node.endsMidLine) ? lines.slice(0, -1) : lines) {
               const { body } = yield* decode(line)
               acknowledged.push(Number(body["in_reply_to"]))
               ids.add(body["msg_id"] ?? null)

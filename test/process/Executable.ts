@@ -121,7 +121,9 @@ export const run = Effect.fnUntraced(function* (input: Bytes | string, options: 
 export const start = Effect.fnUntraced(function* (options: Options = {}) {
   const input = yield* Queue.unbounded<string, Cause.Done>()
   const child = yield* spawn(Stream.encodeText(Stream.fromQueue(input)), options)
-  const lines = yield* linesOf(child.stdout)
+  let endsMidLine = false
+  const trackLineEnd = (bytes: Uint8Array) => Effect.sync(() => (endsMidLine = bytes.at(-1) !== "\n".charCodeAt(0)))
+  const lines = yield* linesOf(Stream.tap(child.stdout, trackLineEnd))
   const log = yield* linesOf(child.stderr)
   return {
     /** Writes lines. */
@@ -135,6 +137,8 @@ export const start = Effect.fnUntraced(function* (options: Options = {}) {
     nextLog: Queue.take(log),
     /** Waits for stdout and stderr to end, and returns their unread lines. */
     rest: Effect.all({ lines: takeRest(lines), log: takeRest(log) }),
+    /** Whether the last line on standard output so far lacks its line feed. */
+    endsMidLine: Effect.sync(() => endsMidLine),
     exitCode: Effect.map(child.exitCode, Number)
   }
 })

@@ -56,7 +56,8 @@ it.live("import takes a pipe of more than 256 MiB, and leaves no file behind eve
       )
       const { stderr, stdout } = yield* run(input, {
         args: ["import", "--url", url, "-"],
-        env: { ...env, TMPDIR: folder }
+        // From version 22.1 on, Node would keep its compile cache in that folder.
+        env: { ...env, TMPDIR: folder, NODE_DISABLE_COMPILE_CACHE: "1" }
       })
       assertMentions(stdout + stderr, "260 keys")
       assert.deepStrictEqual([seen, yield* fs.readDirectory(folder)], [[], []])
@@ -67,10 +68,13 @@ it.live("import takes a pipe of more than 256 MiB, and leaves no file behind eve
 it.live("without a temporary folder, import buffers a pipe in memory, and refuses more than 256 MiB", () =>
   live(
     Effect.gen(function* () {
-      const [folder, { url }] = [`${yield* emptyFolder}/missing`, yield* standalone()]
+      // Node's compile cache would create a folder that is merely missing.
+      const [folder, { url }] = ["/dev/null/missing", yield* standalone()]
       const options = { args: ["import", "--url", url, "-"], env: { ...env, TMPDIR: folder } }
       assertMentions((yield* run('{"key":"k","value":1}', options)).stdout, "1 key")
-      const { exitCode, stderr } = yield* run(Stream.forever(Stream.make(paddedEntry(0))), options)
+      // The pipe stays open after 260 MiB, so the refusal cannot wait for its end.
+      const input = Stream.range(1, 260).pipe(Stream.rechunk(1), Stream.map(paddedEntry), Stream.concat(Stream.never))
+      const { exitCode, stderr } = yield* run(input, options)
       assert.strictEqual(exitCode, 2)
       assertMentions(stderr, folder, "256 MiB", "TMPDIR")
     })
