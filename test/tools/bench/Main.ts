@@ -68,9 +68,9 @@ const wholeProcess: Figures = Effect.map(inputFile, ({ path }) => [
     baseline: Children.untilExit(idle, init)
   },
   {
-    name: "start to init_ok with flags, beside none",
+    name: "start to init_ok with flags, beside no flags",
     unit: "ms",
-    limit: 1.2,
+    limit: 1.1,
     runs: 21,
     ours: Children.untilAnswer([...node, "--profile", "fast", "--fanout", "3"], init),
     baseline: Children.untilAnswer(node, init)
