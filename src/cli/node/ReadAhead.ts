@@ -18,8 +18,8 @@ const readOneChunkAhead = <A, E>(input: Stream.Stream<A, E>): Stream.Stream<A, E
   Stream.map(Stream.zipWithNext(input), ([chunk]) => chunk)
 
 /**
- * For a pipe or a terminal, whose writer may wait for a reply before it sends more: never waits for input. Yielding
- * lets the event loop poll once, and so see an end that has already arrived, as that of a here-document has.
+ * For a pipe or a terminal, which cannot be read ahead: its writer may wait for a reply before it sends more. Yielding
+ * lets the event loop poll once, and so see an EOF that is already pending, as with a here-document.
  */
 const yieldBeforeFirstChunk = <A, E>(input: Stream.Stream<A, E>): Stream.Stream<A, E> =>
   Stream.mapArrayEffect(input, (chunks, index) =>

@@ -44,8 +44,8 @@ export const asClojure: ReadNumber = (literal) => {
 }
 
 /**
- * Whether a literal is what a program prints for a float beyond 2^53: the float's exact value, or its shortest form.
- * For 2^62, those are 4611686018427387904 and 4611686018427388000, with or without an exponent.
+ * Whether a literal is the exact value, or the shortest form, of a float beyond 2^53. For 2^62, those are
+ * 4611686018427387904 and 4611686018427388000, with or without an exponent.
  */
 export const isLargeFloat = (literal: string): boolean => {
   const float = Number(literal)

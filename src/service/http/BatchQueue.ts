@@ -97,8 +97,8 @@ export const make: Effect.Effect<BatchQueue, never, Scope.Scope> = Effect.map(ma
   const takeNext = (): Waiter | undefined => {
     const takesNewest = hasClientGivenUp && waiting[0] !== overtaken
     hasClientGivenUp = false
-    // A client that has closed its side early may send its next batch without waiting. Such a batch is never
-    // promoted, because it would start before that client's older batches. A batch of a waiting client can overtake it.
+    // Never promote a batch whose client has closed its side early: that client may have older batches in the queue.
+    // Batches on open connections can still overtake such a batch.
     const index = takesNewest ? waiting.findLastIndex(({ clientClosed }) => !Deferred.isDoneUnsafe(clientClosed)) : 0
     if (index <= 0) return waiting.shift()
     overtaken = waiting[0]

@@ -293,7 +293,9 @@ const ttlField = (options: PutOptions): Effect.Effect<{ readonly ttl_ms?: number
   const { ttl } = options
   if (ttl === undefined) return Effect.succeed({})
   if (Ttl.hasMonthsOrYears(ttl))
-    return Effect.fail(invalid('ttl: months and years have no fixed length; use days, as in "30 days"'))
+    return Effect.fail(
+      invalid('ttl: months and years have no fixed length; give the whole ttl in days, as in "30 days"')
+    )
   const ttlMs = Option.getOrUndefined(Option.map(Duration.fromInput(ttl), Duration.toMillis))
   return ttlMs !== undefined && ttlMs > 0 && ttlMs <= limits.ttlMs
     ? Effect.succeed({ ttl_ms: Math.ceil(ttlMs) })

@@ -220,10 +220,10 @@ describe("the map with promises", () => {
     }))
 
   it.each([
-    ["a ttl with months", { ttl: { months: 1, days: 1 } }, /days/],
-    ["a ttl with only years", { ttl: { years: 1 } }, /days/],
-    ["a ttl with negative months", { ttl: { months: -1, days: 40 } }, /days/],
-    ["a ttl that inherits its months, as in Temporal", { ttl: Object.create({ months: 1, days: 1 }) }, /days/],
+    ["a ttl with months", { ttl: { months: 1, days: 1 } }, /months.*days/],
+    ["a ttl with only years", { ttl: { years: 1 } }, /months.*days/],
+    ["a ttl with negative months", { ttl: { months: -1, days: 40 } }, /months.*days/],
+    ["a ttl that inherits its months, as in Temporal", { ttl: Object.create({ months: 1, days: 1 }) }, /months.*days/],
     ["a Date as its options", new Date(), /Date.*ttl/]
   ])("a put with %s rejects with advice, and writes nothing", (_, options, advice) =>
     withNode({}, async ({ map }) => {
