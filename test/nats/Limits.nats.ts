@@ -23,6 +23,12 @@ const nodeViaShell = Effect.fnUntraced(function* (command: string, folder: strin
 
 const decodeReply = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.JsonObject))
 
+/**
+ * On Node 26, a varying part of a node's peak memory is freed buffers that glibc has kept. With this threshold, glibc
+ * returns large buffers to the system when they are freed. Node 20 is measured with glibc's defaults.
+ */
+const mallocVariables = process.version.startsWith("v20.") ? {} : { MALLOC_MMAP_THRESHOLD_: "65536" }
+
 describe.concurrent("a node on NATS at its limits", () => {
   it.live("a node whose disk is full exits with an error, and loses nothing that it acknowledged", () =>
     live(
@@ -74,7 +80,7 @@ describe.concurrent("a node on NATS at its limits", () => {
         yield* fs.writeFileString(`${folder}/nats.conf`, `max_pending: 1GB\nwrite_deadline: "120s"\n`)
         const { url } = yield* server("-c", `${folder}/nats.conf`)
         const requests = yield* client(url)
-        const paused = yield* node(url, "a")
+        const paused = yield* node(url, "a", mallocVariables)
         yield* requests.joined("a", "a")
         yield* paused.signal("SIGSTOP")
         const message = JSON.stringify({ type: "nothing", text: "x".repeat(1_000_000) })
