@@ -3,6 +3,7 @@
  */
 import * as Arr from "effect/Array"
 import type { Operation } from "../history/History.ts"
+import * as JsonBodies from "../history/JsonBodies.ts"
 import { print } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -69,7 +70,7 @@ const formatFields = (body: object): string =>
 const formatMs = (ms: number): string => Words.number(ms, Number.isInteger(ms) ? 0 : 1)
 
 /** The fields of an operation's request and reply, as shortened JSON. */
-export const formatContent = ({ reply, request }: Operation): string => formatFields({ ...request, ...reply })
+export const formatContent = (operation: Operation): string => formatFields(JsonBodies.fieldsOf(operation))
 
 /** Formats an operation as one line, with its reply or the reason why it did not succeed. */
 const formatOperation = (operation: Operation, content: string): string => {

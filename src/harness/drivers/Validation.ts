@@ -4,7 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import { textOf } from "../../node/runtime/step/Defect.ts"
-import type { NodeId } from "../../node/protocol/Message.ts"
+import type { NodeId, Tagged } from "../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../node/kv/Services.ts"
 import { number, shortList } from "../../node/text/Words.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
@@ -54,14 +54,19 @@ export const validateFault = (fault: Fault, nodes: ReadonlyArray<NodeId>): Effec
  * request.
  */
 export const toAsked = <Op extends Operation>(
-  { ask, name }: Pick<Workload<Op>, "ask" | "name">,
+  workload: Workload<Op>,
   nodes: ReadonlyArray<NodeId>,
-  { node, request }: Pick<TimedRequest, "node"> & { readonly request: Op["request"] }
+  { node, request }: Pick<TimedRequest, "node"> & { readonly request: Tagged }
 ): Effect.Effect<Asked<Op>, InvalidOptions> => {
+  const { ask, name } = workload
   if (!nodes.includes(node)) return Effect.fail(refuse(unknownNode(node, nodes)))
   if (ask === undefined)
     return Effect.fail(refuse(`the workload ${name} takes no requests by hand; make it by Workload.make`))
   return Effect.try({ try: () => ask(request), catch: (thrown) => refuse(textOf(thrown)) }).pipe(
+    // A program gives a decoded request, such as one with a Set. A script has the request's JSON form.
+    Effect.catch((refusal) =>
+      Effect.try({ try: () => ask(Result.getOrThrow(Requests.decode(workload, { ...request }))), catch: () => refusal })
+    ),
     Effect.map((asked) => Requests.withUnknownFields(asked, request))
   )
 }

@@ -21,6 +21,7 @@ import type { Report } from "../checker/Report.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import * as Faults from "../faults/Fault.ts"
 import { defaultId } from "../history/Inputs.ts"
+import * as JsonBodies from "../history/JsonBodies.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import * as NodeNames from "../world/nodes/NodeNames.ts"
 
@@ -183,7 +184,7 @@ export const fromScenario = (
     ...(nemesis.length > 0 && { nemesis }),
     requests: [
       ...client_requests.map((request) => ({ id: defaultId(request.node, request.at), ...request })),
-      ...requests.map(({ at, node, request }) => ({ at, node, request: { ...request } }))
+      ...requests.map(({ at, node, request }) => ({ at, node, request: { ...request, ...JsonBodies.toJson(request) } }))
     ].toSorted((a, b) => a.at - b.at),
     faults,
     fates

@@ -28,6 +28,7 @@ import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
+import { recordSchema } from "../history/JsonBodies.ts"
 import { timedOut } from "../history/OperationCause.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
@@ -237,7 +238,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
     const reply = decode(fields)
     return reply instanceof Compiled.DecodeFailure
       ? malformed(`${replyType}: ${Issue.format(reply.issue)}`)
-      : { ending: "ok", reply, reason: undefined }
+      : { ending: "ok", reply: recordSchema(reply, replySchema), reason: undefined }
   }
   const isRequest = (body: Message.Tagged): body is Request => body.type === type
   const ask = (request: Request): Asked<Operation<Request, Reply>> => {
@@ -248,7 +249,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
       body,
       conclude: (context, reply) => Object.assign(invocation(request, isQuery, context), end(reply, context))
     })
-    const first = asked(Compiled.encode(requestSchema)(request), outcome)
+    const first = asked(Compiled.encode(requestSchema)(recordSchema(request, requestSchema)), outcome)
     if (follow === undefined) return first
     return {
       ...first,
@@ -332,7 +333,7 @@ export const leave = <Request extends Message.Tagged>(
     ask: (request) =>
       isRequest(request)
         ? {
-            body: Compiled.encode(schema)(request),
+            body: Compiled.encode(schema)(recordSchema(request, schema)),
             conclude: (context) => Object.assign(invocation(request, true, context), clientCrash),
             leaves: true
           }

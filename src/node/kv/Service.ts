@@ -9,9 +9,8 @@ import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import * as CallError from "../runtime/parts/CallError.ts"
 import * as Rpc from "../runtime/parts/Rpc.ts"
-import { type Bodies, ErrorReply, type NodeId, type Tagged, type WireBody } from "../protocol/Message.ts"
+import type { Bodies, NodeId, Tagged, WireBody } from "../protocol/Message.ts"
 import type { RawBody } from "../protocol/Wire.ts"
 
 /** A request and its sender. */
@@ -52,8 +51,6 @@ export interface Service<State> {
   ) => readonly [state: State, reply: WireBody]
 }
 
-const isError = Schema.is(ErrorReply)
-
 /** Makes a service. */
 export const make = <State, Body extends Tagged, Reply extends WireBody>(
   definition: Definition<State, Body, Reply>
@@ -91,12 +88,10 @@ export const layerRpc = <State>(service: Service<State>): Layer.Layer<Rpc.Rpc> =
   Layer.unwrap(
     Effect.map(Random.Random, (random) => {
       const answer = start(service, random)
-      return Rpc.Rpc.layerTest((dest, body) =>
+      return Rpc.Rpc.layerTest((_dest, body) =>
         Effect.suspend(() => {
           const reply = answer("n0", body)
-          if (reply === undefined) return Effect.never
-          const called = { dest, request: body.type }
-          return isError(reply) ? Effect.fail(CallError.fromReply(called, reply)) : Effect.succeed(reply)
+          return reply === undefined ? Effect.never : Effect.succeed(reply)
         })
       )
     })

@@ -12,7 +12,9 @@ import type * as SchemaAST from "effect/SchemaAST"
 import * as SchemaIssue from "effect/SchemaIssue"
 import * as SchemaParser from "effect/SchemaParser"
 import * as SchemaJITCompiler from "effect/schema/SchemaJITCompiler"
+import * as JsonCodec from "./JsonCodec.ts"
 import { type BodySchema, Init, type Tagged, type WireBody } from "./Message.ts"
+import * as SchemaDefect from "./SchemaDefect.ts"
 
 const enable = <S extends Schema.Constraint>(schema: S): S => {
   SchemaJITCompiler.enable(schema.ast)
@@ -36,7 +38,7 @@ export class DecodeFailure {
  */
 const toFailure = (thrown: unknown): DecodeFailure => {
   if (Predicate.isError(thrown) && SchemaIssue.isIssue(thrown.cause)) return new DecodeFailure(thrown.cause)
-  throw thrown
+  throw SchemaDefect.unwrap(thrown)
 }
 
 const toDecoder = <Body>(schema: Schema.Decoder<Body>, options?: SchemaAST.ParseOptions) => {
@@ -52,7 +54,7 @@ const toDecoder = <Body>(schema: Schema.Decoder<Body>, options?: SchemaAST.Parse
 
 /** Makes a decoder for one body. It is compiled unless the schema has a transformation. */
 export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: SchemaAST.ParseOptions) =>
-  toDecoder(enable(schema), options)
+  toDecoder(enable(JsonCodec.derive(schema)), options)
 
 /**
  * Makes the decoder for a union of schemas. Each member is compiled when the first message of its type arrives, so that
@@ -60,7 +62,9 @@ export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: 
  * compiled.
  */
 const makeDecoder = (members: ReadonlyArray<BodySchema>) =>
-  toDecoder<Tagged>(Schema.Union(members.map((member) => (member === Init ? member : enable(member)))))
+  toDecoder<Tagged>(
+    Schema.Union(members.map((member) => (member === Init ? member : enable(JsonCodec.derive(member)))))
+  )
 
 /**
  * A node of the trie that memoizes decoders. It holds a list of schemas and the decoder for their union. Its children
@@ -87,8 +91,20 @@ const rootCache = new DecoderCache([])
 export const decodeUnion = (members: ReadonlyArray<BodySchema>) =>
   members.reduce((found, member) => found.with(member), rootCache).decode
 
-/** The encoder of a body, compiled and memoized by its schema. It throws if the body does not fit its schema. */
-export const encode: (schema: BodySchema) => (body: unknown) => WireBody = memoize((schema) => {
+type Encoder = (body: unknown) => WireBody
+
+/** Like {@link encode}, for a body that stays in this process: a field such as a Set is not converted to JSON. */
+export const encodeLocal: (schema: BodySchema) => Encoder = memoize((schema) => {
   enable(Schema.flip(schema))
-  return Schema.encodeUnknownSync(schema)
+  return SchemaDefect.unwrapping(Schema.encodeUnknownSync(schema))
 })
+
+/** The encoder of a body, compiled and memoized by its schema. It throws if the body does not fit its schema. */
+export const encode: (schema: BodySchema) => Encoder = memoize((schema) => encodeLocal(JsonCodec.derive(schema)))
+
+/** Looks up the schema of an outgoing body. It throws if `sends` has no schema of the body's type. */
+export const schemaOf = (sends: { readonly [type: string]: BodySchema }, { type }: Tagged): BodySchema => {
+  const schema = Object.hasOwn(sends, type) ? sends[type] : undefined
+  if (schema === undefined) throw new Error(`a body of type "${type}" is not declared in \`sends\``)
+  return schema
+}

@@ -179,6 +179,10 @@ const refuse = (header: Header, type: unknown, isKnown: (type: string) => boolea
   return new Refused(header, type, ErrorCode.malformedRequest, `${type}: ${issue}`)
 }
 
+/** Makes the refusal of a message whose schema has thrown. The node reports the extra field `thrown` as a defect. */
+const refuseWithDefect = (header: Header, type: string, thrown: unknown): Refused =>
+  Object.assign(new Refused(header, type, ErrorCode.crash, `${type}: its schema threw an exception`), { thrown })
+
 /**
  * The reply to a call (an RPC) that this node has made. Its body has not been checked with a schema.
  *
@@ -221,7 +225,7 @@ export interface Cases {
 /**
  * Makes the function that reads a line as one of the requests in `cases`. It parses the line as JSON, then decodes the
  * body with one schema, the union of all requests. The reply to a call may be of any type; its body is not decoded
- * here.
+ * here. If a schema throws an exception, the message is refused with error 13.
  *
  * @category decoding
  * @since 0.1.0
@@ -243,7 +247,12 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
     const isReply = in_reply_to !== undefined
     const header = { from, to, id, isReply }
     if (flaw !== undefined) return refuse(header, type, isKnown, flaw)
-    const decoded = decode(body)
+    let decoded: ReturnType<typeof decode>
+    try {
+      decoded = decode(body)
+    } catch (thrown) {
+      return refuseWithDefect(header, String(type), thrown)
+    }
     if (decoded instanceof Compiled.DecodeFailure) return refuse(header, type, isKnown, Issue.format(decoded.issue))
     if (id === undefined && msg_id !== undefined) return refuse(header, type, isKnown, "msg_id: must be a safe integer")
     return { _tag: "Received", from, to, id, isReply, message: decoded }
@@ -262,9 +271,7 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
   let encoded: WireBody = { type: "" }
   return (body) => {
     if (body === last) return encoded
-    const schema = Object.hasOwn(cases, body.type) ? cases[body.type] : undefined
-    if (schema === undefined) throw new Error(`a body of type "${body.type}" is not declared in \`sends\``)
-    encoded = Compiled.encode(schema)(body)
+    encoded = Compiled.encode(Compiled.schemaOf(cases, body))(body)
     last = body
     return encoded
   }

@@ -341,6 +341,17 @@ describe("Rpc", () => {
     })
   )
 
+  it.effect.each([
+    { fields: { code: 20 }, tag: "KeyDoesNotExist" },
+    { fields: { code: 1000, text: "own" }, tag: "OtherError" },
+    { fields: { code: "20" }, tag: "BadReply" }
+  ])("a stub that answers with the error body $fields fails the call with $tag", ({ fields, tag }) =>
+    Effect.gen(function* () {
+      const stub = Rpc.Rpc.layerTest(() => Effect.succeed({ type: "error", ...fields }))
+      assert.strictEqual((yield* Effect.flip(Effect.provide(read("x"), stub)))._tag, tag)
+    })
+  )
+
   it("a misspelt request, reply or error of a call does not compile", () => {
     const calls = () => [
       // @ts-expect-error -- the type is misspelt

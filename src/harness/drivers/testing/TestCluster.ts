@@ -31,6 +31,7 @@ import * as Scheduler from "effect/Scheduler"
 import * as Schema from "effect/Schema"
 import * as Semaphore from "effect/Semaphore"
 import * as TestClock from "effect/testing/TestClock"
+import * as JsonCodec from "../../../node/protocol/JsonCodec.ts"
 import { print } from "../../../node/protocol/JsonText.ts"
 import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
 import { type BodySchema, type NodeId, type Tagged } from "../../../node/protocol/Message.ts"
@@ -147,7 +148,8 @@ export class TestCluster extends Context.Service<
     /**
      * Sends a request, waits until the cluster is quiescent, and returns the body of the reply. Fails if there is no
      * reply by then. It does not wait for work outside the test's clock, such as a slow promise. With a schema, the
-     * reply is decoded; without one, it is returned as is, even an `error`.
+     * reply is decoded; without one, it is returned as is, even an `error`. Give the request in its JSON form, such as
+     * an array for a `ReadonlySet`.
      */
     readonly ask: {
       (node: NodeId, request: RawBody): Effect.Effect<RawBody, NoReply>
@@ -206,7 +208,10 @@ export class TestCluster extends Context.Service<
     readonly partition: (groups: ReadonlyArray<ReadonlyArray<NodeId>>) => Effect.Effect<Rule>
     /** Heals the partition. */
     readonly heal: Effect.Effect<void>
-    /** Kills a node without cleanup. Messages to it are lost while it is down. */
+    /**
+     * Kills a node. Its components get no `Ended` input, but the finalizers of its layers and handlers do run. Messages
+     * to the node are lost while it is down.
+     */
     readonly crash: (node: NodeId) => Effect.Effect<void>
     /**
      * Restarts a node with the state that its components recover, and sends `init`. A running node is crashed first.
@@ -420,7 +425,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       return yield* outcome(node, body, pending)
     })
     if (reply === undefined) return answer
-    const decode = Schema.decodeUnknownEffect(reply)
+    const decode = Schema.decodeUnknownEffect(JsonCodec.derive(reply))
     return Effect.flatMap(answer, (raw) =>
       Effect.mapError(decode(raw), (cause) => new WrongReply({ node, reply: raw, cause }))
     )

@@ -11,6 +11,7 @@ import * as Finding from "../../checker/Finding.ts"
 import type { History, Operation } from "../../history/History.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
+import * as JsonBodies from "../../history/JsonBodies.ts"
 import { Case, index, type Run } from "./Case.ts"
 import * as Counter from "./Counter.ts"
 import * as Excerpt from "./Excerpt.ts"
@@ -87,8 +88,8 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence 
   const { notes, operations } = found
   const text = shortenSentence(finding.text)
   const focus = Excerpt.focusOf(text)
-  const formatContent = ({ reply, request }: Operation) =>
-    Excerpt.ofValue({ ...request, ...reply, type: undefined }, focus)
+  const formatContent = (operation: Operation) =>
+    Excerpt.ofValue({ ...JsonBodies.fieldsOf(operation), type: undefined }, focus)
   return {
     finding: { ...finding, text },
     operations,

@@ -13,7 +13,9 @@ import * as Data from "effect/Data"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../protocol/Issue.ts"
+import * as JsonCodec from "../../protocol/JsonCodec.ts"
 import { type BodySchema, ErrorCode, ErrorReply, isDefinite, type NodeId, type Tagged } from "../../protocol/Message.ts"
+import * as SchemaDefect from "../../protocol/SchemaDefect.ts"
 import type { Answer, RawBody } from "../../protocol/Wire.ts"
 
 /**
@@ -235,7 +237,7 @@ export const read = (called: Called, { body, flaw }: Answer): Result.Result<RawB
 }
 
 /**
- * Decodes the body of a reply with its schema.
+ * Decodes the body of a reply from its JSON form. If the schema throws an exception, so does this function.
  *
  * @category decoding
  * @since 0.1.0
@@ -245,6 +247,6 @@ export const decode = <Reply extends Tagged>(
   schema: BodySchema<Reply>,
   body: RawBody
 ): Result.Result<Reply, BadReply> =>
-  Result.mapError(Schema.decodeUnknownResult(schema)(body), ({ issue }) =>
+  Result.mapError(SchemaDefect.unwrapping(Schema.decodeUnknownResult(JsonCodec.derive(schema)))(body), ({ issue }) =>
     badReply(called, `the reply is not as expected: ${Issue.format(issue)}`)
   )

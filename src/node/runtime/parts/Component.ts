@@ -17,6 +17,7 @@ import type * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
+import * as Compiled from "../../protocol/Compiled.ts"
 import type { Bodies, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
@@ -186,9 +187,10 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly violations?: Callback<[before: State, after: State], ReadonlyArray<string>>
 }
 
-/** A part that handles messages synchronously. */
+/** A part that also handles requests from its own process. */
 interface StepPart extends Part {
-  receive(slices: Slices.Slices, received: Received<Tagged>, env: Env): Stepped
+  /** Like `receive`, but the reply is not sent, so a field such as a Set is not converted to JSON. */
+  receiveLocal(slices: Slices.Slices, received: Received<Tagged>, env: Env): Stepped
 }
 
 /** Lifts a component's persistence functions from its own state to the slices of the whole node. */
@@ -222,26 +224,34 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const persistence = persistenceOf(component)
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
-  const encodeAll = (outputs: Step<State, Body, Reply>[1]) => {
+  const encodeLocalReply = Output.encoder<Body>((body) =>
+    Compiled.encodeLocal(Compiled.schemaOf(sends.cases, body))(body)
+  )
+  const encodeAll = (outputs: Step<State, Body, Reply>[1], encodeReply: typeof encodeOutput) => {
     // An encoder caches its last body, which keeps that body in memory, and a message to a peer may take many
     // megabytes. So each step gets a new encoder for its `Send` outputs, which is garbage once the step is over.
     let encodeSend: typeof encodeOutput | undefined
     return outputs.map((output: Output.Output<Body> | Output.Call<Body>) => {
       if (output._tag === "Call") return toCalling(output)
+      if (output._tag === "Reply" && output.received === undefined) return encodeReply(output)
       if (output._tag !== "Send") return encodeOutput(output)
       return (encodeSend ??= Output.encoder(encoder<Body>(sends.cases)))(output)
     })
   }
-  /** Runs a transition on this component's slice, with this component's `Random`. */
+  /**
+   * Runs a transition on this component's slice, with this component's `Random`. `encodeReply` encodes the reply to the
+   * transition's own input.
+   */
   const lift = (
     slices: Slices.Slices,
     env: Env,
-    transition: (state: State, env: Env) => Step<State, Body, Reply>
+    transition: (state: State, env: Env) => Step<State, Body, Reply>,
+    encodeReply = encodeOutput
   ): Stepped => {
     const before = Slices.get(slices, component)
     const [after, outputs] = transition(before, providedRandom === undefined ? env : { ...env, random: providedRandom })
     const next = after === before ? slices : Slices.set(slices, component, after)
-    return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs) }
+    return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs, encodeReply) }
   }
   const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped =>
     lift(slices, env, (state, ownEnv) => step(state, input, ownEnv))
@@ -271,6 +281,8 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     override,
     shares: component.shares ?? [],
     receive,
+    receiveLocal: (slices, received: Received<Request>, env) =>
+      lift(slices, env, (state, ownEnv) => step(state, received, ownEnv), encodeLocalReply),
     unasked: {
       due: (slices, awake) => due?.(Slices.get(slices, component), awake),
       step: run,
@@ -350,7 +362,8 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
  * - `tell`: dispatches a local request to the component. The request is not validated against its schema and gets no
  *   reply. `tell` waits until the node is awake, and completes when the step's messages are sent. If the step throws,
  *   `tell` dies and the state is unchanged.
- * - `ask`: like `tell`, but returns the encoded body of the step's reply, if there is one.
+ * - `ask`: like `tell`, but returns the encoded body of the step's reply, if there is one. The body is not converted
+ *   to its JSON form, so a Set stays a Set.
  *
  * @category layers
  * @since 0.1.0
@@ -400,7 +413,7 @@ export const register = Effect.fnUntraced(function* <
         step: (slices, env) => {
           const { self: from, self: to } = env
           try {
-            const stepped = part.receive(
+            const stepped = part.receiveLocal(
               slices,
               { _tag: "Received", from, to, id: undefined, isReply: false, message: request },
               env

@@ -109,17 +109,24 @@ export class Rpc extends Context.Service<
 
   /**
    * A stub for testing code that makes calls: a function answers them, without a node. A call that the function does
-   * not answer in time fails with `Timeout`, as a real call does.
+   * not answer in time fails with `Timeout`, as a real call does. The function gets and returns bodies in their JSON
+   * form. If it returns a body of type `error`, the call fails with the error of that code.
    */
   static readonly layerTest = (
     answer: (dest: NodeId, body: WireBody) => Effect.Effect<WireBody, CallError.CallError>
   ): Layer.Layer<Rpc> =>
     Layer.succeed(Rpc, {
-      ask: (dest, body, timeout) =>
-        Effect.timeoutOrElse(answer(dest, body), {
-          duration: timeout,
-          orElse: () => Effect.fail(timeoutError({ dest, request: body.type }, timeout))
-        })
+      ask: (dest, request, timeout) => {
+        const called = { dest, request: request.type }
+        return answer(dest, request).pipe(
+          Effect.timeoutOrElse({ duration: timeout, orElse: () => Effect.fail(timeoutError(called, timeout)) }),
+          Effect.flatMap((body) =>
+            Effect.fromResult(
+              CallError.read(called, { _tag: "Answer", from: dest, to: "", id: 0, body, flaw: undefined })
+            )
+          )
+        )
+      }
     })
 }
 
