@@ -103,10 +103,12 @@ const loop = Effect.gen(function* () {
           Effect.andThen(Stream.runForEach(members, onMembers), Effect.never),
           Effect.andThen(Deferred.await(awake), lines)
         )
+  const untilFailure = <E>(effect: Effect.Effect<void, E>): Effect.Effect<void, E> =>
+    hasJournal ? Effect.raceFirst(stepper.failure, effect) : effect
   // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
-  const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
+  const reading = untilFailure(closed === undefined ? inputs : Effect.raceFirst(inputs, closed))
   yield* farewell === undefined ? reading : Shutdown.gracefully(reading, dispatcher, farewell)
-  yield* dispatcher.end
+  yield* untilFailure(dispatcher.end)
 }).pipe(Effect.scoped)
 
 /**

@@ -4,6 +4,7 @@
  * that journal.
  */
 import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
@@ -40,6 +41,11 @@ export interface Stepper {
   readonly recover: (node: NodeId) => Effect.Effect<void>
   /** The node's monotonic time, with fractions of a ms. */
   readonly nowMs: () => number
+  /**
+   * Dies when a step has made a record that the journal cannot store, and the node must stop. That step dies too, but
+   * it may run in a fiber that nobody joins, such as the timer's.
+   */
+  readonly failure: Effect.Effect<never>
 }
 
 /** Makes the stepper of a node with these parts. */
@@ -62,7 +68,18 @@ export const make = Effect.fnUntraced(function* (
   )
   if (hasJournal || members !== undefined) yield* seedMessageIds
 
+  const failure = yield* Deferred.make<never>()
+  const appendRecords = (before: State, after: State): void => {
+    try {
+      journal.note(Replay.recordsOf(before, after, parts))
+    } catch (thrown) {
+      if (thrown instanceof Replay.ReservedField) Deferred.doneUnsafe(failure, Effect.die(thrown))
+      throw thrown
+    }
+  }
+
   return {
+    failure: Deferred.await(failure),
     step: (input, notBeforeMs = 0) =>
       Ref.modify(state, (before): [Taken, State] => {
         const { now, wall } = time.read()
@@ -77,7 +94,7 @@ export const make = Effect.fnUntraced(function* (
         })
         // The records are queued inside `Ref.modify`. Code that reads the new state and then waits for `journal.synced`
         // relies on the state's records being in the queue already.
-        if (hasJournal) journal.note(Replay.recordsOf(before, after, parts))
+        if (hasJournal) appendRecords(before, after)
         return [{ before, after, turn }, after]
       }),
     recover: Effect.fnUntraced(function* (node) {

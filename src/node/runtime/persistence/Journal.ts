@@ -15,7 +15,8 @@ import type * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
 
 /**
- * A record as its component sees it: any JSON object with a kind and a time.
+ * A record as its component sees it: any JSON object with a kind and a time. The journal reserves the field names `set`
+ * and `in_initial_sync`.
  *
  * @category models
  * @since 0.4.0

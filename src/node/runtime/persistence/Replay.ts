@@ -2,22 +2,45 @@
  * Connects a node's state to its journal: the records of a step, their replay into a state, and snapshots for
  * compaction.
  */
+import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Iterable from "effect/Iterable"
 import * as Ref from "effect/Ref"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as InitialSync from "./InitialSync.ts"
-import { anew, type Entry, type Keeper, type SnapshotSource } from "./Journal.ts"
+import { anew, type Entry, type JournalRecord, type Keeper, type SnapshotSource } from "./Journal.ts"
 import type { Persistence, Resolved } from "../parts/Registry.ts"
 import type { Slices } from "../parts/Slices.ts"
 import { type State, update } from "../step/State.ts"
 import type { Transport } from "../transport/Transport.ts"
 
-/** The records of what a step has added to the persistent state. */
+/** A record has a field `set`. It would replace the component's name, so a replay would never restore the record. */
+export class ReservedField extends Data.TaggedError("ReservedField")<{
+  readonly component: string
+  readonly kind: string
+}> {
+  override get message(): string {
+    return (
+      `the component "${this.component}" has a journal record of kind "${this.kind}" with a field "set", ` +
+      "which the journal reserves for the component's name: rename the field"
+    )
+  }
+}
+
+/** Returns a component's record, or throws {@link ReservedField}. A `set` with the component's own name is harmless. */
+const validate = (component: string, record: JournalRecord): JournalRecord => {
+  if (Object.hasOwn(record, "set") && record["set"] !== component)
+    throw new ReservedField({ component, kind: record.kind })
+  return record
+}
+
+/** The records of what a step has added to the persistent state. Throws {@link ReservedField}. */
 export const recordsOf = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Entry> => {
   if (after.slices === before.slices) return []
   const records = parts.flatMap(({ kept, name }) =>
-    kept === undefined ? [] : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...record }))
+    kept === undefined
+      ? []
+      : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...validate(name, record) }))
   )
   const { initialSync: earlier = InitialSync.begun } = before
   if (earlier.isDone || after.initialSync === undefined) return records
@@ -75,7 +98,7 @@ const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyAr
     const slices = () => Ref.getUnsafe(state).slices
     const takeSnapshot = () => {
       const { initialSync } = Ref.getUnsafe(state)
-      return Iterable.map(snapshot(slices()), (record) => InitialSync.flag(record, initialSync))
+      return Iterable.map(snapshot(slices()), (record) => InitialSync.flag(validate(name, record), initialSync))
     }
     return [{ set: name, liveBytes: () => liveBytes(slices()), snapshot: takeSnapshot }]
   })
