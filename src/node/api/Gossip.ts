@@ -164,7 +164,7 @@ export class Gossip extends Context.Service<
       })
       return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Layer.fresh(Status.layer))
     })
-  ).pipe(Configuration.warnOfConflict("Gossip"))
+  ).pipe(Configuration.warnOfIgnored("Gossip"))
 
   /**
    * Adds gossip broadcast to a node, with all nodes as peers and the default settings. If the transport can reach all

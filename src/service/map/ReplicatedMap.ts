@@ -27,6 +27,7 @@ import * as Chunked from "../../node/runtime/parts/Chunked.ts"
 import * as Component from "../../node/runtime/parts/Component.ts"
 import type { Registry } from "../../node/runtime/parts/Registry.ts"
 import type { Self } from "../../node/runtime/parts/Self.ts"
+import { textOf } from "../../node/runtime/step/Defect.ts"
 import type { NodeState } from "../../node/runtime/step/State.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
@@ -406,7 +407,7 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
   > = Layer.effect(
     ReplicatedMap,
     Effect.suspend(() => make)
-  ).pipe(Configuration.warnOfConflict("ReplicatedMap"))
+  ).pipe(Configuration.warnOfIgnored("ReplicatedMap"))
 
   /**
    * Adds the map to a node, with the default settings and with all other nodes as its peers. If the transport can reach
@@ -443,9 +444,17 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
   return yield* Effect.provideService(Stream.runSum(removals), SharesSteps, true)
 })
 
+/** A watch usually runs in a forked fiber, where nobody would see its failure. */
+const warnWatchEnded = (key: string, reason: string): Effect.Effect<void> =>
+  Effect.logWarning(
+    `a typed watch or mirror has ended, because its schema cannot decode the value of ${JSON.stringify(key)} ` +
+      `(${reason}); to skip such values, watch the untyped map and decode each value yourself`
+  )
+
 /**
  * Returns a typed view of a map. The view encodes and decodes values with a schema, and stores them in the schema's
  * JSON form. Reading a value that does not match the schema fails with a {@link MapError} whose message has the key.
+ * Such a value also ends a `watch` or `mirror` with that error, and with a warning in the log.
  *
  * @category constructors
  * @since 0.3.0
@@ -459,7 +468,13 @@ export const schema = <A>(map: Api<Value>, values: Schema.Codec<A, unknown>): Ap
   const decode = (entry: Entry): Effect.Effect<Entry<A>, MapError> =>
     Effect.map(misfit(entry.key)(decodeJson(entry.value)), (value) => ({ ...entry, value }))
   const decodeChange = (change: Change): Effect.Effect<Change<A>, MapError> =>
-    change.type === "put" ? Effect.map(decode(change), (entry) => ({ ...entry, type: "put" })) : Effect.succeed(change)
+    change.type === "put"
+      ? decode(change).pipe(
+          Effect.map((entry): Change<A> => ({ ...entry, type: "put" })),
+          Effect.tapError(({ message }) => warnWatchEnded(change.key, message)),
+          Effect.tapDefect((thrown) => warnWatchEnded(change.key, textOf(thrown)))
+        )
+      : Effect.succeed(change)
   return {
     put: (key, value, options) => Effect.flatMap(encode(key, value), (encoded) => map.put(key, encoded, options)),
     remove: map.remove,

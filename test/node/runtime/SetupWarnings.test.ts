@@ -1,11 +1,15 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Schema from "effect/Schema"
 import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
-import { profileNames, Publish, Settings } from "../../../src/node/gossip/Settings.ts"
+import { Configurable, MaxMemoryMb, profileNames, Publish, Settings } from "../../../src/node/gossip/Settings.ts"
 import type * as Node from "../../../src/node/runtime/loop/Node.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
+import { Journal, none } from "../../../src/node/runtime/persistence/Journal.ts"
 import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { init, layerLog, message } from "./Cluster.ts"
@@ -88,5 +92,58 @@ it.effect("a node that has gossip twice warns only if the settings of the two di
     assertEachMentions((yield* observe(Layer.merge(Gossip.layer, withSettings(three)))).log, ["Gossip.layerNoDeps"])
     const equal = Layer.merge(withSettings(three), withSettings(Settings.layer({ fanout: 3 })))
     assert.deepStrictEqual(yield* observe(equal), { fanout: 3, log: [] })
+  })
+)
+
+it.effect("a Journal causes one warning if only the parts see it, and none if the node sees it", () =>
+  Effect.gen(function* () {
+    const [parts, journal] = [Layer.merge(Gossip.layer, ReplicatedMap.layer), Layer.succeed(Journal, { ...none })]
+    assertEachMentions((yield* observe(Layer.provide(parts, journal))).log, ["Journal", "Node.run"])
+    assert.isEmpty((yield* observe(Layer.provideMerge(parts, journal))).log)
+    assert.isEmpty((yield* observe(Layer.merge(parts, journal))).log)
+    assert.isEmpty((yield* Effect.provide(observe(parts), journal)).log)
+  })
+)
+
+it.effect.each<[string, Layer.Layer<never>, Parts]>([
+  ["Configurable", Layer.succeed(Configurable, false), Gossip.layer],
+  ["MaxMemoryMb", Layer.succeed(MaxMemoryMb, 1), ReplicatedMap.layer],
+  ["Publish", Layer.succeed(Publish, true), withSettings(three)]
+])("%s causes a warning only if it is merged beside the parts", ([name, own, parts]) =>
+  Effect.gen(function* () {
+    assertEachMentions((yield* observe(Layer.merge(parts, own))).log, [name, "Layer.provide"])
+    assert.isEmpty((yield* observe(Layer.provide(parts, own))).log)
+    assert.isEmpty((yield* observe(Layer.provideMerge(parts, own))).log)
+    assert.isEmpty((yield* Effect.provide(observe(parts), own)).log)
+  })
+)
+
+const limit = (mb: number) => Layer.succeed(MaxMemoryMb, mb)
+
+it.effect("a memory limit that overrides another one causes a warning only if it is ignored", () =>
+  Effect.gen(function* () {
+    const own = Layer.provide(Gossip.layer, limit(1))
+    assert.isEmpty((yield* Effect.provide(observe(own), limit(2))).log)
+    assert.isEmpty((yield* observe(Layer.merge(own, Layer.provideMerge(ReplicatedMap.layer, limit(2))))).log)
+    const ignored = yield* Effect.provide(observe(Layer.merge(Gossip.layer, limit(1))), limit(2))
+    assertEachMentions(ignored.log, ["MaxMemoryMb"])
+  })
+)
+
+const getOk = (member: Schema.Codec<unknown>) =>
+  Message.body("get_ok", { seen: Schema.ReadonlySet(member), n: Schema.Literal(1n) })
+
+it.effect.each([
+  { has: "different fields", other: Message.body("get_ok", {}), warns: true },
+  { has: "different types of a field", other: getOk(Schema.String), warns: true },
+  { has: "the same definition", other: getOk(Schema.Int), warns: false },
+  { has: "different message types", other: Message.body("other", {}), warns: false }
+])("two schemas with $has in a handler's sends cause a warning: $warns", ({ other, warns }) =>
+  Effect.gen(function* () {
+    const sends = [getOk(Schema.Int), other]
+    const { log } = yield* observe(
+      Handler.layer({ request: Message.body("get", {}), sends, handle: () => Effect.void })
+    )
+    assertEachMentions(log, ...(warns ? [["get", "get_ok", "optional"]] : []))
   })
 )

@@ -9,12 +9,15 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
 import * as Version from "../../../src/service/map/data/Version.ts"
 import * as Records from "../../../src/service/journal/Records.ts"
 import * as ReplicatedMap from "../../../src/service/map/ReplicatedMap.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import { join, type Member, type StandaloneOptions } from "../../../src/promises.ts"
 import * as StandaloneTransport from "../../../src/service/StandaloneTransport.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { layerLog } from "../../node/runtime/Cluster.ts"
 
 const withNode = async <A>(options: Partial<StandaloneOptions>, use: (node: Member) => Promise<A>): Promise<A> => {
   const node = await join({ ...options, standalone: true })
@@ -273,6 +276,23 @@ describe("the map as a service", () => {
       assert.deepStrictEqual(yield* dates.get("since"), Option.some(new Date(0)))
       yield* map.put("misfit", 7)
       assert.include((yield* Effect.flip(dates.get("misfit"))).message, "misfit")
+    })
+  )
+
+  it.effect.each(["watch", "mirror"] as const)("a typed %s logs the key of the value that ends it", (method) =>
+    Effect.gen(function* () {
+      const map = yield* startMap
+      const urls = ReplicatedMap.schema(map, Schema.String.check(Schema.makeFilter((url) => new URL(url).host !== "")))
+      const log: Array<string> = []
+      const first = (key: string, value: string | number) =>
+        Effect.andThen(
+          map.put(key, value),
+          Effect.provide(Stream.runHead<unknown, ReplicatedMap.MapError, never>(urls[method](key)), layerLog(log))
+        )
+      yield* first("fits", "https://a.example")
+      assert.strictEqual((yield* Effect.flip(first("misfit", 7))).code, 12)
+      assert.strictEqual((yield* Effect.exit(first("throws", "bad")))._tag, "Failure")
+      assertEachMentions(log, ["misfit"], ["throws", "Invalid URL"])
     })
   )
 })

@@ -14,7 +14,7 @@ import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import * as Node from "../../../node/runtime/loop/Node.ts"
-import { Observer } from "../../../node/runtime/loop/Observer.ts"
+import { Observer, OnRegister } from "../../../node/runtime/loop/Observer.ts"
 import { ReaderFactory } from "../../../node/runtime/loop/ReaderFactory.ts"
 import * as State from "../../../node/runtime/step/State.ts"
 import { OutputClosed, Transport } from "../../../node/runtime/transport/Transport.ts"
@@ -29,6 +29,7 @@ import { BrokerSetup } from "../broker/BrokerSetup.ts"
 import { MemoryLimit } from "./MemoryLimit.ts"
 import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
+import * as SharedInitial from "./SharedInitial.ts"
 import type { Gate, Time } from "../time/Time.ts"
 import { acceptPrinted } from "../../../node/runtime/transport/PlainData.ts"
 
@@ -136,6 +137,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   )
 
   const makeReader = NodeListCache.reader(nodes)
+  const trackInitial = yield* SharedInitial.make
 
   const run = Effect.fnUntraced(function* (
     node: NodeId,
@@ -176,6 +178,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       ),
       Effect.provideService(MemoryLimit, () => options.memoryLimitBytes?.(node) ?? Infinity),
       Effect.provideService(ReaderFactory, makeReader),
+      Effect.provideService(OnRegister, (component) => trackInitial(node, component)),
       Effect.provideService(Random.Random, random),
       Effect.provideService(Metric.MetricRegistry, record.metrics),
       Effect.provideService(

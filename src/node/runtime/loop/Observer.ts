@@ -1,9 +1,10 @@
 /**
- * A hook that sees every step of a running node. The simulator checks invariants through it; the default does nothing.
+ * Hooks that see the components and steps of a node. The simulator checks them for mistakes; the defaults do nothing.
  */
 import * as Context from "effect/Context"
 import { constVoid } from "effect/Function"
 import type { Resolved } from "../parts/Registry.ts"
+import type { Slot } from "../parts/Slices.ts"
 import type { State } from "../step/State.ts"
 import type { Turn } from "../step/Turn.ts"
 
@@ -12,5 +13,10 @@ export type Observer = (before: State, turn: Turn, after: State, parts: Resolved
 
 /** The observer of a node. */
 export const Observer = Context.Reference<Observer>("maelstrom-gossip/node/Observer", {
+  defaultValue: () => constVoid
+})
+
+/** Called with each component when it is added to the node, before any step. It must not change anything. */
+export const OnRegister = Context.Reference<(component: Slot<unknown>) => void>("maelstrom-gossip/node/OnRegister", {
   defaultValue: () => constVoid
 })

@@ -22,8 +22,10 @@ import type { Bodies, NodeId, Tagged, WireBody } from "../../protocol/Message.ts
 import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
 import { SharesSteps } from "../loop/Batcher.ts"
+import { OnRegister } from "../loop/Observer.ts"
 import * as CallError from "./CallError.ts"
 import { Journal, none } from "../persistence/Journal.ts"
+import { journalCheck } from "../persistence/JournalCheck.ts"
 import type { Health } from "../transport/Link.ts"
 import { persistenceOf } from "../persistence/Kept.ts"
 import * as Output from "./Output.ts"
@@ -39,6 +41,7 @@ import {
 } from "./Registry.ts"
 import * as Rpc from "./Rpc.ts"
 import { changesOf, running, Self } from "./Self.ts"
+import * as SetupWarnings from "./SetupWarnings.ts"
 import * as Slices from "./Slices.ts"
 import type { LocalEvent } from "../step/Step.ts"
 import { NodeState, update } from "../step/State.ts"
@@ -125,7 +128,7 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly sends: Bodies<Body>
   /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
   readonly returns?: Bodies<Reply>
-  /** The state that it starts with. */
+  /** The state that it starts with. All nodes of a test or a simulation share this value, so never mutate it. */
   readonly initial: State
   readonly step: (
     state: State,
@@ -379,6 +382,9 @@ export const register = Effect.fnUntraced(function* <
   const journal = yield* Journal
   const { recover = identity<State> } = component
   const persistence = persistenceOf(component)
+  if (persistence !== undefined) yield* SetupWarnings.declare(journalCheck)
+  const onRegister = yield* OnRegister
+  onRegister(component)
   // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
   // journal.
   const recovered = (slices: Slices.Slices): State => {

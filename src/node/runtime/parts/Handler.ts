@@ -14,6 +14,7 @@ import * as Random from "effect/Random"
 import { type BodySchema, type MessageSchema, type Tagged, typeOf } from "../../protocol/Message.ts"
 import { encoder, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
+import * as DuplicateSends from "./DuplicateSends.ts"
 import * as Output from "./Output.ts"
 import { type Env, type Part, Registry } from "./Registry.ts"
 import { type Refusal, RequestError } from "./RequestError.ts"
@@ -91,6 +92,7 @@ export const layer = <
       const services = yield* Effect.context<R>()
       const providedRandom = yield* PartRandom.provided
       const type = typeOf(request)
+      yield* DuplicateSends.warn(type, sends)
       const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
       const { reply, send } = Output.of<Sends[number]["Type"]>()
       const part: Part = {

@@ -10,37 +10,59 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import { warn } from "./SetupLog.ts"
 
+type Services = Context.Context<never>
+
 /** A check of how a user has put a layer into a node. */
 export interface Check {
-  /** `provided` has the services of each occurrence of the layer, and `ofNode` has those of the whole node. */
-  readonly fails: (provided: ReadonlyArray<Context.Context<never>>, ofNode: Context.Context<never>) => boolean
+  /**
+   * `provided` has the services of each occurrence of the layer. `aroundNode` has the services that were provided around
+   * the node, and `ofNode` also has those that were merged into its parts.
+   */
+  readonly fails: (provided: ReadonlyArray<Services>, ofNode: Services, aroundNode: Services) => boolean
   readonly warning: string
 }
 
-/** The declared checks, each with the services of every occurrence of its layer. Undefined outside a node. */
-const Checks = Context.Reference<Map<Check, ReadonlyArray<Context.Context<never>>> | undefined>(
-  "maelstrom-gossip/node/SetupWarnings/Checks",
-  { defaultValue: () => undefined }
-)
+interface Setup {
+  readonly aroundNode: Services
+  /** The declared checks, each with the services of every occurrence of its layer. */
+  readonly checks: Map<Check, ReadonlyArray<Services>>
+}
+
+/** The setup of the node that is being built. Undefined outside a node. */
+const Setup = Context.Reference<Setup | undefined>("maelstrom-gossip/node/SetupWarnings/Setup", {
+  defaultValue: () => undefined
+})
 
 /** Collects the checks of a node's parts. The node provides this layer to its parts. */
-export const layer: Layer.Layer<never> = Layer.sync(Checks, () => new Map())
+export const layer: Layer.Layer<never> = Layer.effect(
+  Setup,
+  Effect.map(Effect.context<never>(), (aroundNode) => ({ aroundNode, checks: new Map() }))
+)
+
+/** Declares checks for the layer that is being built. */
+export const declare = (...added: ReadonlyArray<Check>): Effect.Effect<void> =>
+  Effect.map(Effect.context<never>(), (provided) => {
+    const checks = Context.get(provided, Setup)?.checks
+    for (const check of added) checks?.set(check, [...(checks.get(check) ?? []), provided])
+  })
 
 /**
- * Declares a check for a layer. Effect builds `part` only once, even if it occurs several times. The declaration is not
+ * Declares checks for a layer. Effect builds `part` only once, even if it occurs several times. The declaration is not
  * memoized, because each occurrence may be provided other services.
  */
-export const withCheck = <A, E, R>(part: Layer.Layer<A, E, R>, check: Check): Layer.Layer<A, E, R> =>
+export const withChecks = <A, E, R>(
+  part: Layer.Layer<A, E, R>,
+  ...checks: ReadonlyArray<Check>
+): Layer.Layer<A, E, R> =>
   Layer.fromBuild((memoMap, scope) =>
-    Effect.flatMap(Effect.context<never>(), (provided) => {
-      const checks = Context.get(provided, Checks)
-      checks?.set(check, [...(checks.get(check) ?? []), provided])
-      return Layer.buildWithMemoMap(part, memoMap, scope)
-    })
+    Effect.flatMap(declare(...checks), () => Layer.buildWithMemoMap(part, memoMap, scope))
   )
 
 /** Runs the checks of this node's parts, and logs one warning for each check that fails. */
 export const runChecks: Effect.Effect<void> = Effect.gen(function* () {
-  const ofNode = yield* Effect.context<never>()
-  for (const [{ fails, warning }, provided] of (yield* Checks) ?? []) if (fails(provided, ofNode)) yield* warn(warning)
+  const [setup, ofNode] = [yield* Setup, yield* Effect.context<never>()]
+  if (setup === undefined) return
+  for (const [{ fails, warning }, provided] of setup.checks) {
+    if (fails(provided, ofNode, setup.aroundNode)) yield* warn(warning)
+  }
 })
