@@ -2,6 +2,8 @@
  * Why an operation did not succeed. Other modules must use `causeOf`, and never inspect the operation's `reason`, which
  * may be any text that a node has put into an error.
  */
+import { print } from "../../node/protocol/JsonText.ts"
+import type { RawBody } from "../../node/protocol/Wire.ts"
 import { left, type Operation, type OperationCause } from "./History.ts"
 
 /** All causes, for the schema of a saved history. */
@@ -14,6 +16,12 @@ export const operationCauses = [
 
 /** The `reason` of an operation that timed out. */
 export const timedOut = "no answer in time"
+
+/** The `reason` of an operation that got an error reply: the error's text, which is optional, or else its code. */
+export const reasonOfError = ({ code, text }: RawBody): string => {
+  if (typeof text === "string" && text !== "") return text
+  return code === undefined ? "no code and no text" : `code ${print(code)}`
+}
 
 /** The reasons that clients give for a reply of the wrong type, or with the wrong fields. */
 const malformedReply = /^(answered with |\w+_ok: )/

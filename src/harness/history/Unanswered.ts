@@ -10,6 +10,23 @@ import { bodyOf } from "./Transmissions.ts"
 /** Ids are compared digit by digit, because a node may have written `1.0` for `1`. */
 const exactBodyOf = ({ text }: Transmission) => bodyOf({ text: keepDigits(text) })
 
+/** Whether the network has rejected a message for an unknown name. It then ignores all further output of the node. */
+const isRejected = ({ fate }: Transmission): boolean => fate._tag === "Dropped" && fate.why === "nobody"
+
+const isClient = (name: string): boolean => /^c\d+$/.test(name)
+
+/**
+ * Whether the false `src` of a message can explain why a request got no reply. A proxy's false `src` is harmless: a node
+ * may forward a request in the client's name, or answer a client in the name of another node.
+ */
+const isHarmfulSpoof = (message: Transmission, request: Transmission, all: ReadonlyArray<Transmission>): boolean => {
+  const { dest, src } = message
+  // If the `src` is known, the message was rejected for its `dest`.
+  if (isRejected(message)) return !all.some((one) => one.dest === src && !isRejected(one))
+  const isUnswapped = src === request.src && dest === request.dest
+  return isUnswapped || !(isClient(src) || isClient(dest))
+}
+
 /**
  * What the node did instead of replying properly, phrased to follow its name; undefined if the history shows no such
  * mistake.
@@ -19,15 +36,18 @@ export const explainRequest = (
   request: Transmission
 ): string | undefined => {
   const { dest: node, id, src: client } = request
+  const { msg_id: asked } = exactBodyOf(request)
+  const isReply = (one: Transmission) => one.id > id && one.dest === client && exactBodyOf(one)["in_reply_to"] === asked
+  // Any node may reply, under any known name. For example, a leader may answer a request that a follower has forwarded.
+  if (transmissions.some((one) => isReply(one) && !isRejected(one))) return undefined
   const later = transmissions.filter((one) => one.id > id && (one.by ?? one.src) === node)
-  const spoofed = later.find(({ by }) => by !== undefined)
+  const spoofed = later.find((one) => one.by !== undefined && isHarmfulSpoof(one, request, transmissions))
   if (spoofed !== undefined) {
     return `wrote ${spoofed.type} with ${spoofed.src} as its src, which must be the name of the node`
   }
   const answer = later.find(({ dest }) => dest === client)
   if (answer !== undefined) {
     const { in_reply_to: replied } = exactBodyOf(answer)
-    const { msg_id: asked } = exactBodyOf(request)
     if (replied === asked) return undefined
     const has = replied === undefined ? "without in_reply_to" : `with in_reply_to ${print(replied)}`
     return `wrote ${answer.type} ${has}, which must be ${print(asked)}, the msg_id of the request`

@@ -29,7 +29,7 @@ import * as Issue from "../../node/protocol/Issue.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { recordSchema } from "../history/JsonBodies.ts"
-import { timedOut } from "../history/OperationCause.ts"
+import { reasonOfError, timedOut } from "../history/OperationCause.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
@@ -229,9 +229,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   const malformed = (reason: string): Outcome<Reply> => failed("malformed-reply", reason)
   const outcome = (raw: RawBody | undefined): Outcome<Reply> => {
     if (raw === undefined) return failed("timeout", timedOut)
-    if (raw["type"] === "error") {
-      return failed("error", Predicate.isString(raw["text"]) ? raw["text"] : "error", raw["code"])
-    }
+    if (raw["type"] === "error") return failed("error", reasonOfError(raw), raw["code"])
     if (raw["type"] !== replyType) return malformed(`answered with ${String(raw["type"])} instead of ${replyType}`)
     const { in_reply_to: _, msg_id = 0, ...fields } = raw
     if (!Number.isInteger(msg_id)) return malformed(`${replyType}: msg_id: must be an integer`)

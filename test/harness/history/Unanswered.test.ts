@@ -53,3 +53,28 @@ describe("the diagnosis of an unanswered request", () => {
     assert.isUndefined(Unanswered.explainRequest({ transmissions: [before, request, ...others] }, request))
   })
 })
+
+const rejected = (one: Transmission): Transmission => ({ ...one, fate: { _tag: "Dropped", at: 2, why: "nobody" } })
+const reply = { type: "echo_ok", in_reply_to: 7 }
+const toPeer = message(2, "n0", "n1", { type: "note" })
+
+it.each([
+  { wrote: "an accepted reply to another client", later: [message(2, "n1", "c1", reply, "n0")], isBlamed: false },
+  { wrote: "an accepted reply to this client", later: [message(2, "n1", "c0", reply, "n0")], isBlamed: false },
+  { wrote: "a forwarded request", later: [message(2, "c0", "n1", { type: "echo" }, "n0")], isBlamed: false },
+  {
+    wrote: "a reply to a client that has left",
+    later: [toPeer, rejected(message(3, "n1", "c1", reply, "n0"))],
+    isBlamed: false
+  },
+  {
+    wrote: "a message after the reply",
+    later: [message(2, "n0", "c0", reply), message(3, "n2", "n1", reply, "n0")],
+    isBlamed: false
+  },
+  { wrote: "a message to a peer", later: [message(2, "n2", "n1", { type: "note" }, "n0")], isBlamed: true },
+  { wrote: "a reply that was rejected for it", later: [rejected(message(2, "me", "c0", reply, "n0"))], isBlamed: true }
+])("a false src in $wrote is blamed for a failed request: $isBlamed", ({ isBlamed, later }) => {
+  if (isBlamed) assert.include(diagnose(...later), "src")
+  else assert.isUndefined(diagnose(...later))
+})

@@ -12,7 +12,7 @@ export const noteRounding = (found: Case, id: Value): void => {
   const [reply] = found.operations.map((operation) => found.clientMessagesOf(operation).at(-1))
   const sent = reply === undefined ? id : bodyOf(reply)["id"]
   const isNumber = Numbers.isSealed(id) || typeof sent === "number"
-  const literal = typeof id === "string" ? Numbers.digitsOf(id) : JSON.stringify(id)
+  const literal = typeof id === "string" ? id : JSON.stringify(id)
   if (!isNumber || !Numbers.isLargeFloat(literal)) return
   found.notes.push(
     "the node sent the id as an integer beyond 2^53, so a float may have rounded it, " +
