@@ -20,7 +20,7 @@ const lists = {
     http: { about: "requests per second over HTTP, beside etcd", files: "http/Main.ts", builds: true },
     connections: { about: "requests on new and on open connections at a busy node", files: "http/ConnectionsMain.ts", builds: true },
     import: { about: "import, renewal and remove --prefix of many keys, and requests behind the blocklist recipe", files: "service/ImportMain.ts", builds: true },
-    limits: { about: "the memory of a full node with a heap of 256 MB, with every limit at its edge", files: "limits/Main.ts", builds: true },
+    limits: { about: "the memory of a full node as in the manifest, with every limit at its edge", files: "limits/Main.ts", builds: true },
     map: { about: "the map's memory, journal, reads, expiry and startup", files: "service/MapMain.ts", builds: true },
     membership: { about: "idle traffic and failure detection, among up to 1,000 nodes", files: "service/MembershipMain.ts", builds: true },
     repair: { about: "what repair costs, on NATS", files: "service/RepairMain.ts" },

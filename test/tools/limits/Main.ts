@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- limits`: a real node with a heap of 256 MB, whose set and map are full, under loads at the edge of every limit. A run
- * fails if the node exits, or does not take a write afterwards. Linux only.
+ * `npm run bench -- limits`: a real node whose set and map are full, under loads at the edge of every limit. By default
+ * the node has the heap and the memory limit of the manifest in docs/OPERATIONS.md. A run fails if the node exits, or
+ * does not take a write afterwards. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -28,6 +29,7 @@ import * as Loads from "./Loads.ts"
 interface Options {
   readonly dist: string
   readonly heapMb: number
+  readonly maxMemoryMb: number
   readonly seconds: number
 }
 
@@ -48,16 +50,19 @@ const readStatus = (port: number) =>
   Effect.map(httpGet(`http://${loopback}:${port}/v1/health`), (text): Record<string, unknown> => JSON.parse(text))
 
 /** Starts the node. Its data comes from a peer, of whose writes it takes half as much again as of its own clients'. */
-const startFull = Effect.fnUntraced(function* ({ dist, heapMb }: Options, onLiveHeap: (mb: number) => void) {
+const startFull = Effect.fnUntraced(function* (
+  { dist, heapMb, maxMemoryMb }: Options,
+  onLiveHeap: (mb: number) => void
+) {
   const [{ url }, data, [port = 0, peerPort = 0]] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(2)]
   const serve = [`${dist}/maelstrom-gossip.cjs`, "serve", "--nats", url, "--cluster", cluster]
-  const peerLimitMb = Math.floor((1.5 * (heapMb - 32)) / 4) - 1
+  const peerLimitMb = Math.floor(1.5 * maxMemoryMb) - 1
   const peerFlags = ["--node", "peer", "--http-port", `${peerPort}`, "--max-memory-mb", `${peerLimitMb}`]
   yield* start(process.execPath, [...serve, ...peerFlags], { killSignal: "SIGKILL" })
   yield* poll(readStatus(peerPort), ({ ready }) => ready === true)
   yield* fill(peerPort)
   const { keys, values } = yield* readStatus(peerPort)
-  const flags = ["--node", "full", "--http-port", `${port}`, "--data", data]
+  const flags = ["--node", "full", "--http-port", `${port}`, "--data", data, "--max-memory-mb", `${maxMemoryMb}`]
   const pid = yield* start(process.execPath, [`--max-old-space-size=${heapMb}`, "--trace-gc", ...serve, ...flags], {
     killSignal: "SIGKILL",
     onLine: (line) => onLiveHeap(Number(/Mark-\w+.* -> ([\d.]+) /.exec(line)?.[1] ?? 0))
@@ -122,7 +127,8 @@ const command = Command.make(
     dist: Benchmark.flags.dist,
     runs: Benchmark.positive(Flag.Int("runs"), 1, "Runs of each load"),
     seconds: Benchmark.positive(Flag.Finite("seconds"), 30, "How long the load of a run lasts"),
-    heapMb: Benchmark.positive(Flag.Int("heap-mb"), 256, "The node's --max-old-space-size; at least 192"),
+    heapMb: Benchmark.positive(Flag.Int("heap-mb"), 320, "The node's --max-old-space-size"),
+    maxMemoryMb: Benchmark.positive(Flag.Int("max-memory-mb"), 56, "The node's --max-memory-mb; at least 40"),
     only: Benchmark.selection("only", scenarios)
   },
   Effect.fnUntraced(function* ({ dist, only, runs, ...options }) {
