@@ -2,6 +2,8 @@
 import { assert, it } from "@effect/vitest"
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as Latch from "effect/Latch"
 import * as Stream from "effect/Stream"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
@@ -16,7 +18,7 @@ const Ok = Message.body("ok", {})
 const { call, reply } = Output.of<typeof Ok.Type>()
 
 /** A node whose component makes one record with this `set`, on the input `trigger`. Its snapshot has `set: "other"`. */
-const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>) => {
+const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>, farewell?: "1 minute") => {
   const [written, sent, sources]: [Array<Journal.Entry>, Array<string>, Array<Journal.SnapshotSource>] = [[], [], []]
   const parts = Component.layer({
     name: "tags",
@@ -41,6 +43,7 @@ const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>) =
   const run = Node.run(parts).pipe(
     Effect.provideService(Transport, {
       incoming: Stream.concat(Stream.fromArray(lines), afterInput),
+      ...(farewell && { farewell }),
       send: (all) => Effect.sync(() => sent.push(...all.map(({ dest }) => dest)))
     }),
     Effect.provideService(Journal.Journal, {
@@ -77,5 +80,15 @@ it.effect("a snapshot fails at a record with a field `set`, and names its compon
     const { run, sources } = setUp("tags", "Received", Stream.empty)
     yield* run
     assert.throws(() => sources.flatMap(({ snapshot }) => [...snapshot()]), /tags.*set/)
+  })
+)
+
+it.live("a record with a field `set` during a graceful shutdown ends the node with its error", () =>
+  Effect.gen(function* () {
+    const hasRead = yield* Latch.make()
+    const { run } = setUp("colours", "Ended", Stream.fromEffect(Effect.andThen(hasRead.open, Effect.never)), "1 minute")
+    const node = yield* Effect.forkChild(run)
+    yield* Effect.andThen(hasRead.await, Fiber.interrupt(node))
+    assertMentions(Cause.pretty(yield* Effect.flip(Effect.sandbox(Fiber.join(node)))), "tags", "size", "set")
   })
 )

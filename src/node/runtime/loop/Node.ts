@@ -103,11 +103,16 @@ const loop = Effect.gen(function* () {
           Effect.andThen(Stream.runForEach(members, onMembers), Effect.never),
           Effect.andThen(Deferred.await(awake), lines)
         )
+  const failure = Deferred.await(stepper.failure)
+  /** A graceful shutdown takes its steps in detached fibers, and ignores how they end. */
+  const rethrowFailure = () => Effect.when(failure, Deferred.isDone(stepper.failure))
   const untilFailure = <E>(effect: Effect.Effect<void, E>): Effect.Effect<void, E> =>
-    hasJournal ? Effect.raceFirst(stepper.failure, effect) : effect
+    hasJournal ? Effect.raceFirst(failure, effect) : effect
   // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
   const reading = untilFailure(closed === undefined ? inputs : Effect.raceFirst(inputs, closed))
-  yield* farewell === undefined ? reading : Shutdown.gracefully(reading, dispatcher, farewell)
+  yield* farewell === undefined
+    ? reading
+    : Effect.onInterrupt(Shutdown.gracefully(reading, dispatcher, farewell), rethrowFailure)
   yield* untilFailure(dispatcher.end)
 }).pipe(Effect.scoped)
 

@@ -45,7 +45,7 @@ export interface Stepper {
    * Dies when a step has made a record that the journal cannot store, and the node must stop. That step dies too, but
    * it may run in a fiber that nobody joins, such as the timer's.
    */
-  readonly failure: Effect.Effect<never>
+  readonly failure: Deferred.Deferred<never>
 }
 
 /** Makes the stepper of a node with these parts. */
@@ -79,7 +79,7 @@ export const make = Effect.fnUntraced(function* (
   }
 
   return {
-    failure: Deferred.await(failure),
+    failure,
     step: (input, notBeforeMs = 0) =>
       Ref.modify(state, (before): [Taken, State] => {
         const { now, wall } = time.read()
