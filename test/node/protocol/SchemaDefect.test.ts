@@ -5,9 +5,11 @@ import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
 import * as SchemaGetter from "effect/SchemaGetter"
 import * as Message from "../../../src/node/protocol/Message.ts"
+import * as Component from "../../../src/node/runtime/parts/Component.ts"
+import * as Output from "../../../src/node/runtime/parts/Output.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Rpc from "../../../src/node/runtime/parts/Rpc.ts"
-import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
+import { replyTo, TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { init, layerLog, message } from "../runtime/Cluster.ts"
 
@@ -55,3 +57,29 @@ it.effect.each(cases)(
     }).pipe(Effect.provide(Layer.provide(TestNode.layer(Layer.provide(handler, echo), { seed: 1 }), layerLog(log))))
   }
 )
+
+it.effect("a component's call returns with BadReply if the schema of the reply throws", () => {
+  const { call, send: sendTo } = Output.of<typeof Plain.Type>()
+  const caller = Component.layer({
+    name: "caller",
+    requests: Message.union(Plain),
+    sends: Message.union(Plain),
+    returns: Message.union(Link(throwing)),
+    initial: 0,
+    step: (state, input) => {
+      if (input._tag === "Received") return [state, [call("n2", input.message)]]
+      if (input._tag !== "Returned" || input.result._tag === "Success") return [state, []]
+      return [state, [sendTo("c1", { type: "link", url: input.result.failure._tag })]]
+    }
+  })
+  return Effect.gen(function* () {
+    const { defects, send } = yield* TestNode
+    const calls = yield* Effect.andThen(send(init(2)), send(message({ type: "link", url: "bad" })))
+    const sent = yield* Effect.forEach(calls, (one) => send(replyTo(one, one.body)))
+    assert.deepStrictEqual(
+      sent.flat().map(({ body }) => body["url"]),
+      ["BadReply"]
+    )
+    assertEachMentions((yield* defects).map(String), ["caller", "Invalid URL"])
+  }).pipe(Effect.provide(TestNode.layer(caller, { seed: 1 })))
+})

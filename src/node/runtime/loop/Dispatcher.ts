@@ -10,9 +10,12 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
+import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
 import * as Batcher from "./Batcher.ts"
-import { Defect } from "../step/Defect.ts"
+import type { RawBody } from "../../protocol/Wire.ts"
+import { BadReply, type CallError } from "../parts/CallError.ts"
+import { Defect, ReplySchemaThrew } from "../step/Defect.ts"
 import * as Journal from "../persistence/Journal.ts"
 import { Observer } from "./Observer.ts"
 import type { Calling, Resolved } from "../parts/Registry.ts"
@@ -74,9 +77,29 @@ export const make = Effect.fnUntraced(function* (
     Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ carriedOut }) => carriedOut)
   )
 
-  const call = ({ body, name, step: onResult, timeout, to }: Calling) =>
-    Effect.flatMap(Effect.result(ask(to, body, timeout)), (result) =>
-      dispatch({ _tag: "Own", what: `${name}, Returned`, step: (slices, env) => onResult(slices, result, env) })
+  /**
+   * Hands the result of a call to its component. If the reply's schema throws, that is a defect. The call then returns
+   * with `BadReply`, so that the component does not wait for it forever.
+   */
+  const returnCall = (calling: Calling, result: Result.Result<RawBody, CallError>): Effect.Effect<void> => {
+    let badReply: BadReply | undefined
+    const onResult: Step.LocalEvent["step"] = (slices, env) => {
+      try {
+        return calling.step(slices, result, env)
+      } catch (thrown) {
+        if (!(thrown instanceof ReplySchemaThrew)) throw thrown
+        badReply = new BadReply({ dest: calling.to, request: calling.body.type, text: thrown.message })
+        throw thrown.cause
+      }
+    }
+    return Effect.flatMap(dispatch({ _tag: "Own", what: `${calling.name}, Returned`, step: onResult }), () =>
+      badReply === undefined ? Effect.void : returnCall(calling, Result.fail(badReply))
+    )
+  }
+
+  const call = (calling: Calling) =>
+    Effect.flatMap(Effect.result(ask(calling.to, calling.body, calling.timeout)), (result) =>
+      returnCall(calling, result)
     )
 
   const loggedMs = new Map<string, number>()

@@ -43,6 +43,7 @@ import * as Rpc from "./Rpc.ts"
 import { changesOf, running, Self } from "./Self.ts"
 import * as SetupWarnings from "./SetupWarnings.ts"
 import * as Slices from "./Slices.ts"
+import { ReplySchemaThrew, textOf } from "../step/Defect.ts"
 import type { LocalEvent } from "../step/Step.ts"
 import { NodeState, update } from "../step/State.ts"
 
@@ -265,7 +266,13 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const toCalling = ({ body, timeout = callTimeout, to }: Output.Call<Body>): Calling => {
     if (returns === undefined)
       throw new Error(`${name} calls ${to}, but does not declare its replies: add \`returns\` to the component`)
-    const read = (raw: RawBody) => CallError.decode({ dest: to, request: body.type }, returns, raw)
+    const read = (raw: RawBody) => {
+      try {
+        return CallError.decode({ dest: to, request: body.type }, returns, raw)
+      } catch (cause) {
+        throw new ReplySchemaThrew(`the schema of the reply threw ${textOf(cause)}`, { cause })
+      }
+    }
     return {
       _tag: "Call",
       name,
