@@ -17,7 +17,8 @@ import { toSimulated } from "../../../src/harness/search/Validation.ts"
 import * as Workload from "../../../src/harness/workload/Workload.ts"
 import * as GossipMessages from "../../../src/node/gossip/Messages.ts"
 import * as KeyValue from "../../../src/node/kv/KeyValue.ts"
-import * as Broadcast from "../../../src/node/protocol/Broadcast.ts"
+import * as Library from "../../../src/index.ts"
+import * as Status from "../../../src/node/api/Status.ts"
 import * as JsonCodec from "../../../src/node/protocol/JsonCodec.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
@@ -106,7 +107,10 @@ it.effect("a Set that fails its check is refused with error 12", () =>
 )
 
 it("the package's own message schemas need no JSON conversion", () => {
-  const exported = [Message, Broadcast, GossipMessages, MapMessages, KeyValue].flatMap((all) => Object.entries(all))
+  const { Broadcast, Counter, Echo, GSet, Kafka, LinTso, TxnListAppend, TxnRwRegister, UniqueIds } = Library
+  const workloads = [Broadcast, Counter, Echo, GSet, Kafka, TxnListAppend, TxnRwRegister, UniqueIds]
+  const modules = [Message, GossipMessages, MapMessages, KeyValue, LinTso, Status, ...workloads]
+  const exported = modules.flatMap((all) => Object.entries(all))
   const schemas = exported.filter(([, one]) => Schema.isSchema(one)) as Array<[string, Message.BodySchema]>
   assert.isAbove(schemas.length, 50)
   for (const [name, schema] of schemas) assert.isTrue(JsonCodec.derive(schema) === schema, name)
@@ -165,6 +169,14 @@ it.effect.each<[string, Parts]>([
   ["a local ask", Layer.unwrap(Effect.map(Component.register(grower), ({ ask }) => relayWith(ask(grow))))]
 ])("%s returns a Set, and so does TestCluster.ask", ([, parts]) =>
   Effect.map(askRelay(parts), (reply) => assert.deepStrictEqual(reply, grown))
+)
+
+it.effect("TestCluster.ask takes a Set or its JSON form, and still sends a malformed request", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* TestCluster
+    for (const seen of [new Set([1]), [1]]) assert.deepStrictEqual(yield* ask("n0", { ...grow, seen }, GrowOk), grown)
+    assert.include(yield* ask("n0", { ...grow, seen: new Set(["a"]) }), { code: 12 })
+  }).pipe(Effect.provide(TestCluster.layer(Component.layer(grower), { nodes: 1, seed: 1 })))
 )
 
 it.effect("the function of Rpc.layerTest gets and returns the JSON form", () =>

@@ -47,6 +47,8 @@ import * as NodeNames from "../../world/nodes/NodeNames.ts"
 import { Nodes } from "../../world/nodes/Nodes.ts"
 import * as LayerNodes from "../../world/nodes/LayerNodes.ts"
 import * as Defects from "./Defects.ts"
+import * as JsonRequest from "./JsonRequest.ts"
+import type { Resolved } from "../../../node/runtime/parts/Registry.ts"
 import * as Quiescence from "./Quiescence.ts"
 import type { RequestError } from "../../../node/runtime/parts/RequestError.ts"
 import { type ActiveRule, between, Rules } from "./Rules.ts"
@@ -148,8 +150,8 @@ export class TestCluster extends Context.Service<
     /**
      * Sends a request, waits until the cluster is quiescent, and returns the body of the reply. Fails if there is no
      * reply by then. It does not wait for work outside the test's clock, such as a slow promise. With a schema, the
-     * reply is decoded; without one, it is returned as is, even an `error`. Give the request in its JSON form, such as
-     * an array for a `ReadonlySet`.
+     * reply is decoded; without one, it is returned as is, even an `error`. A request may have values such as a Set, or
+     * be in its JSON form.
      */
     readonly ask: {
       (node: NodeId, request: RawBody): Effect.Effect<RawBody, NoReply>
@@ -296,12 +298,16 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     }
   }
 
+  const partsOf = new Map<NodeId, Resolved>()
   const programs = yield* LayerNodes.make({
     nodes: names,
     parts,
     seed: options.seed,
     time,
-    observe: () => defects.observe
+    observe: (node) => (before, turn, after, resolved) => {
+      partsOf.set(node, resolved)
+      defects.observe(before, turn, after, resolved)
+    }
   })
   const nodes = new Nodes(names, time, programs.start, send)
   const network = new Network<Ideal>({
@@ -364,7 +370,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   const sendRequest = Effect.fnUntraced(function* (node: NodeId, request: RawBody) {
     yield* assertKnown(node)
     const reply = yield* Deferred.make<RawBody>()
-    const body = { ...request, msg_id: requests.push(reply) - 1 }
+    const body = { ...JsonRequest.toJson(request, partsOf.get(node)), msg_id: requests.push(reply) - 1 }
     const frame = {
       src: client,
       dest: node,
