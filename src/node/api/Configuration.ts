@@ -23,32 +23,30 @@ const conflictCheck = (service: string): Check => ({
     `use one ${service}.layerNoDeps in place of every ${service}.layer`
 })
 
-/**
- * Checks whether a reference was merged beside a layer, which cannot see it there. If the layer was provided a value of
- * its own, the merged value is meant for another part.
- */
-const mergedCheck = <A>(service: string, name: string, reference: Context.Reference<A>): Check => ({
+/** Checks whether a reference was merged beside the layers, so that none of them sees its value. */
+const mergedCheck = <A>(name: string, reference: Context.Reference<A>): Check => ({
   fails: (provided, ofNode, aroundNode) => {
-    const isInherited = (context: Context.Context<never>): boolean =>
-      Context.get(context, reference) === Context.get(aroundNode, reference)
-    return !isInherited(ofNode) && provided.every(isInherited)
+    const seen = new Set(provided.map((context) => Context.get(context, reference)))
+    // A layer that was provided a value of its own has no use for the merged value.
+    return seen.has(Context.get(aroundNode, reference)) && !seen.has(Context.get(ofNode, reference))
   },
   warning:
-    `${service} ignores the ${name} that you have merged beside its layer: ` +
+    `the node ignores the ${name} that you have merged beside its parts: ` +
     `use Layer.provide(parts, Layer.succeed(${name}, value)) instead of Layer.merge`
 })
+
+/** The set and the map share these checks, because a value may be meant for only one of the two. */
+const mergedChecks = [
+  mergedCheck("Configurable", Configurable),
+  mergedCheck("MaxMemoryMb", MaxMemoryMb),
+  mergedCheck("Publish", Publish)
+]
 
 /** Makes a layer warn of a configuration that does not reach it. */
 export const warnOfIgnored =
   (service: string) =>
   <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, R> =>
-    withChecks(
-      layerNoDeps,
-      conflictCheck(service),
-      mergedCheck(service, "Configurable", Configurable),
-      mergedCheck(service, "MaxMemoryMb", MaxMemoryMb),
-      mergedCheck(service, "Publish", Publish)
-    )
+    withChecks(layerNoDeps, conflictCheck(service), ...mergedChecks)
 
 /** Provides the default configuration to a layer. A user who provides another one gets a warning. */
 export const provideDefaults =

@@ -124,7 +124,7 @@ it.effect("a memory limit that overrides another one causes a warning only if it
   Effect.gen(function* () {
     const own = Layer.provide(Gossip.layer, limit(1))
     assert.isEmpty((yield* Effect.provide(observe(own), limit(2))).log)
-    assert.isEmpty((yield* observe(Layer.merge(own, Layer.provideMerge(ReplicatedMap.layer, limit(2))))).log)
+    assert.isEmpty((yield* observe(Layer.merge(Gossip.layer, Layer.provideMerge(ReplicatedMap.layer, limit(2))))).log)
     const ignored = yield* Effect.provide(observe(Layer.merge(Gossip.layer, limit(1))), limit(2))
     assertEachMentions(ignored.log, ["MaxMemoryMb"])
   })
@@ -137,6 +137,13 @@ it.effect.each([
   { has: "different fields", other: Message.body("get_ok", {}), warns: true },
   { has: "different types of a field", other: getOk(Schema.String), warns: true },
   { has: "the same definition", other: getOk(Schema.Int), warns: false },
+  { has: "one more required field", other: Schema.Struct({ ...getOk(Schema.Int).fields, a: Schema.Int }), warns: true },
+  {
+    has: "one more optional field",
+    other: Schema.Struct({ ...getOk(Schema.Int).fields, a: Schema.optional(Schema.Int) }),
+    warns: false
+  },
+  { has: "different descriptions", other: getOk(Schema.Int.annotate({ description: "a value" })), warns: false },
   { has: "different message types", other: Message.body("other", {}), warns: false }
 ])("two schemas with $has in a handler's sends cause a warning: $warns", ({ other, warns }) =>
   Effect.gen(function* () {

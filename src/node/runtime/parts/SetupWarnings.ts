@@ -15,8 +15,8 @@ type Services = Context.Context<never>
 /** A check of how a user has put a layer into a node. */
 export interface Check {
   /**
-   * `provided` has the services of each occurrence of the layer. `aroundNode` has the services that were provided around
-   * the node, and `ofNode` also has those that were merged into its parts.
+   * `provided` has the services of each occurrence of the layer. `aroundNode` has the services that were provided
+   * around the node, and `ofNode` also has those that were merged into its parts.
    */
   readonly fails: (provided: ReadonlyArray<Services>, ofNode: Services, aroundNode: Services) => boolean
   readonly warning: string

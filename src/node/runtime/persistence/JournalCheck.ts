@@ -1,4 +1,4 @@
-/** The setup warning for a journal that a component sees, but the node's loop does not. Only the loop writes records. */
+/** Warns of a journal that a component sees, but the node's loop does not. Only the loop writes records. */
 import * as Context from "effect/Context"
 import type { Check } from "../parts/SetupWarnings.ts"
 import { Journal, none } from "./Journal.ts"
