@@ -36,7 +36,7 @@ const neverSucceeded = (operations: ReadonlyArray<Operation>): ReadonlyArray<Arr
     (same) => isRequest(same[0]) && same.every(({ ending }) => ending !== "ok")
   )
 
-type Exchanges = Pick<History, "operations" | "transmissions" | "unended">
+type Exchanges = Pick<History, "operations" | "silences" | "transmissions" | "unended">
 
 /** What the node did instead of replying properly, as a clause to append; empty if the history does not show it. */
 const mistakeClause = (history: Exchanges, operation: Operation): string => {

@@ -3,9 +3,11 @@
  */
 import { print } from "../../node/protocol/JsonText.ts"
 import { keepDigits } from "../../node/protocol/Literals.ts"
-import type { History, Operation, Transmission } from "./History.ts"
+import type { History, Operation, Silence, Transmission } from "./History.ts"
 import { isTimedOut } from "./OperationCause.ts"
 import { bodyOf } from "./Transmissions.ts"
+
+type Traffic = Pick<History, "transmissions" | "unended" | "silences">
 
 /** Ids are compared digit by digit, because a node may have written `1.0` for `1`. */
 const exactBodyOf = ({ text }: Transmission) => bodyOf({ text: keepDigits(text) })
@@ -16,15 +18,16 @@ const isRejected = ({ fate }: Transmission): boolean => fate._tag === "Dropped" 
 const isClient = (name: string): boolean => /^c\d+$/.test(name)
 
 /**
- * Whether the false `src` of a message can explain why a request got no reply. A proxy's false `src` is harmless: a node
- * may forward a request in the client's name, or answer a client in the name of another node.
+ * Whether the false `src` of a message can explain why a request got no reply. A proxy's false `src` is harmless: a
+ * node may forward a request in the client's name, or answer a client in the name of another node.
  */
-const isHarmfulSpoof = (message: Transmission, request: Transmission, all: ReadonlyArray<Transmission>): boolean => {
-  const { dest, src } = message
-  // If the `src` is known, the message was rejected for its `dest`.
-  if (isRejected(message)) return !all.some((one) => one.dest === src && !isRejected(one))
-  const isUnswapped = src === request.src && dest === request.dest
-  return isUnswapped || !(isClient(src) || isClient(dest))
+const isHarmfulSpoof = (message: Transmission, request: Transmission, silences: ReadonlyArray<Silence>): boolean => {
+  const { by, dest, src } = message
+  // A silence has no `src` if the message was rejected for its `dest`.
+  if (isRejected(message)) return silences.some((silence) => silence.node === by && silence.src === src)
+  // The node has copied the request's `src` and `dest` into its reply, instead of swapping them.
+  if (src === request.src && dest === request.dest) return true
+  return !isClient(src) && !isClient(dest)
 }
 
 /**
@@ -32,7 +35,7 @@ const isHarmfulSpoof = (message: Transmission, request: Transmission, all: Reado
  * mistake.
  */
 export const explainRequest = (
-  { transmissions, unended = {} }: Pick<History, "transmissions" | "unended">,
+  { silences = [], transmissions, unended = {} }: Traffic,
   request: Transmission
 ): string | undefined => {
   const { dest: node, id, src: client } = request
@@ -41,7 +44,7 @@ export const explainRequest = (
   // Any node may reply, under any known name. For example, a leader may answer a request that a follower has forwarded.
   if (transmissions.some((one) => isReply(one) && !isRejected(one))) return undefined
   const later = transmissions.filter((one) => one.id > id && (one.by ?? one.src) === node)
-  const spoofed = later.find((one) => one.by !== undefined && isHarmfulSpoof(one, request, transmissions))
+  const spoofed = later.find((one) => one.by !== undefined && isHarmfulSpoof(one, request, silences))
   if (spoofed !== undefined) {
     return `wrote ${spoofed.type} with ${spoofed.src} as its src, which must be the name of the node`
   }
@@ -58,7 +61,7 @@ export const explainRequest = (
 
 /** {@link explainRequest} for the request of an operation that timed out. */
 export const explainOperation = (
-  history: Pick<History, "transmissions" | "unended">,
+  history: Traffic,
   { client, completed, f, invoked }: Operation
 ): string | undefined => {
   const request = history.transmissions.find(

@@ -26,9 +26,12 @@ const message = (
 
 const request = message(1, "c0", "n0", { type: "echo", msg_id: 7 })
 
+/** The network knows no node called "me". */
+const silences = [{ node: "n0", at: 2, dest: "c0", type: "echo_ok", src: "me" }]
+
 /** The diagnosis if n0 wrote these messages after the request. */
 const diagnose = (...later: ReadonlyArray<Transmission>) =>
-  Unanswered.explainRequest({ transmissions: [request, ...later] }, request)
+  Unanswered.explainRequest({ transmissions: [request, ...later], silences }, request)
 
 describe("the diagnosis of an unanswered request", () => {
   it.each([
@@ -56,7 +59,6 @@ describe("the diagnosis of an unanswered request", () => {
 
 const rejected = (one: Transmission): Transmission => ({ ...one, fate: { _tag: "Dropped", at: 2, why: "nobody" } })
 const reply = { type: "echo_ok", in_reply_to: 7 }
-const toPeer = message(2, "n0", "n1", { type: "note" })
 
 it.each([
   { wrote: "an accepted reply to another client", later: [message(2, "n1", "c1", reply, "n0")], isBlamed: false },
@@ -64,7 +66,7 @@ it.each([
   { wrote: "a forwarded request", later: [message(2, "c0", "n1", { type: "echo" }, "n0")], isBlamed: false },
   {
     wrote: "a reply to a client that has left",
-    later: [toPeer, rejected(message(3, "n1", "c1", reply, "n0"))],
+    later: [rejected(message(3, "n1", "c1", reply, "n0"))],
     isBlamed: false
   },
   {
