@@ -161,6 +161,8 @@ const isKind = Schema.is(Schema.Literals([...Faults.kinds, "kill"]))
  * Converts a scenario to a script, without running it. If the scenario chooses requests or faults at random, the script
  * does so too, from the same seed. To get a script that lists them, use {@link fromReport}.
  *
+ * A script is JSON, so give the scenario's `requests` in their JSON form, such as an array for a `ReadonlySet`.
+ *
  * @category conversions
  * @since 0.3.0
  */

@@ -3,7 +3,8 @@
  *
  * `Schema.toCodecJson` knows these forms. But applied to a whole body, it would also change plain fields: it would send
  * an undefined optional field as `null`, refuse an undefined member under `Schema.Unknown`, and accept `"NaN"` as a
- * number. So this module walks the encoded side of a schema's AST, and converts only the nodes that need it.
+ * number. So this module walks the encoded side of a schema's AST, and converts only the nodes that need it. Inside
+ * such a node, as for the values of a `ReadonlyMap`, all rules of `Schema.toCodecJson` apply.
  */
 import { memoize } from "effect/Function"
 import * as Schema from "effect/Schema"
