@@ -401,6 +401,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "votes.test.ts",
             "kept.ts",
             "keys.ts",
+            "quotas.ts",
+            "seen.ts",
             "blocklist.ts",
             "shop.ts",
             "shout.ts",
