@@ -6,6 +6,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Queue from "effect/Queue"
+import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
@@ -16,7 +18,8 @@ import * as Output from "../../../src/node/runtime/parts/Output.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
-import { init, message } from "./Cluster.ts"
+import * as State from "../../../src/node/runtime/step/State.ts"
+import { init, lines, message, runIn } from "./Cluster.ts"
 import { runNode, slowDisk, yieldToOthers } from "./SlowDisk.ts"
 
 const broadcast = (value: Value) => message({ type: "broadcast", message: value, msg_id: 2 })
@@ -127,3 +130,19 @@ describe("a tick that waits for the fsync", () => {
     })
   )
 })
+
+it.live("a node ends with its input if its journal syncs in a child fiber of `open`", () =>
+  Effect.gen(function* () {
+    const waiters = yield* Queue.unbounded<Deferred.Deferred<void>>()
+    const syncer = Effect.forever(Effect.flatMap(Queue.take(waiters), (done) => Deferred.succeed(done, undefined)))
+    const journal: Journal.Keeper = {
+      ...Journal.none,
+      open: (_, start) => Effect.as(Effect.forkChild(syncer), start),
+      synced: Effect.flatMap(Deferred.make<void>(), (done) =>
+        Effect.andThen(Queue.offer(waiters, done), Deferred.await(done))
+      )
+    }
+    const node = runIn(yield* Ref.make(State.initial), Gossip.layer, lines(init(1), broadcast(7)))
+    assert.include((yield* Effect.provideService(node, Journal.Journal, journal)).join(), "broadcast_ok")
+  })
+)

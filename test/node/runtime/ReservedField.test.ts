@@ -20,6 +20,7 @@ const { call, reply } = Output.of<typeof Ok.Type>()
 /** A node whose component makes one record with this `set`, on the input `trigger`. Its snapshot has `set: "other"`. */
 const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>, farewell?: "1 minute") => {
   const [written, sent, sources]: [Array<Journal.Entry>, Array<string>, Array<Journal.SnapshotSource>] = [[], [], []]
+  const inputs: Array<string> = []
   const parts = Component.layer({
     name: "tags",
     requests: Message.union(Message.body("add", {})),
@@ -28,6 +29,7 @@ const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>, f
     initial: 0,
     due: (_, awake) => (trigger === "Tick" ? awake : undefined),
     step: (count, { _tag }) => {
+      inputs.push(_tag)
       if (_tag === trigger) return [count + 1, [reply({ type: "ok" })]]
       return [count, trigger === "Returned" ? [call("n2", { type: "ok" }, { timeout: 0 })] : []]
     },
@@ -52,7 +54,7 @@ const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>, f
       enableCompaction: (all) => sources.push(...all)
     })
   )
-  return { run, written, sent, sources }
+  return { run, inputs, written, sent, sources }
 }
 
 it.live.each(["Received", "Tick", "Returned", "Ended"])(
@@ -64,6 +66,14 @@ it.live.each(["Received", "Tick", "Returned", "Ended"])(
       assert.isEmpty(written)
       assert.notInclude(sent, "c1")
     })
+)
+
+it.live("a record with a field `set` stops a node at once, although it would shut down gracefully on a signal", () =>
+  Effect.gen(function* () {
+    const { inputs, run } = setUp("colours", "Tick", Stream.never, "1 minute")
+    assertMentions(Cause.pretty(yield* Effect.flip(Effect.sandbox(run))), "tags", "size", "set")
+    assert.deepStrictEqual(inputs, ["Received", "Tick"])
+  })
 )
 
 it.effect("a record whose `set` is its component's name is written and acknowledged", () =>

@@ -103,17 +103,10 @@ const loop = Effect.gen(function* () {
           Effect.andThen(Stream.runForEach(members, onMembers), Effect.never),
           Effect.andThen(Deferred.await(awake), lines)
         )
-  const failure = Deferred.await(stepper.failure)
-  /** A graceful shutdown takes its steps in detached fibers, and ignores how they end. */
-  const rethrowFailure = () => Effect.when(failure, Deferred.isDone(stepper.failure))
-  const untilFailure = <E>(effect: Effect.Effect<void, E>): Effect.Effect<void, E> =>
-    hasJournal ? Effect.raceFirst(failure, effect) : effect
   // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
-  const reading = untilFailure(closed === undefined ? inputs : Effect.raceFirst(inputs, closed))
-  yield* farewell === undefined
-    ? reading
-    : Effect.onInterrupt(Shutdown.gracefully(reading, dispatcher, farewell), rethrowFailure)
-  yield* untilFailure(dispatcher.end)
+  const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
+  const serving = farewell === undefined ? reading : Shutdown.gracefully(reading, stepper, dispatcher, farewell)
+  yield* stepper.untilFailure(Effect.andThen(serving, dispatcher.end))
 }).pipe(Effect.scoped)
 
 /**

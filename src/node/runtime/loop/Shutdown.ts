@@ -11,6 +11,7 @@ import * as Ref from "effect/Ref"
 import type { Dispatcher } from "./Dispatcher.ts"
 import * as Journal from "../persistence/Journal.ts"
 import { NodeState } from "../step/State.ts"
+import type { Stepper } from "./Stepper.ts"
 
 /** A node without a disk has shut down with writes that no other node has acknowledged. */
 export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly count: number }> {
@@ -34,10 +35,11 @@ const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknow
 /**
  * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
  * each of these may take up to `grace`. For a node without a disk, `grace` does not limit the drain: its parts stop
- * draining by themselves once they make no progress.
+ * draining by themselves once they make no progress. A node whose stepper has failed stops at once.
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
+  { hasFailed }: Stepper,
   { dispatch, end }: Dispatcher,
   grace: Duration.Input
 ) {
@@ -57,6 +59,6 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     if (undelivered > 0 && !isDurable) yield* Effect.logError(new Undelivered({ count: undelivered }).message)
   })
   yield* Effect.acquireUseRelease(Effect.forkScoped(reading), Fiber.join, (reader, exit) =>
-    Exit.hasInterrupts(exit) ? shutDown(reader) : Effect.void
+    Exit.hasInterrupts(exit) && !hasFailed() ? shutDown(reader) : Effect.void
   )
 })

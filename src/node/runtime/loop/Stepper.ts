@@ -42,10 +42,12 @@ export interface Stepper {
   /** The node's monotonic time, with fractions of a ms. */
   readonly nowMs: () => number
   /**
-   * Dies when a step has made a record that the journal cannot store, and the node must stop. That step dies too, but
-   * it may run in a fiber that nobody joins, such as the timer's.
+   * Runs the node's work, and dies as soon as a step makes a record that the journal cannot store. That step dies too,
+   * but it may run in a fiber that nobody joins, such as the timer's.
    */
-  readonly failure: Deferred.Deferred<never>
+  readonly untilFailure: <E, R>(work: Effect.Effect<void, E, R>) => Effect.Effect<void, E, R>
+  /** Whether a step has made such a record. */
+  readonly hasFailed: () => boolean
 }
 
 /** Makes the stepper of a node with these parts. */
@@ -78,8 +80,16 @@ export const make = Effect.fnUntraced(function* (
     }
   }
 
+  const awaitFailure = Deferred.await(failure)
+  const hasFailed = (): boolean => Deferred.isDoneUnsafe(failure)
+
   return {
-    failure,
+    hasFailed,
+    // A step may also fail in the graceful shutdown that follows an interruption, when the race is already over.
+    untilFailure: (work) =>
+      hasJournal
+        ? Effect.onInterrupt(Effect.raceFirst(awaitFailure, work), () => (hasFailed() ? awaitFailure : Effect.void))
+        : work,
     step: (input, notBeforeMs = 0) =>
       Ref.modify(state, (before): [Taken, State] => {
         const { now, wall } = time.read()
