@@ -15,7 +15,7 @@ import type * as Scope from "effect/Scope"
 import * as Batcher from "./Batcher.ts"
 import type { RawBody } from "../../protocol/Wire.ts"
 import { BadReply, type CallError } from "../parts/CallError.ts"
-import { Defect, ReplySchemaThrew } from "../step/Defect.ts"
+import { Defect, textOf } from "../step/Defect.ts"
 import * as Journal from "../persistence/Journal.ts"
 import { Observer } from "./Observer.ts"
 import type { Calling, Resolved } from "../parts/Registry.ts"
@@ -82,19 +82,14 @@ export const make = Effect.fnUntraced(function* (
    * with `BadReply`, so that the component does not wait for it forever.
    */
   const returnCall = (calling: Calling, result: Result.Result<RawBody, CallError>): Effect.Effect<void> => {
-    let badReply: BadReply | undefined
-    const onResult: Step.LocalEvent["step"] = (slices, env) => {
-      try {
-        return calling.step(slices, result, env)
-      } catch (thrown) {
-        if (!(thrown instanceof ReplySchemaThrew)) throw thrown
-        badReply = new BadReply({ dest: calling.to, request: calling.body.type, text: thrown.message })
-        throw thrown.cause
-      }
-    }
-    return Effect.flatMap(dispatch({ _tag: "Own", what: `${calling.name}, Returned`, step: onResult }), () =>
-      badReply === undefined ? Effect.void : returnCall(calling, Result.fail(badReply))
-    )
+    const what = `${calling.name}, Returned`
+    const returnWith = (outcome: typeof result) =>
+      dispatch({ _tag: "Own", what, step: (slices, env) => calling.step(slices, outcome, env) })
+    const decoded = Result.try(() => Result.map(result, (reply) => calling.decode?.(reply)))
+    if (Result.isSuccess(decoded)) return returnWith(result)
+    const text = `the schema of the reply threw ${textOf(decoded.failure)}`
+    const badReply = new BadReply({ dest: calling.to, request: calling.body.type, text })
+    return Effect.andThen(dispatch(new Defect(what, decoded.failure)), returnWith(Result.fail(badReply)))
   }
 
   const call = (calling: Calling) =>

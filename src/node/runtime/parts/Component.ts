@@ -11,7 +11,7 @@
  */
 import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
-import { identity } from "effect/Function"
+import { identity, memoize } from "effect/Function"
 import * as Layer from "effect/Layer"
 import type * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
@@ -43,7 +43,6 @@ import * as Rpc from "./Rpc.ts"
 import { changesOf, running, Self } from "./Self.ts"
 import * as SetupWarnings from "./SetupWarnings.ts"
 import * as Slices from "./Slices.ts"
-import { ReplySchemaThrew, textOf } from "../step/Defect.ts"
 import type { LocalEvent } from "../step/Step.ts"
 import { NodeState, update } from "../step/State.ts"
 
@@ -266,21 +265,18 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const toCalling = ({ body, timeout = callTimeout, to }: Output.Call<Body>): Calling => {
     if (returns === undefined)
       throw new Error(`${name} calls ${to}, but does not declare its replies: add \`returns\` to the component`)
-    const read = (raw: RawBody) => {
-      try {
-        return CallError.decode({ dest: to, request: body.type }, returns, raw)
-      } catch (cause) {
-        throw new ReplySchemaThrew(`the schema of the reply threw ${textOf(cause)}`, { cause })
-      }
-    }
+    // Memoized, because the node decodes a reply before it hands that reply to `step`.
+    const decode = memoize((raw: RawBody) => CallError.decode({ dest: to, request: body.type }, returns, raw))
     return {
       _tag: "Call",
       name,
       to,
       body: encodeBody(body),
       timeout,
+      decode,
       step: (slices, raw, env) => {
-        const input: Returned<Body, Reply> = { _tag: "Returned", to, request: body, result: Result.flatMap(raw, read) }
+        const result = Result.flatMap(raw, decode)
+        const input: Returned<Body, Reply> = { _tag: "Returned", to, request: body, result }
         return isInput(input) ? run(slices, input, env) : { _tag: "Stepped", slices, outputs: [] }
       }
     }

@@ -133,6 +133,13 @@ export interface Calling {
   readonly to: NodeId
   readonly body: WireBody
   readonly timeout: Duration.Input
+  /**
+   * Decodes a reply as `step` does. The node calls it first, to tell an exception of the reply's schema from an
+   * exception of the step. If it throws, `step` gets `BadReply` instead of the reply. Default: no such check.
+   *
+   * @since 0.8.8
+   */
+  readonly decode?: (reply: Wire.RawBody) => Result.Result<Tagged, CallError>
   readonly step: (slices: Slices, result: Result.Result<Wire.RawBody, CallError>, env: Env) => Stepped
 }
 

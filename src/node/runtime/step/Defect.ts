@@ -42,6 +42,3 @@ export class Defect {
     return this.from === undefined ? this.what : `${this.what} from ${this.from}`
   }
 }
-
-/** Wraps an exception of the schema of a call's reply, to tell it from an exception of the component's step. */
-export class ReplySchemaThrew extends Error {}
