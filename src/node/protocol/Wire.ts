@@ -69,7 +69,19 @@ export class Refused implements Header {
   readonly code: number
   /** What is wrong with the message. The text begins with the message's type or the faulty field. */
   readonly text: string
-  constructor({ from, id, isReply, to }: Header, type: string | undefined, code: number, text: string) {
+  /**
+   * If `code` is 13: the exception that the message's schema has thrown.
+   *
+   * @since 0.8.8
+   */
+  readonly thrown?: unknown
+  constructor(
+    { from, id, isReply, to }: Header,
+    type: string | undefined,
+    code: number,
+    text: string,
+    { thrown }: Pick<Refused, "thrown"> = {}
+  ) {
     this.from = from
     this.to = to
     this.id = id
@@ -77,6 +89,7 @@ export class Refused implements Header {
     this.type = type
     this.code = code
     this.text = text
+    this.thrown = thrown
   }
 }
 
@@ -179,10 +192,6 @@ const refuse = (header: Header, type: unknown, isKnown: (type: string) => boolea
   return new Refused(header, type, ErrorCode.malformedRequest, `${type}: ${issue}`)
 }
 
-/** Makes the refusal of a message whose schema has thrown. The node reports the extra field `thrown` as a defect. */
-const refuseWithDefect = (header: Header, type: string, thrown: unknown): Refused =>
-  Object.assign(new Refused(header, type, ErrorCode.crash, `${type}: its schema threw an exception`), { thrown })
-
 /**
  * The reply to a call (an RPC) that this node has made. Its body has not been checked with a schema.
  *
@@ -251,7 +260,7 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
     try {
       decoded = decode(body)
     } catch (thrown) {
-      return refuseWithDefect(header, String(type), thrown)
+      return new Refused(header, String(type), ErrorCode.crash, `${type}: its schema threw an exception`, { thrown })
     }
     if (decoded instanceof Compiled.DecodeFailure) return refuse(header, type, isKnown, Issue.format(decoded.issue))
     if (id === undefined && msg_id !== undefined) return refuse(header, type, isKnown, "msg_id: must be a safe integer")

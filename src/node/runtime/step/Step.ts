@@ -242,7 +242,7 @@ const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void
   if (read._tag === "Answer") return next.completeCall(read)
   if (identity === undefined) return onMessageBeforeInit(next, read, lineNumber)
   if (read._tag === "Refused") {
-    if ("thrown" in read)
+    if (read.code === ErrorCode.crash)
       return failWithDefect(next, read, new Defect(`schema of ${read.type}`, read.thrown, read.from))
     // A reply that matches no call and that no part handles counts as late.
     return read.isReply && read.code === ErrorCode.notSupported
