@@ -135,9 +135,13 @@ const getOk = (member: Schema.Codec<unknown>) =>
 
 it.effect.each([
   { has: "different fields", other: Message.body("get_ok", {}), warns: true },
-  { has: "different types of a field", other: getOk(Schema.String), warns: true },
+  { has: "different types of a field", other: getOk(Schema.String), warns: false },
   { has: "the same definition", other: getOk(Schema.Int), warns: false },
-  { has: "one more required field", other: Schema.Struct({ ...getOk(Schema.Int).fields, a: Schema.Int }), warns: true },
+  {
+    has: "one more required field",
+    other: Schema.Struct({ ...getOk(Schema.Int).fields, a: Schema.Int }),
+    warns: false
+  },
   {
     has: "one more optional field",
     other: Schema.Struct({ ...getOk(Schema.Int).fields, a: Schema.optional(Schema.Int) }),
@@ -153,4 +157,34 @@ it.effect.each([
     )
     assertEachMentions(log, ...(warns ? [["get", "get_ok", "optional"]] : []))
   })
+)
+
+const [wide, narrow] = [Schema.Struct({ a: Schema.Int, b: Schema.Int }), Schema.Struct({ a: Schema.Int })]
+
+const warningsOf = (...fields: ReadonlyArray<Schema.Codec<unknown>>) => {
+  const sends = fields.map((x) => Message.body("get_ok", { x }))
+  const handler = Handler.layer({ request: Message.body("get", {}), sends, handle: () => Effect.void })
+  return Effect.map(observe(handler), ({ log }) => log)
+}
+
+it.effect.each<[string, (struct: Schema.Codec<unknown>) => Schema.Codec<unknown>]>([
+  ["a struct", (inner) => Schema.Struct({ inner })],
+  ["an optional field", (inner) => Schema.Struct({ inner: Schema.optional(inner) })],
+  ["a union", Schema.NullOr],
+  ["an array", Schema.Array],
+  ["a record", (inner) => Schema.Record(Schema.String, inner)],
+  ["a Set", Schema.ReadonlySet]
+])("a field inside %s causes a warning if the last schema in sends lacks it, and none if it adds it", ([, nest]) =>
+  Effect.gen(function* () {
+    assertEachMentions(yield* warningsOf(nest(wide), nest(narrow)), ["get_ok"])
+    assert.isEmpty(yield* warningsOf(nest(narrow), nest(wide)))
+  })
+)
+
+it.effect.each<[string, Schema.Codec<unknown>]>([
+  ["Unknown", Schema.Unknown],
+  ["a record", Schema.Record(Schema.String, Schema.Int)],
+  ["a union with the earlier struct", Schema.Union([wide, narrow])]
+])("a last schema in sends causes no warning if it has %s in place of a struct", ([, last]) =>
+  Effect.map(warningsOf(wide, last), assert.isEmpty)
 )

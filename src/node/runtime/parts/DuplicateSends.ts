@@ -1,51 +1,43 @@
 /**
- * Warns if a handler's `sends` has different schemas for one type. The last of them encodes every body of that type,
- * and drops the fields that it lacks. A union of the schemas would not help: its first match would drop fields too.
+ * Warns if a handler's `sends` has several schemas for one type, and the last lacks a field of an earlier one. The last
+ * schema encodes every body of that type, and silently drops the fields that it lacks. A union of the schemas would not
+ * help: its first match would drop fields too. A value of the wrong type needs no warning: encoding it is a defect.
  */
 import * as Effect from "effect/Effect"
-import * as Predicate from "effect/Predicate"
-import * as Result from "effect/Result"
-import * as SchemaAST from "effect/SchemaAST"
+import type * as SchemaAST from "effect/SchemaAST"
 import { type MessageSchema, typeOf } from "../../protocol/Message.ts"
 import * as SetupLog from "./SetupLog.ts"
 
-/** Of the annotations, only `representation` matters: it tells a Date from a URL, for example. */
-const replacer = (key: string, value: unknown): unknown => {
-  if (key === "annotations" && Predicate.isObject(value)) return value["representation"]
-  return Predicate.isBigInt(value) ? `${value}n` : value
+/** A field of a struct. The index signature of a record has no name, and matches every field. */
+interface Field {
+  readonly name?: PropertyKey
+  readonly type: SchemaAST.AST
 }
 
-/**
- * Prints a field's AST for a comparison. JSON omits the AST's closures, which differ even if the same schema is written
- * twice. Undefined if the AST holds a cyclic value.
- */
-const print = (field: SchemaAST.PropertySignature): string | undefined =>
-  Result.getOrUndefined(Result.try(() => JSON.stringify(field, replacer)))
-
-const fieldsOf = ({ ast }: MessageSchema): ReadonlyArray<SchemaAST.PropertySignature> => {
-  // A `Schema.Class` has its fields in its type parameter.
-  const struct = ast._tag === "Declaration" ? ast.typeParameters[0] : ast
-  return struct?._tag === "Objects" ? struct.propertySignatures : []
+/** The fields of a struct, or of the structs in a union, an array, or a declaration such as a class or a Set. */
+const fieldsOf = (ast: SchemaAST.AST): ReadonlyArray<Field> => {
+  if (ast._tag === "Objects") return [...ast.propertySignatures, ...ast.indexSignatures]
+  if (ast._tag === "Union") return ast.types.flatMap(fieldsOf)
+  if (ast._tag === "Arrays") return [...ast.elements, ...ast.rest].flatMap(fieldsOf)
+  return ast._tag === "Declaration" ? ast.typeParameters.flatMap(fieldsOf) : []
 }
 
-/** Whether `last` has all fields of `earlier`, and adds only optional fields. */
-const covers = (last: MessageSchema, earlier: MessageSchema): boolean => {
-  const missing = new Set(fieldsOf(earlier).map(print))
-  for (const field of fieldsOf(last)) {
-    const isShared = missing.delete(print(field))
-    if (!isShared && !SchemaAST.isOptional(field.type)) return false
-  }
-  return missing.size === 0
+/** Whether `last` drops a field of `earlier`, at any depth. A schema without fields, such as `Unknown`, drops none. */
+const dropsField = (last: SchemaAST.AST, earlier: SchemaAST.AST): boolean => {
+  const kept = last === earlier ? [] : fieldsOf(last)
+  const isKept = (field: Field): boolean =>
+    kept.some(({ name = field.name, type }) => name === field.name && !dropsField(type, field.type))
+  return kept.length > 0 && !fieldsOf(earlier).every(isKept)
 }
 
-/** Logs a warning for each type that has different schemas in the `sends` of the handler of `requestType`. */
+/** Logs a warning for each type that loses a field in the `sends` of the handler of `requestType`. */
 export const warn = Effect.fnUntraced(function* (
   requestType: string,
   sends: ReadonlyArray<MessageSchema>
 ): Effect.fn.Return<void> {
   const conflicting = sends.filter((schema) => {
     const last = sends.findLast((other) => typeOf(other) === typeOf(schema)) ?? schema
-    return last !== schema && !covers(last, schema)
+    return dropsField(last.ast, schema.ast)
   })
   for (const type of new Set(conflicting.map(typeOf))) {
     yield* SetupLog.warn(
