@@ -29,22 +29,15 @@ const page = bundle({
   outExtension: { ".js": ".js.txt", ".css": ".css.txt" }
 })
 
-/** Replaces the source of a module. */
-const stub = (filter: RegExp, contents: string): esbuild.Plugin => ({
-  name: "stub",
-  setup: ({ onLoad }) => onLoad({ filter }, () => ({ contents }))
-})
-
-const playgroundStubs = [
-  // The schema JIT compiler needs `new Function`, which the pages' content security policy forbids. Effect then falls
-  // back to interpreting schemas.
-  stub(/SchemaJITCompiler\.js$/, "export const enable = () => undefined"),
-  // The playground has a size budget, and runs only the package's own node. Tests show that these modules, which serve
-  // users' parts, do nothing for that node.
-  stub(/JsonCodec\.ts$/, "export const derive = (schema) => schema"),
-  stub(/SharedInitial\.ts$/, 'import { succeed } from "effect/Effect"; export const make = succeed(() => undefined)'),
-  stub(/DuplicateSends\.ts$/, 'import * as Effect from "effect/Effect"; export const warn = () => Effect.void')
-]
+/**
+ * Stubs out the schema JIT compiler, which needs `new Function`: the pages' content security policy forbids that.
+ * Effect then falls back to interpreting schemas.
+ */
+const withoutSchemaJit: esbuild.Plugin = {
+  name: "interpreted",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /SchemaJITCompiler\.js$/ }, () => ({ contents: "export const enable = () => undefined" }))
+}
 
 /** The scripts and styles of the playground. */
 const playground = bundle({
@@ -53,7 +46,7 @@ const playground = bundle({
     "src/harness/playground/browser/Worker.ts",
     "src/harness/playground/browser/Playground.css"
   ],
-  plugins: playgroundStubs,
+  plugins: [withoutSchemaJit],
   format: "iife",
   target: "es2022",
   outdir: "build/page",

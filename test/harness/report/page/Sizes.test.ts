@@ -8,7 +8,7 @@ import { assert, it } from "@effect/vitest"
 
 it.each([
   { name: "the viewer of a run", file: "View", limit: 30_000 },
-  { name: "the engine of the playground", file: "Worker", limit: 170_000 }
+  { name: "the engine of the playground", file: "Worker", limit: 200_000 }
 ])("$name has at most $limit bytes compressed", ({ file, limit }) => {
   const size = gzipSync(readFileSync(`build/page/${file}.js.txt`)).length
   assert.isAbove(size, 1000)
