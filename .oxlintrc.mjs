@@ -11,7 +11,7 @@
 const layers = {
   "node/text": [],
   "node/protocol": [],
-  "node/runtime": ["protocol"],
+  "node/runtime": ["protocol", "text"],
   "node/kv": ["runtime", "protocol"],
   "node/gossip": ["runtime", "protocol", "text"],
   "node/api": ["gossip", "runtime", "protocol"],

@@ -7,7 +7,7 @@ import * as Logger from "effect/Logger"
 import type * as LogLevel from "effect/LogLevel"
 import * as Schema from "effect/Schema"
 import * as SchemaTransformation from "effect/SchemaTransformation"
-import { printable } from "../harness/report/PlainText.ts"
+import { printable } from "../node/text/Untrusted.ts"
 
 /** The values of `--log-format`. */
 export const formats = ["logfmt", "json"] as const

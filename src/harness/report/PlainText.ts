@@ -1,28 +1,8 @@
 /**
- * Makes text from a run safe to show: nodes may send anything, at any length.
+ * Shortens the sentences and logs of a run for its report: nodes may write anything, at any length.
  */
+import { shorten } from "../../node/text/Untrusted.ts"
 import { withoutColours } from "../history/Crashes.ts"
-
-/** Control characters other than tab and line feed, and the characters that reorder or break a line. */
-// oxlint-disable-next-line no-control-regex -- these are what it has to find
-const invisible = /[\0-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g
-
-/**
- * Replaces control characters with their JSON escapes, so that a terminal or browser shows them instead of interpreting
- * them.
- */
-export const printable = (text: string): string =>
-  text.replaceAll(invisible, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
-
-/** Cuts the middle out of a text of more than `maxChars` characters. `headShare` of what remains is its beginning. */
-export const shorten = (text: string, maxChars: number, headShare = 0.5): string => {
-  if (text.length <= maxChars) return text
-  const headChars = Math.floor(maxChars * headShare)
-  // Do not keep half of a surrogate pair.
-  const head = text.slice(0, headChars).replace(/[\ud800-\udbff]$/, "")
-  const tail = text.slice(headChars - maxChars).replace(/^[\udc00-\udfff]/, "")
-  return `${head}…${tail}`
-}
 
 /** The longest sentence of a verdict that is shown in full. */
 const maxSentenceChars = 600

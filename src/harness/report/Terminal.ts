@@ -1,7 +1,7 @@
 /**
  * Word wrapping for terminal output.
  */
-import { printable } from "./PlainText.ts"
+import { printable } from "../../node/text/Untrusted.ts"
 
 /** The maximum line length, so that a terminal does not wrap the output itself. */
 export const terminalWidth = 80

@@ -70,6 +70,12 @@ export class Refused implements Header {
   /** What is wrong with the message. The text begins with the message's type or the faulty field. */
   readonly text: string
   /**
+   * If `code` is 10: the body, for which the node has no schema.
+   *
+   * @since 0.8.8
+   */
+  readonly body?: RawBody | undefined
+  /**
    * If `code` is 13: the exception that the message's schema has thrown.
    *
    * @since 0.8.8
@@ -80,7 +86,7 @@ export class Refused implements Header {
     type: string | undefined,
     code: number,
     text: string,
-    { thrown }: Pick<Refused, "thrown"> = {}
+    { body, thrown }: Pick<Refused, "body" | "thrown"> = {}
   ) {
     this.from = from
     this.to = to
@@ -89,6 +95,7 @@ export class Refused implements Header {
     this.type = type
     this.code = code
     this.text = text
+    this.body = body
     this.thrown = thrown
   }
 }
@@ -177,17 +184,14 @@ export const envelope = (line: string): Result.Result<Envelope, Unreadable> => {
  * Makes the refusal of a message. `issue` says what is wrong with the body. It is used only if the node knows the
  * message's type.
  */
-const refuse = (header: Header, type: unknown, isKnown: (type: string) => boolean, issue: string): Refused => {
+const refuse = (header: Header, body: RawBody, isKnown: (type: string) => boolean, issue: string): Refused => {
+  const { type } = body
   if (typeof type !== "string") {
     return new Refused(header, undefined, ErrorCode.malformedRequest, "type: is required and must be a string")
   }
   if (!isKnown(type)) {
-    return new Refused(
-      header,
-      type,
-      ErrorCode.notSupported,
-      `${type}: this node does not support messages of this type`
-    )
+    const text = `${type}: this node does not support messages of this type`
+    return new Refused(header, type, ErrorCode.notSupported, text, { body })
   }
   return new Refused(header, type, ErrorCode.malformedRequest, `${type}: ${issue}`)
 }
@@ -255,15 +259,15 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
     const id = typeof msg_id === "number" && Number.isSafeInteger(msg_id) ? msg_id : undefined
     const isReply = in_reply_to !== undefined
     const header = { from, to, id, isReply }
-    if (flaw !== undefined) return refuse(header, type, isKnown, flaw)
+    if (flaw !== undefined) return refuse(header, body, isKnown, flaw)
     let decoded: ReturnType<typeof decode>
     try {
       decoded = decode(body)
     } catch (thrown) {
       return new Refused(header, String(type), ErrorCode.crash, `${type}: its schema threw an exception`, { thrown })
     }
-    if (decoded instanceof Compiled.DecodeFailure) return refuse(header, type, isKnown, Issue.format(decoded.issue))
-    if (id === undefined && msg_id !== undefined) return refuse(header, type, isKnown, "msg_id: must be a safe integer")
+    if (decoded instanceof Compiled.DecodeFailure) return refuse(header, body, isKnown, Issue.format(decoded.issue))
+    if (id === undefined && msg_id !== undefined) return refuse(header, body, isKnown, "msg_id: must be a safe integer")
     return { _tag: "Received", from, to, id, isReply, message: decoded }
   }
 }

@@ -278,7 +278,7 @@ describe("Node", () => {
   )
 
   it.effect.each([
-    { type: "error", code: 10, text: "no", in_reply_to: 3, msg_id: 2 },
+    { type: "error", code: 11, text: "no", in_reply_to: 3, msg_id: 2 },
     { type: "configure_ok", in_reply_to: 3, msg_id: 2 },
     { type: "broadcast_ok", in_reply_to: 3 },
     { type: "mystery_ok", in_reply_to: null, msg_id: 2 }

@@ -6,7 +6,7 @@ import * as Result from "effect/Result"
 import { sealNumbers, unseal } from "../../../node/protocol/Literals.ts"
 import * as Wire from "../../../node/protocol/Wire.ts"
 import { number } from "../../../node/text/Words.ts"
-import { shorten } from "../PlainText.ts"
+import { shorten } from "../../../node/text/Untrusted.ts"
 
 /** What an excerpt must keep: scalars as JSON, and list indices as `@57`. */
 export type Focus = ReadonlySet<string>

@@ -8,7 +8,7 @@
 import * as Crypto from "node:crypto"
 import defaultStyle from "../../../../build/page/Style.css.txt"
 import { number } from "../../../node/text/Words.ts"
-import { printable, shorten } from "../PlainText.ts"
+import { printable, shorten } from "../../../node/text/Untrusted.ts"
 
 const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" }
 

@@ -6,7 +6,7 @@
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { FaultStep, MessageStep, EvidenceStep } from "../evidence/Steps.ts"
-import { shorten } from "../PlainText.ts"
+import { shorten } from "../../../node/text/Untrusted.ts"
 import { escape, sentence } from "./Html.ts"
 
 /** The preferred width of a lane, and the limit for all together, in pixels. */

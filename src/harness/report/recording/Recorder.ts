@@ -12,7 +12,7 @@ import { endedAt } from "../../history/Transmissions.ts"
 import { isTimedOut } from "../../history/OperationCause.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
-import { shorten } from "../PlainText.ts"
+import { shorten } from "../../../node/text/Untrusted.ts"
 import * as Report from "../../checker/Report.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)

@@ -1,7 +1,7 @@
 /**
  * Helpers that create SVG and HTML elements. Data from a run always becomes text nodes, never markup.
  */
-import { printable } from "../PlainText.ts"
+import { printable } from "../../../node/text/Untrusted.ts"
 
 type Attributes = Readonly<Record<string, string | number>>
 

@@ -21,6 +21,7 @@ import { Observer } from "./Observer.ts"
 import type { Calling, Resolved } from "../parts/Registry.ts"
 import * as Rpc from "../parts/Rpc.ts"
 import { type Running, Self } from "../parts/Self.ts"
+import * as SetupLog from "../parts/SetupLog.ts"
 import { NodeState } from "../step/State.ts"
 import * as Step from "../step/Step.ts"
 import type { Stepper, Taken } from "./Stepper.ts"
@@ -111,6 +112,8 @@ export const make = Effect.fnUntraced(function* (
         return isSuppressed(action)
           ? Effect.void
           : Effect.provideContext(Effect.logWithLevel(action.level)(action.text), metrics)
+      case "SetupWarning":
+        return Effect.provideContext(SetupLog.warn(action.text), metrics)
       case "Defect":
         return Effect.logError(`a defect in ${action.where}`, Cause.die(action.thrown))
       case "Deliver":

@@ -107,6 +107,12 @@ export interface State {
   readonly resting: ReadonlyMap<string, number>
   /** The log rate limit for warnings about skipped lines. */
   readonly complaints: LogRateLimit.LogRateLimit
+  /**
+   * The codes of the unhandled error replies that the node has warned of. Default: none.
+   *
+   * @since 0.8.8
+   */
+  readonly loggedErrorCodes?: ReadonlyArray<number> | undefined
   /** The states of the components. */
   readonly slices: Slices.Slices
   /**
@@ -154,6 +160,7 @@ export const initial: State = {
   alarm: Infinity,
   resting: new Map(),
   complaints: LogRateLimit.initial,
+  loggedErrorCodes: undefined,
   slices: Slices.empty,
   health: undefined,
   availability: undefined,

@@ -17,7 +17,7 @@ import {
   type Tagged,
   type WireBody
 } from "../../protocol/Message.ts"
-import type { Header, Received, Refused } from "../../protocol/Wire.ts"
+import type { Answer, Header, Received, Refused } from "../../protocol/Wire.ts"
 import * as LogRateLimit from "../loop/LogRateLimit.ts"
 import { Defect, textOf } from "./Defect.ts"
 import * as EarlyReads from "./EarlyReads.ts"
@@ -29,6 +29,7 @@ import type { RequestError } from "../parts/RequestError.ts"
 import type { Slices } from "../parts/Slices.ts"
 import type { Identity, State, Waiter } from "./State.ts"
 import { Draft, type Task, type Turn, wantsNoError } from "./Turn.ts"
+import * as UnhandledErrors from "./UnhandledErrors.ts"
 
 /** A chunk of lines from the transport. */
 export interface Lines {
@@ -125,6 +126,7 @@ const initType = Init.fields.type.schema.literal
 const isInit = (body: Tagged): body is typeof Init.Type => body.type === initType
 const initOk = Output.of<typeof InitOk.Type>().reply({ type: "init_ok" })
 const countSkipped = Output.count(Metrics.linesSkipped, 1)
+const countLateReply = Output.count(Metrics.repliesLate, 1)
 
 /** How long a part gets no ticks after a defect in its tick or its `due`. */
 const suspensionMs = 1000
@@ -231,6 +233,12 @@ const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Iden
   }
 }
 
+/** Drops a reply that matches no pending call, and that no part handles. It counts as late. */
+const dropReply = (next: Draft, { body = {}, from }: Answer | Refused, { parts }: StepEnv): void => {
+  next.counts.push(countLateReply)
+  UnhandledErrors.warn(next, from, body, parts)
+}
+
 /** Decodes a line and routes it. */
 const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void => {
   const { identity } = next.state
@@ -239,14 +247,13 @@ const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void
   if (identity !== undefined && read.to !== identity.self) {
     return skip(next, lineNumber, `it is for ${read.to}, and this is ${identity.self}`)
   }
-  if (read._tag === "Answer") return next.completeCall(read)
+  if (read._tag === "Answer") return next.completeCall(read) ? undefined : dropReply(next, read, env)
   if (identity === undefined) return onMessageBeforeInit(next, read, lineNumber)
   if (read._tag === "Refused") {
     if (read.code === ErrorCode.crash)
       return failWithDefect(next, read, new Defect(`schema of ${read.type}`, read.thrown, read.from))
-    // A reply that matches no call and that no part handles counts as late.
     return read.isReply && read.code === ErrorCode.notSupported
-      ? next.countLate()
+      ? dropReply(next, read, env)
       : refuse(next, read, read, lineNumber)
   }
   const { message } = read

@@ -25,6 +25,12 @@ export interface Log {
   readonly topic?: string
 }
 
+/** Logs a mistake in a user's program with `SetupLog.warn`, which tests and simulations do not hide. */
+export interface SetupWarning {
+  readonly _tag: "SetupWarning"
+  readonly text: string
+}
+
 /** Runs a handler in its own fiber. */
 export interface Task {
   readonly _tag: "Task"
@@ -41,7 +47,7 @@ export interface Deliver {
 }
 
 /** An effect other than a message or a metric increment. A `Defect` is logged. */
-export type Action = Log | Defect | Task | Calling | Deliver
+export type Action = Log | SetupWarning | Defect | Task | Calling | Deliver
 
 /** The effects of one step, still to be applied. */
 export interface Turn {
@@ -55,9 +61,9 @@ export interface Turn {
 }
 
 const countErrorReply = Output.count(Metrics.errorsReplied, 1)
-const countLateReply = Output.count(Metrics.repliesLate, 1)
 
-const errorType = ErrorReply.fields.type.schema.literal
+/** The `type` of an error reply. */
+export const errorType = ErrorReply.fields.type.schema.literal
 
 /** Whether a message must not be answered with an error: it has no `msg_id`, or is itself a reply. */
 export const wantsNoError = ({ id, isReply }: Header): boolean => id === undefined || isReply
@@ -89,6 +95,7 @@ export class Draft implements Turn {
       alarm,
       resting,
       complaints,
+      loggedErrorCodes: before.loggedErrorCodes,
       slices,
       health,
       availability: before.availability,
@@ -148,19 +155,15 @@ export class Draft implements Turn {
   }
 
   /**
-   * Completes the pending call that a reply refers to. The reply counts as late if the call was cancelled or went to
-   * another node.
+   * Completes the pending call that a reply refers to. Returns false if there is none: the call was cancelled, or went
+   * to another node.
    */
-  completeCall(answer: Answer): void {
+  completeCall(answer: Answer): boolean {
     const call = HashMap.get(this.state.calls, answer.id)
-    if (Option.isNone(call) || call.value.dest !== answer.from) return this.countLate()
+    if (Option.isNone(call) || call.value.dest !== answer.from) return false
     this.actions.push({ _tag: "Deliver", answer, waiter: call.value.waiter })
     this.removeCall(answer.id)
-  }
-
-  /** Counts a reply that matches no pending call. */
-  countLate(): void {
-    this.counts.push(countLateReply)
+    return true
   }
 
   /** Removes a pending call. */

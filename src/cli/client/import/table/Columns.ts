@@ -2,7 +2,7 @@
  * The names of columns: from what the user types to an index, and back. A name is a heading, or a number from 1.
  */
 import * as Result from "effect/Result"
-import { printable, shorten } from "../../../../harness/report/PlainText.ts"
+import { printable, shorten } from "../../../../node/text/Untrusted.ts"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Output from "../../Output.ts"
 import { hasDefanged } from "../Defanged.ts"
