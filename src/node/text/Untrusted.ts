@@ -30,7 +30,10 @@ const maxQuoteChars = 200
 export const oneLine = (text: string): string =>
   shorten(printable(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t"), maxQuoteChars)
 
-/** Formats the body of an error reply, as in `error 10: "nobody handles pass_on"`. Its code and text may be absent. */
+/** Quotes the text of an error after a colon. Empty if the error has no text, which Maelstrom allows. */
+export const quoteAfterColon = (text: unknown): string =>
+  typeof text === "string" && text !== "" ? `: "${oneLine(text)}"` : ""
+
+/** Formats the body of an error reply, as in `error 10: "nobody handles pass_on"`. */
 export const formatError = ({ code, text }: { readonly code?: unknown; readonly text?: unknown }): string =>
-  (typeof code === "number" ? `error ${code}` : "an error") +
-  (typeof text === "string" && text !== "" ? `: "${oneLine(text)}"` : "")
+  `${typeof code === "number" ? `error ${code}` : "an error"}${quoteAfterColon(text)}`

@@ -4,6 +4,7 @@
  */
 import * as Finding from "../../checker/Finding.ts"
 import * as Calls from "../../history/Calls.ts"
+import * as ErrorReplies from "../../history/ErrorReplies.ts"
 import type { FaultPeriod, History, Operation, Transmission } from "../../history/History.ts"
 import { type Attribution, attribute } from "./Attribution.ts"
 import * as Stores from "./Stores.ts"
@@ -12,6 +13,7 @@ import * as Stores from "./Stores.ts"
 export interface Run {
   readonly history: History
   readonly calls: () => Calls.Calls
+  readonly errors: () => ErrorReplies.ErrorReplies
   readonly attribution: () => Attribution
   readonly accesses: () => Stores.Accesses
 }
@@ -20,11 +22,13 @@ export interface Run {
 export const index = (history: History): Run => {
   let found: Calls.Calls | undefined
   const calls = () => (found ??= Calls.find(history))
+  let errors: ErrorReplies.ErrorReplies | undefined
   let attribution: Attribution | undefined
   let accesses: Stores.Accesses | undefined
   return {
     history,
     calls,
+    errors: () => (errors ??= ErrorReplies.find(history, calls())),
     attribution: () => (attribution ??= attribute(history, calls())),
     accesses: () => (accesses ??= Stores.replay(history, calls()))
   }
@@ -68,6 +72,11 @@ export class Case {
   /** Whether a message between servers answers another. */
   isReply(message: Transmission): boolean {
     return this.run.calls().requestOf(message) !== undefined
+  }
+
+  /** The error with which a message was answered; undefined if it got none. */
+  errorOf(message: Transmission): Transmission | undefined {
+    return this.run.errors().get(message)
   }
 
   /** The messages that an operation caused. */

@@ -9,6 +9,7 @@ import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
+import { formatError } from "../../../node/text/Untrusted.ts"
 import { abbreviate, number } from "../../../node/text/Words.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
@@ -44,11 +45,11 @@ const walk = (message: Transmission, visit: (part: unknown, path: string) => voi
 /** How many messages are sampled for fields that hold numbers other than values. */
 const sampleSize = 3000
 
-/** The field paths in which a server sent a number that it had not been sent. */
+/** The field paths in which a server sent a number that it had not been sent, and the path of an error's code. */
 const findOtherFields = (history: History): ReadonlySet<string> => {
   const isBetweenServers = betweenServers(history)
   const received = new Map([...history.nodes, ...history.services].map((name) => [name, new Set<number>()]))
-  const others = new Set<string>()
+  const others = new Set(["error.code"])
   for (const message of history.transmissions.slice(0, sampleSize)) {
     const [sender, receiver] = [received.get(message.src), received.get(message.dest)]
     if (receiver === undefined) continue
@@ -85,6 +86,8 @@ interface Flow {
    * server's last read.
    */
   readonly drops: ReadonlyArray<Transmission>
+  /** The messages with the value that a node read before its last read, in that order. */
+  readonly arrivalsAt: (node: NodeId) => ReadonlyArray<Transmission>
   /** For each node that sent the value to itself and to no other server: its first such message. */
   readonly sentOnlyToSelf: ReadonlyArray<Transmission>
 }
@@ -137,7 +140,11 @@ const follow = (
     const toSelf = sent.find((one) => one.dest === node && hasValue(one))
     return toSelf === undefined || sent.some((one) => one.dest !== node && hasValue(one)) ? [] : [toSelf]
   })
-  return { deliveries, drops, sentOnlyToSelf }
+  const arrivalsAt = (node: NodeId) =>
+    later
+      .filter((one) => one.dest === node && one.src !== node && isInTime(one) && passesOn(one, learnedAt(one.src)))
+      .toSorted((a, b) => endedAt(a) - endedAt(b))
+  return { deliveries, drops, arrivalsAt, sentOnlyToSelf }
 }
 
 /** How many nodes get a note of their own. */
@@ -210,26 +217,36 @@ const noteUnreached = (
   else if (sentOnlyToSelf.length === 0) found.notes.push(`no message between nodes mentions ${id}`)
 }
 
-/** Notes the nodes that had the value and lack it in the end, and whether they crashed in between. */
-const noteHolders = (
-  found: Case,
-  id: string,
-  addition: Operation,
-  holders: ReadonlyArray<readonly [node: NodeId, since: number]>
-): void => {
-  for (const [node, since] of holders.slice(0, maxNodes)) {
-    const crash = firstCrash(found.run.history, node, since)
-    if (crash !== undefined) found.faults.add(crash)
-    const acknowledged =
-      node === addition.node && addition.ending === "ok" && addition.completed <= (crash?.from ?? Infinity)
-    const [verb, at] = acknowledged ? ["acknowledged", addition.completed] : ["received", since]
-    found.notes.push(
-      crash === undefined
-        ? `${node} ${verb} ${id} at ${ms(at)}, but its last read misses it`
-        : `${node} ${verb} ${id} at ${ms(at)} and ${describeCrash(crash)} ${ms(crash.from - at)} later; ` +
-            `it did not recover ${id} after its restart`
-    )
+/** Notes a node that had the value since a given time and lacks it in the end, and whether it crashed in between. */
+const noteHolder = (found: Case, id: string, addition: Operation, node: NodeId, since: number): void => {
+  const crash = firstCrash(found.run.history, node, since)
+  if (crash !== undefined) found.faults.add(crash)
+  const acknowledged =
+    node === addition.node && addition.ending === "ok" && addition.completed <= (crash?.from ?? Infinity)
+  const [verb, at] = acknowledged ? ["acknowledged", addition.completed] : ["received", since]
+  found.notes.push(
+    crash === undefined
+      ? `${node} ${verb} ${id} at ${ms(at)}, but its last read misses it`
+      : `${node} ${verb} ${id} at ${ms(at)} and ${describeCrash(crash)} ${ms(crash.from - at)} later; ` +
+          `it did not recover ${id} after its restart`
+  )
+}
+
+/** A node that got the value, with the first message that brought the value, and when the node read that message. */
+type Receiver = readonly [node: NodeId, message: Transmission | undefined, at: number]
+
+/** Notes a node that got the value and lacks it in the end: either it refused every copy, or it lost the value. */
+const noteReceiver = (found: Case, id: string, addition: Operation, [node, first, at]: Receiver, flow: Flow): void => {
+  const error = first && found.errorOf(first)
+  if (first === undefined || error === undefined) return noteHolder(found, id, addition, node, at)
+  const accepted = flow.arrivalsAt(node).find((message) => found.errorOf(message) === undefined)
+  if (accepted !== undefined) {
+    found.show([accepted])
+    return noteHolder(found, id, addition, node, endedAt(accepted))
   }
+  found.highlight(first)
+  found.highlight(error)
+  found.notes.push(`${node} got ${id} in ${describe(first)}, and answered with ${formatError(bodyOf(error))}`)
 }
 
 /** Whether a reply lists a value. */
@@ -285,9 +302,10 @@ export const analyze = (found: Case, value: Value): void => {
   const lacking = new Set([...showsValue].flatMap(([node, hasValue]) => (hasValue ? [] : [node])))
   const flow = follow(history, addition.node, start, carries, lastReadTimes(found, lacking))
   const isReached = (node: NodeId) => node === addition.node || flow.deliveries.has(node)
-  const arrivals = [...flow.deliveries].map(([node, message]) => [node, endedAt(message)] as const)
-  const holders = [[addition.node, start] as const, ...arrivals].filter(([node]) => lacking.has(node))
-  noteHolders(found, id, addition, holders)
+  const arrivals = [...flow.deliveries].map(([node, message]): Receiver => [node, message, endedAt(message)])
+  const origin: Receiver = [addition.node, request, start]
+  const receivers = [origin, ...arrivals].filter(([node]) => lacking.has(node)).slice(0, maxNodes)
+  for (const receiver of receivers) noteReceiver(found, id, addition, receiver, flow)
   if (finalReads.some(({ hasValue, node }) => hasValue && !isReached(node))) {
     found.notes.push(`the messages do not show how ${id} spread: no field holds it as it is`)
     highlightCandidates(found, addition)
@@ -296,9 +314,6 @@ export const analyze = (found: Case, value: Value): void => {
   const unreached = history.nodes.filter((node) => lacking.has(node) && !isReached(node))
   noteUnreached(found, id, addition, unreached, flow)
   // In a large cluster, most deliveries are beside the point.
-  const involved = new Set([
-    ...[...found.highlights.keys()].map(({ src }) => src),
-    ...holders.slice(0, maxNodes).map(([node]) => node)
-  ])
+  const involved = new Set([...[...found.highlights.keys()].map(({ src }) => src), ...receivers.map(([node]) => node)])
   found.show([...flow.deliveries.values()].filter(({ dest }, index) => index < maxNodes || involved.has(dest)))
 }

@@ -91,7 +91,7 @@ const messageStep = (found: Case, message: Transmission, focus: Excerpt.Focus): 
   }
 }
 
-/** How many messages the evidence of one finding shows. */
+/** How many messages the evidence of one finding shows, not counting the errors that they got. */
 const maxMessages = 20
 
 /** Selects the highlighted messages, then those of clients, then those closest to a highlighted one or to the end. */
@@ -109,15 +109,18 @@ const select = (found: Case, all: ReadonlyArray<Transmission>): ReadonlyArray<Tr
   const ranked = all
     .map((message, index) => ({ message, rank: rankOf(message, index) }))
     .toSorted((a, b) => a.rank - b.rank)
-  const kept = new Set(ranked.slice(0, maxMessages).map(({ message }) => message))
-  return all.filter((message) => kept.has(message))
+  return ranked.slice(0, maxMessages).map(({ message }) => message)
 }
+
+const byArrival = (a: Transmission, b: Transmission): number => endedAt(a) - endedAt(b) || a.id - b.id
 
 /** The steps of a case, and how many of its messages they omit. */
 export const of = (found: Case, focus: Excerpt.Focus): { steps: ReadonlyArray<EvidenceStep>; omitted: number } => {
-  const all = [...found.messages].toSorted((a, b) => endedAt(a) - endedAt(b) || a.id - b.id)
-  const messages = select(found, all).map((message) => messageStep(found, message, focus))
+  const all = [...found.messages].toSorted(byArrival)
+  // Without its error, a message would look as if its receiver had accepted it.
+  const shown = new Set(select(found, all).flatMap((message) => [message, found.errorOf(message) ?? message]))
+  const messages = [...shown].toSorted(byArrival).map((message) => messageStep(found, message, focus))
   // A fault comes before the messages of the same instant: those that a paused node reads when it resumes, for example.
   const steps = [...[...found.faults].flatMap(faultSteps), ...messages].toSorted((a, b) => a.at - b.at)
-  return { steps, omitted: all.length - messages.length }
+  return { steps, omitted: all.filter((message) => !shown.has(message)).length }
 }
