@@ -6,6 +6,7 @@ import * as Record from "effect/Record"
 import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
+import * as ErrorSummary from "../../harness/report/ErrorSummary.ts"
 import * as Figures from "../../harness/report/Figures.ts"
 import * as ProblemText from "../../harness/report/ProblemText.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
@@ -121,10 +122,15 @@ const formatProblems = (problems: ReadonlyArray<string>): ReadonlyArray<string> 
   problems.flatMap((problem) => ["", ...Terminal.paragraph(problem)])
 
 /** The text report: statistics, problems, and the operations that prove the first of them. */
-const formatReport = (history: History, judgement: Verdict.Judgement): ReadonlyArray<string> => [
+const formatReport = (
+  history: History,
+  judgement: Verdict.Judgement,
+  { errors }: Operations.Loaded
+): ReadonlyArray<string> => [
   ...Record.toEntries(Figures.proven(judgement)).flatMap(([name, figure]) =>
     Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
   ),
+  ...ErrorSummary.format(history, errors),
   ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),
   ...ProblemText.evidence(history, judgement)
 ]
@@ -166,7 +172,7 @@ export const make = Effect.fnUntraced(function* (
           "workload      ",
           isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
         ),
-        ...formatReport(history, judgement),
+        ...formatReport(history, judgement, loaded),
         ...formatProblems(troubles),
         "",
         ...Terminal.entry("verdict       ", verdicts.get(valid) ?? ""),

@@ -23,6 +23,13 @@ export const reasonOfError = ({ code, text }: RawBody): string => {
   return code === undefined ? "no code and no text" : `code ${print(code)}`
 }
 
+/** What a saved history says of a failed operation beyond its `reason`: its error's code, or a malformed reply. */
+export type RecordedError = number | "malformed-reply"
+
+/** The code in a `reason` that {@link reasonOfError} has made for an error without a text. */
+export const codeInReason = (reason: string): number | undefined =>
+  /^code \d+$/.test(reason) ? Number(reason.slice("code ".length)) : undefined
+
 /** The reasons that clients give for a reply of the wrong type, or with the wrong fields. */
 const malformedReply = /^(answered with |\w+_ok: )/
 

@@ -3,6 +3,7 @@
  */
 import type * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
+import type { RecordedError } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import type { Invalid, Location } from "./Invalid.ts"
@@ -13,6 +14,8 @@ export interface Recorded {
   readonly at: Location
   /** Where its completion is, if that is recorded separately. */
   readonly completedAt?: Location
+  /** The error that it got, if the file says which. */
+  readonly error?: RecordedError | undefined
   /** Converts the operation to a request and a reply of this workload, or fails with the reason why it does not fit. */
   readonly toSaved: (workload: Workloads.Name) => Result.Result<Saved, string>
 }

@@ -8,8 +8,9 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../node/protocol/Issue.ts"
+import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { Ending } from "../history/History.ts"
-import { timedOut } from "../history/OperationCause.ts"
+import { type RecordedError, timedOut } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -56,6 +57,7 @@ interface Pair extends JepsenValues.Values {
   ending: Ending
   result: unknown
   reason: string | undefined
+  error: RecordedError | undefined
 }
 
 const nsPerMs = 1e6
@@ -75,6 +77,19 @@ const formatError = (error: unknown): string => {
   const text = parts.map((part) => (Predicate.isString(part) ? part : JSON.stringify(part))).join(": ")
   const line = text.replaceAll(/[\s\p{Cc}]+/gu, " ")
   return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line || "no reason is recorded"
+}
+
+/** Maelstrom's names of the errors that a report counts. */
+const codesByName: ReadonlyMap<unknown, number> = new Map([
+  ["not-supported", ErrorCode.notSupported],
+  ["malformed-request", ErrorCode.malformedRequest],
+  ["crash", ErrorCode.crash]
+])
+
+/** Recognizes such an error in an `:error`, or the exception with which Maelstrom rejects a reply. */
+const classifyError = (error: unknown): RecordedError | undefined => {
+  if (Array.isArray(error)) return codesByName.get(error[0])
+  return Predicate.isString(error) && error.includes("Malformed RPC response") ? "malformed-reply" : undefined
 }
 
 /**
@@ -114,6 +129,7 @@ const toRecorded = (pairs: ReadonlyArray<Pair>): ReadonlyArray<Recorded> => {
   return pairs.map((pair) => ({
     at: pair.at,
     completedAt: pair.completedAt,
+    error: pair.error,
     toSaved: (workload) => toSaved(pair, workload)
   }))
 }
@@ -178,7 +194,8 @@ class Pairing {
       completed: invoked,
       ending: "info",
       result: undefined,
-      reason: "it never completed"
+      reason: "it never completed",
+      error: undefined
     }
     this.#pairs.push(pair)
     this.#pending.set(client, pair)
@@ -206,6 +223,7 @@ class Pairing {
     pair.ending = ending
     pair.result = ending === "ok" ? (event.value ?? null) : undefined
     pair.reason = ending === "ok" ? undefined : formatError(event.error)
+    pair.error = classifyError(event.error)
     return undefined
   }
 }

@@ -5,7 +5,7 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../node/protocol/Issue.ts"
-import { operationCauses } from "../history/OperationCause.ts"
+import { codeInReason, operationCauses } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import { clientOf, type Collector, Process, type Recorded, Time } from "./Format.ts"
 import { Invalid } from "./Invalid.ts"
@@ -62,6 +62,10 @@ export const decode = (fields: unknown, readTime = Numbers.makeTimeReader()): Re
   })
 }
 
+/** The code of an operation's error. A run saves only the error's text, unless the error has none. */
+const errorCodeOf = ({ reason = "", reply }: Saved): number | undefined =>
+  Predicate.isNumber(reply?.["code"]) ? reply["code"] : codeInReason(reason)
+
 /** Makes a collector for one file. */
 export const makeCollector = (): Collector => {
   const operations: Array<Recorded> = []
@@ -71,7 +75,7 @@ export const makeCollector = (): Collector => {
     add: (fields, at) => {
       const saved = decode(fields, readTime)
       if (Result.isFailure(saved)) return Result.fail(new Invalid({ reason: saved.failure, at }))
-      operations.push({ at, toSaved: () => saved })
+      operations.push({ at, error: errorCodeOf(saved.success), toSaved: () => saved })
       return Result.void
     },
     finish: () => ({ operations, warnings: [] })

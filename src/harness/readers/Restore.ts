@@ -5,6 +5,7 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History, Operation } from "../history/History.ts"
+import type { RecordedError } from "../history/OperationCause.ts"
 import type { Saved, Workload } from "../workload/Workload.ts"
 import * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -17,6 +18,8 @@ export interface Restored {
   readonly workload: Workloads.Name
   /** In order of invocation. */
   readonly operations: ReadonlyArray<Operation>
+  /** The error of each operation for which the file says which error it got. */
+  readonly errors: ReadonlyMap<Operation, RecordedError>
   /** Whether the workload's runs end with a read of every node. */
   readonly hasFinalRead: boolean
   readonly check: (options: Workloads.Options, rest: Omit<History, "operations">) => Judgement
@@ -42,13 +45,18 @@ const explainSeal = (saved: Saved, reason: string): string =>
 const deltaOf = ({ request }: Operation): number =>
   "delta" in request && Predicate.isNumber(request.delta) ? request.delta : 0
 
+interface Decoded<Op extends Operation> extends Pick<Restored, "errors"> {
+  readonly operations: ReadonlyArray<Op>
+}
+
 /** Decodes all operations, or finds the first that does not fit. */
 const decodeAll = <Op extends Operation>(
   operations: ReadonlyArray<Recorded>,
   name: Workloads.Name,
   workload: Pick<Workload<Op>, "restore">
-): Result.Result<ReadonlyArray<Op>, Mismatch> => {
+): Result.Result<Decoded<Op>, Mismatch> => {
   const decoded: Array<Op> = []
+  const errors = new Map<Operation, RecordedError>()
   let sumBound = 0
   for (const [index, recorded] of operations.entries()) {
     const mismatch = (reason: string) => Result.fail({ workload: name, index, recorded, reason })
@@ -61,17 +69,19 @@ const decodeAll = <Op extends Operation>(
       return mismatch("request.delta: the additions up to here exceed 2^53 − 1, so their sums would be rounded")
     }
     decoded.push(operation.success)
+    if (recorded.error !== undefined) errors.set(operation.success, recorded.error)
   }
-  return Result.succeed(decoded.toSorted((a, b) => a.invoked - b.invoked))
+  return Result.succeed({ operations: decoded.toSorted((a, b) => a.invoked - b.invoked), errors })
 }
 
 const toRestored = <Op extends Operation>(
   workload: Workloads.Name,
   make: (options?: Workloads.Options) => Workload<Op>,
-  operations: ReadonlyArray<Op>
+  { errors, operations }: Decoded<Op>
 ): Restored => ({
   workload,
   operations,
+  errors,
   hasFinalRead: make().final !== undefined,
   check: (options, rest) => make(options).check({ ...rest, operations })
 })

@@ -19,6 +19,7 @@ import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
 import { shortenSentence } from "./PlainText.ts"
+import * as ErrorSummary from "./ErrorSummary.ts"
 import * as Figures from "./Figures.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { formatLocation } from "../checker/Defects.ts"
@@ -344,6 +345,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
           ? ""
           : `, ${number(verdict.quiet.server_messages)} of them in the quiet time at the end`)
     ),
+    ...ErrorSummary.format(history),
     ...(isBroadcast ? broadcastLines(report, options) : checkerLines(report))
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined

@@ -14,6 +14,7 @@ import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { betweenServers, type Failure as NodeFailure, type History } from "../history/History.ts"
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
+import * as ErrorSummary from "../report/ErrorSummary.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
 import { caveats, isWorthShowing, logs } from "../report/ProblemText.ts"
@@ -42,7 +43,7 @@ export interface Failure {
   readonly count: number
   /** Whether the failure is unconfirmed: correct nodes might fail in this way if they lacked time. Default: false. */
   readonly isDoubtful?: boolean
-  /** The lines to print: the main finding with its likely causes and requests, other findings, logs and warnings. */
+  /** The lines to print: the main finding with its causes and requests, other findings, errors, logs and warnings. */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
   /** When the workload began, in ms since the start of the run. */
@@ -165,6 +166,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
     evidence: [
       ...EvidenceText.format(evidence, { isBrief: true }).slice(1),
       ...EvidenceText.format(further, { isBrief: true }),
+      ...ErrorSummary.summarize(history).flatMap((text) => ["", ...Terminal.paragraph(`errors: ${text}`)]),
       ...logs(report),
       ...caveats(report).flatMap((text) => ["", ...Terminal.paragraph(`warning: ${text}`)])
     ],

@@ -394,3 +394,27 @@ describe("judge on folders", () => {
     )
   )
 })
+
+describe("the errors in a saved history", () => {
+  const failed = (fields: object) => echo({ request: { echo: "b" }, ending: "info", ...fields })
+  const jepsen = (error: string) =>
+    `{:type :invoke, :process 0, :f :echo, :value "a"}\n{:type :info, :process 0, :f :echo, :value "a", :error ${error}}`
+
+  it.live.each([
+    { history: failed({ reply: { code: 13, text: "KeyError: 'n9'" } }), facts: ["13", "echo", "n1", "KeyError: 'n9'"] },
+    { history: failed({ cause: "error", reason: "code 12" }), facts: ["error 12", "echo"] },
+    { history: failed({ cause: "malformed-reply", reason: "echo_ok: x" }), facts: ["malformed", "echo_ok: x"] },
+    { history: jepsen('[:not-supported "no echo"]'), facts: ["error 10", "echo", "no echo"] },
+    { history: jepsen('"indeterminate: Malformed RPC response. Maelstrom sent"'), facts: ["malformed reply", "echo"] }
+  ])("judge counts and quotes the error in $history", ({ facts, history }) =>
+    live(Effect.map(judge("", history), ({ stdout }) => assertMentions(stdout, "errors", "1 request", ...facts)))
+  )
+
+  it.live.each([
+    failed({ reply: { code: 11, text: "busy" } }),
+    failed({ cause: "error", reason: "crash: its code was not saved" }),
+    jepsen('[:precondition-failed "no"]')
+  ])("judge shows no line of errors for %s", (history) =>
+    live(Effect.map(judge("", history), ({ stdout }) => assert.match(stdout, /^workload(?!.*errors).*verdict/s)))
+  )
+})

@@ -66,3 +66,7 @@ export const warnings = (data: PageData): string => {
   if (all.length === 0) return ""
   return `<section id="warnings"><h2>Warnings</h2>\n${all.map((one) => collapsed(data, one)).join("\n")}</section>`
 }
+
+/** The section on the errors that nodes sent; empty if there are none. */
+export const errors = (data: PageData): string =>
+  data.errors.length === 0 ? "" : `<section id="errors"><h2>Errors</h2>${list("notes", data.errors)}</section>`

@@ -244,7 +244,7 @@ ${viewer(data)}
 ${Findings.warnings(data)}
 <dl>
 ${figures(data)}
-</dl>
+</dl>${Findings.errors(data)}
 <details id="more"><summary>More: charts and tables</summary>
 ${more(data)}
 <p>Drag over a chart to zoom in, double-click to zoom out.</p>

@@ -16,6 +16,7 @@ import { troubles, type Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
+import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
 import { caveats } from "../ProblemText.ts"
@@ -103,6 +104,8 @@ export interface PageData {
   readonly workload: string
   readonly verdict: Verdict
   readonly requests: Figures.RequestCounts
+  /** The errors that nodes sent, in at most three sentences. */
+  readonly errors: ReadonlyArray<string>
   /** The warnings about the run itself. */
   readonly caveats: ReadonlyArray<string>
   /** The run in a sentence or two. */
@@ -268,6 +271,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     workload,
     verdict,
     requests: Figures.countRequests(history),
+    errors: ErrorSummary.summarize(history),
     caveats: caveats(report),
     headline: headline(report, recording),
     evidence,
