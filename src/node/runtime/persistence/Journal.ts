@@ -26,7 +26,8 @@ export interface JournalRecord {
   readonly kind: string
   /**
    * When the component learned what the record says, in ms since the epoch. After a restart, the node's time
-   * (`Env.now`) begins at this time or later.
+   * (`Env.now`) begins at this time or later. So take it from `env.now`, which a step can keep in its state. With
+   * `Date.now()`, a simulated restart would move the node's clock ahead by decades.
    */
   readonly at: number
   readonly [field: string]: Schema.Json

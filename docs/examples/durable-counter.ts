@@ -1,0 +1,51 @@
+/**
+ * A counter on one node that survives crashes, because its component has `persistence`. The node syncs a step's records
+ * before it sends that step's replies, so a crash loses no acknowledged addition.
+ *
+ * A simulation gives the node a journal on a simulated disk. A process needs `FileJournal.keepIn`: see JOURNAL.md.
+ */
+import * as Schema from "effect/Schema"
+import * as Component from "maelstrom-gossip/node/Component"
+import * as Output from "maelstrom-gossip/node/Output"
+import * as Message from "maelstrom-gossip/protocol/Message"
+
+const Request = Message.union(Message.body("add", { delta: Schema.Int }), Message.body("read", {}))
+const Sent = Message.union(Message.body("add_ok", {}), Message.body("read_ok", { value: Schema.Int }))
+const { reply } = Output.of<typeof Sent.Type>()
+
+interface State {
+  readonly sum: number
+  /** The `env.now` of the last addition. It is in the state because `added` gets no clock. */
+  readonly changedAtMs: number
+}
+const initial: State = { sum: 0, changedAtMs: 0 }
+
+const decodeRecord = Schema.decodeUnknownSync(
+  Schema.Struct({ kind: Schema.Literal("sum"), at: Schema.Finite, sum: Schema.Int })
+)
+
+const persistence: Component.Persistence<State> = {
+  // Never `at: Date.now()`. A restarted node's clock begins at its latest `at` or later, and simulated time is decades
+  // behind the real time.
+  added: (before, after) => (after.sum === before.sum ? [] : [{ kind: "sum", at: after.changedAtMs, sum: after.sum }]),
+  restore: (_, record) => {
+    const { at, sum } = decodeRecord(record)
+    return { sum, changedAtMs: at }
+  },
+  without: () => initial
+}
+
+export const parts = Component.layer({
+  name: "durable-counter",
+  requests: Request,
+  sends: Sent,
+  initial,
+  step: (state: State, input, { now }): Component.Step<State, typeof Sent.Type> => {
+    if (input._tag !== "Received") return [state, []]
+    if (input.message.type === "read") return [state, [reply({ type: "read_ok", value: state.sum })]]
+    return [{ sum: state.sum + input.message.delta, changedAtMs: now }, [reply({ type: "add_ok" })]]
+  },
+  persistence,
+  // A real crash loses all memory. Without this line, a simulated crash would keep what the journal lacks.
+  recover: () => initial
+})
