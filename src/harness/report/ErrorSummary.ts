@@ -1,6 +1,6 @@
 /**
- * Sums up the errors that often come from a mistake in a node: error 10, 12 or 13, and a malformed reply. A run that has
- * them may still be valid, and a correct node may answer 13 after a timeout. So the sentences only state the facts.
+ * Sums up the errors that often come from a mistake in a node: error 10, 12 or 13, and a malformed reply. A run with
+ * such errors may still be valid, and a correct node may answer 13 after a timeout. So the sentences state only facts.
  */
 import * as Arr from "effect/Array"
 import { ErrorCode } from "../../node/protocol/Message.ts"
@@ -9,7 +9,7 @@ import { list, plural } from "../../node/text/Words.ts"
 import * as Calls from "../history/Calls.ts"
 import * as ErrorReplies from "../history/ErrorReplies.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../history/History.ts"
-import { causeOf, type RecordedError } from "../history/OperationCause.ts"
+import { causeOf, codeInReason, type RecordedError } from "../history/OperationCause.ts"
 import { bodyOf } from "../history/Transmissions.ts"
 import * as Terminal from "./Terminal.ts"
 
@@ -29,7 +29,7 @@ const countedCodeOf = (message: Transmission): number | undefined => {
   return countedCodes.find((counted) => counted === code)
 }
 
-/** The errors among the messages of a history. An error that the network has duplicated counts once. */
+/** The errors among the messages of a history. Each copy of a request counts at most once. */
 const findInMessages = (history: History): ReadonlyArray<Occurrence> => {
   const errors = history.transmissions.flatMap((reply) => {
     const error = countedCodeOf(reply)
@@ -37,11 +37,12 @@ const findInMessages = (history: History): ReadonlyArray<Occurrence> => {
   })
   if (errors.length === 0) return []
   const calls = Calls.find(history)
-  const firstErrors = new Set(ErrorReplies.find(history, calls).values())
+  const requests = new Map([...ErrorReplies.find(history, calls)].map(([request, reply]) => [reply, request]))
   const isBetweenServers = betweenServers(history)
   return errors.flatMap(({ error, reply }): ReadonlyArray<Occurrence> => {
-    const request = calls.requestOf(reply)
-    if (request !== undefined && !firstErrors.has(reply)) return []
+    const request = requests.get(reply)
+    const isRepeat = request === undefined && calls.requestOf(reply) !== undefined
+    if (isRepeat) return []
     const [group, from] = isBetweenServers(reply)
       ? (["between nodes", ` from ${reply.dest}`] as const)
       : (["to clients", ""] as const)
@@ -57,7 +58,8 @@ const findInOperations = (
 ): ReadonlyArray<Occurrence> =>
   operations.flatMap((operation): ReadonlyArray<Occurrence> => {
     if (operation.ending === "ok") return []
-    const { client, f, node, reason: text } = operation
+    const { client, f, node, reason } = operation
+    const text = codeInReason(reason) === undefined ? reason : undefined
     // A saved history may not say which node got a request. The node then has its client's name.
     const message = node === client ? `${f} from ${client}` : `${f} to ${node}`
     const error = causeOf(operation) === "malformed-reply" ? "malformed-reply" : recorded.get(operation)
@@ -78,7 +80,8 @@ const formatCount = (kind: Kind): string => {
 
 const formatKind = (kind: Kind): string => {
   const [{ message, text }] = kind
-  return `${formatCount(kind)}${kind.length === 1 ? "" : "; the first"}, ${oneLine(message)}${quoteAfterColon(text)}`
+  const which = kind.length === 1 ? "it was" : "the first,"
+  return `${formatCount(kind)}; ${which} ${oneLine(message)}${quoteAfterColon(text)}`
 }
 
 const maxSentences = 3

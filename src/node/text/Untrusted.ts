@@ -35,5 +35,5 @@ export const quoteAfterColon = (text: unknown): string =>
   typeof text === "string" && text !== "" ? `: "${oneLine(text)}"` : ""
 
 /** Formats the body of an error reply, as in `error 10: "nobody handles pass_on"`. */
-export const formatError = ({ code, text }: { readonly code?: unknown; readonly text?: unknown }): string =>
+export const formatErrorReply = ({ code, text }: { readonly code?: unknown; readonly text?: unknown }): string =>
   `${typeof code === "number" ? `error ${code}` : "an error"}${quoteAfterColon(text)}`

@@ -398,10 +398,11 @@ describe("judge on folders", () => {
 describe("the errors in a saved history", () => {
   const failed = (fields: object) => echo({ request: { echo: "b" }, ending: "info", ...fields })
   const jepsen = (error: string) =>
-    `{:type :invoke, :process 0, :f :echo, :value "a"}\n{:type :info, :process 0, :f :echo, :value "a", :error ${error}}`
+    `{:type :invoke, :process 0, :f :echo, :value "a"}\n` +
+    `{:type :info, :process 0, :f :echo, :value "a", :error ${error}}`
 
   it.live.each([
-    { history: failed({ reply: { code: 13, text: "KeyError: 'n9'" } }), facts: ["13", "echo", "n1", "KeyError: 'n9'"] },
+    { history: failed({ reply: { code: 13, text: "KeyError" } }), facts: ["13", "echo", "n1", "KeyError"] },
     { history: failed({ cause: "error", reason: "code 12" }), facts: ["error 12", "echo"] },
     { history: failed({ cause: "malformed-reply", reason: "echo_ok: x" }), facts: ["malformed", "echo_ok: x"] },
     { history: jepsen('[:not-supported "no echo"]'), facts: ["error 10", "echo", "no echo"] },

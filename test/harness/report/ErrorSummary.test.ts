@@ -61,7 +61,7 @@ it.each([0, 11, 14, 20, 22, 30, 1000])("error %i adds no line to a report", (cod
   assert.isEmpty(summarize(script.history()))
 })
 
-it("an error that the network has duplicated counts once, and a request that it has duplicated counts twice", () => {
+it("two copies of an error count once if the node read its request once, and twice if it read two copies", () => {
   const [request, reply] = [
     { ...passOn, msg_id: 1 },
     { ...error(10), in_reply_to: 1 }

@@ -13,7 +13,7 @@ import * as Stores from "./Stores.ts"
 export interface Run {
   readonly history: History
   readonly calls: () => Calls.Calls
-  readonly errors: () => ErrorReplies.ErrorReplies
+  readonly errorReplies: () => ErrorReplies.ErrorReplies
   readonly attribution: () => Attribution
   readonly accesses: () => Stores.Accesses
 }
@@ -28,7 +28,7 @@ export const index = (history: History): Run => {
   return {
     history,
     calls,
-    errors: () => (errors ??= ErrorReplies.find(history, calls())),
+    errorReplies: () => (errors ??= ErrorReplies.find(history, calls())),
     attribution: () => (attribution ??= attribute(history, calls())),
     accesses: () => (accesses ??= Stores.replay(history, calls()))
   }
@@ -76,7 +76,7 @@ export class Case {
 
   /** The error with which a message was answered; undefined if it got none. */
   errorOf(message: Transmission): Transmission | undefined {
-    return this.run.errors().get(message)
+    return this.run.errorReplies().get(message)
   }
 
   /** The messages that an operation caused. */

@@ -9,7 +9,7 @@ import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
-import { formatError } from "../../../node/text/Untrusted.ts"
+import { formatErrorReply } from "../../../node/text/Untrusted.ts"
 import { abbreviate, number } from "../../../node/text/Words.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
@@ -86,7 +86,7 @@ interface Flow {
    * server's last read.
    */
   readonly drops: ReadonlyArray<Transmission>
-  /** The messages with the value that a node read before its last read, in that order. */
+  /** The messages that brought the value to a node before its final read, in order of arrival. */
   readonly arrivalsAt: (node: NodeId) => ReadonlyArray<Transmission>
   /** For each node that sent the value to itself and to no other server: its first such message. */
   readonly sentOnlyToSelf: ReadonlyArray<Transmission>
@@ -237,7 +237,9 @@ type Receiver = readonly [node: NodeId, message: Transmission | undefined, at: n
 
 /** Notes a node that got the value and lacks it in the end: either it refused every copy, or it lost the value. */
 const noteReceiver = (found: Case, id: string, addition: Operation, [node, first, at]: Receiver, flow: Flow): void => {
-  const error = first && found.errorOf(first)
+  // A node may acknowledge an addition and then send an error too. Its client has seen only the acknowledgement.
+  const hasAcknowledged = node === addition.node && addition.ending === "ok"
+  const error = first === undefined || hasAcknowledged ? undefined : found.errorOf(first)
   if (first === undefined || error === undefined) return noteHolder(found, id, addition, node, at)
   const accepted = flow.arrivalsAt(node).find((message) => found.errorOf(message) === undefined)
   if (accepted !== undefined) {
@@ -246,7 +248,13 @@ const noteReceiver = (found: Case, id: string, addition: Operation, [node, first
   }
   found.highlight(first)
   found.highlight(error)
-  found.notes.push(`${node} got ${id} in ${describe(first)}, and answered with ${formatError(bodyOf(error))}`)
+  // An error such as 13 leaves open whether the node stored the value, so a later crash may still be the cause.
+  const crash = firstCrash(found.run.history, node, at)
+  if (crash !== undefined) found.faults.add(crash)
+  found.notes.push(
+    `${node} got ${id} in ${describe(first)}, and answered with ${formatErrorReply(bodyOf(error))}` +
+      (crash === undefined ? "" : `; it ${describeCrash(crash)} ${ms(crash.from - at)} later`)
+  )
 }
 
 /** Whether a reply lists a value. */

@@ -118,7 +118,7 @@ const byArrival = (a: Transmission, b: Transmission): number => endedAt(a) - end
 export const of = (found: Case, focus: Excerpt.Focus): { steps: ReadonlyArray<EvidenceStep>; omitted: number } => {
   const all = [...found.messages].toSorted(byArrival)
   // Without its error, a message would look as if its receiver had accepted it.
-  const shown = new Set(select(found, all).flatMap((message) => [message, found.errorOf(message) ?? message]))
+  const shown = new Set(select(found, all).flatMap((message) => [message].concat(found.errorOf(message) ?? [])))
   const messages = [...shown].toSorted(byArrival).map((message) => messageStep(found, message, focus))
   // A fault comes before the messages of the same instant: those that a paused node reads when it resumes, for example.
   const steps = [...[...found.faults].flatMap(faultSteps), ...messages].toSorted((a, b) => a.at - b.at)

@@ -69,4 +69,6 @@ export const warnings = (data: PageData): string => {
 
 /** The section on the errors that nodes sent; empty if there are none. */
 export const errors = (data: PageData): string =>
-  data.errors.length === 0 ? "" : `<section id="errors"><h2>Errors</h2>${list("notes", data.errors)}</section>`
+  data.errorSummary.length === 0
+    ? ""
+    : `<section id="errors"><h2>Errors</h2>${list("notes", data.errorSummary)}</section>`

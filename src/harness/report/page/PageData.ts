@@ -105,7 +105,7 @@ export interface PageData {
   readonly verdict: Verdict
   readonly requests: Figures.RequestCounts
   /** The errors that nodes sent, in at most three sentences. */
-  readonly errors: ReadonlyArray<string>
+  readonly errorSummary: ReadonlyArray<string>
   /** The warnings about the run itself. */
   readonly caveats: ReadonlyArray<string>
   /** The run in a sentence or two. */
@@ -271,7 +271,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     workload,
     verdict,
     requests: Figures.countRequests(history),
-    errors: ErrorSummary.summarize(history),
+    errorSummary: ErrorSummary.summarize(history),
     caveats: caveats(report),
     headline: headline(report, recording),
     evidence,

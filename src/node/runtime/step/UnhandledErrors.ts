@@ -7,7 +7,7 @@
  */
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { RawBody } from "../../protocol/Wire.ts"
-import { formatError, oneLine } from "../../text/Untrusted.ts"
+import { formatErrorReply, oneLine } from "../../text/Untrusted.ts"
 import type { Resolved } from "../parts/Registry.ts"
 import type { State } from "./State.ts"
 import { type Draft, errorType } from "./Turn.ts"
@@ -18,11 +18,12 @@ const advice: ReadonlyMap<unknown, string> = new Map([
 ])
 
 /**
- * Whether an error only says that the peer lacks a replicated component, such as the map. A transport with a `link`
- * reports which peers run each component that has `health`. But a new peer gets the messages to all nodes before that
- * report, and refuses them. Every version of this package begins the text of error 10 with the message's type.
+ * Whether error 10 only means that the peer does not run one of this node's replicated components, such as the map.
+ * Over NATS, a new peer receives published messages before its first heartbeat says which components it runs. A
+ * component counts as replicated if it has `health`. The refused type is parsed from the error's text, which every
+ * version of this package begins with `<type>:`.
  */
-const isFromNonParticipant = ({ code, text }: RawBody, { identity }: State, { byType }: Resolved): boolean => {
+const peerLacksComponent = ({ code, text }: RawBody, { identity }: State, { byType }: Resolved): boolean => {
   if (code !== ErrorCode.notSupported || typeof text !== "string" || identity?.link === undefined) return false
   const [refusedType = ""] = text.split(":", 1)
   return byType.get(refusedType)?.unasked?.health !== undefined
@@ -33,12 +34,12 @@ export const warn = (next: Draft, peer: NodeId, reply: RawBody, parts: Resolved)
   const { code, type } = reply
   const { loggedErrorCodes = [] } = next.state
   if (type !== errorType || typeof code !== "number" || parts.byType.has(errorType)) return
-  if (!advice.has(code) || loggedErrorCodes.includes(code) || isFromNonParticipant(reply, next.state, parts)) return
+  if (!advice.has(code) || loggedErrorCodes.includes(code) || peerLacksComponent(reply, next.state, parts)) return
   next.state.loggedErrorCodes = [...loggedErrorCodes, code]
   next.actions.push({
     _tag: "SetupWarning",
     text:
-      `${oneLine(peer)} refused a message with ${formatError(reply)}. ${advice.get(code)}. ` +
-      "This node logs no further errors with this code"
+      `${oneLine(peer)} refused a message with ${formatErrorReply(reply)}. ${advice.get(code)}. ` +
+      `The sender logs only its first error ${code}`
   })
 }

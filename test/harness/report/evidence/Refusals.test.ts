@@ -1,5 +1,6 @@
 /** The evidence for a run in which a node answers a message with an error. */
 import { it } from "@effect/vitest"
+import { Fault, type History } from "../../../../src/harness/history/History.ts"
 import { gCounter } from "../../../../src/harness/workload/Counter.ts"
 import { gSet } from "../../../../src/harness/workload/GSet.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
@@ -13,11 +14,11 @@ const error = (code: number) => ({ type: "error", code, text: "no thanks" })
 const adding = () => new Script().ask("n0", add, addOk, [10, 11]).send("n0", "n1", share, 15)
 
 /** The evidence if in the end all nodes but one have 7. */
-const missingAt = (lacking: string, script: Script) => {
+const missingAt = (lacking: string, script: Script, rest: Partial<History> = {}) => {
   for (const node of ["n0", "n1", "n2"]) {
     script.ask(node, { type: "read" }, { type: "read_ok", value: node === lacking ? [] : [7] }, [900, 905])
   }
-  const report = script.report(gSet)
+  const report = script.report(gSet, rest)
   return evidenceOf(report, report.verdict.signature?.includes("lost") === true ? "lost" : "missing")
 }
 
@@ -32,6 +33,38 @@ it("a node that refused a value and later accepted it is said to have received i
   const { notes, steps } = missingAt("n2", script)
   assertEachMentions(notes, ["n2 received 7", "300 ms", "last read"])
   assertMentions(steps.join("\n"), "no thanks", "n1 → n2", "share")
+})
+
+it("a node that answered a value with error 13 and then crashed is shown with both", () => {
+  const faults = [{ fault: Fault.Crash({ nodes: ["n2"] }), from: 400, to: 500 }]
+  const { notes, steps } = missingAt("n2", adding().call("n0", "n2", share, error(13), 20), { faults })
+  assertEachMentions(notes, ["n2", "error 13", "crashed", "380 ms"])
+  assertMentions(steps.join("\n"), "no thanks", "n2 crashed")
+})
+
+it("a message without a msg_id is shown with the error that its receiver sent after it", () => {
+  const script = adding()
+    .send("n0", "n2", share, 20)
+    .send("n2", "n0", { ...error(10), in_reply_to: null }, 21)
+  assertEachMentions(missingAt("n2", script).notes, ["n2", "share", "error 10", "no thanks"])
+})
+
+it.each([
+  { text: "unknown type 'share'", facts: ["n2", "share", "error 10"] },
+  { text: "unknown type 'ping'", facts: ["n2 received 7"] },
+  { text: "unknown type", facts: ["n2 received 7"] }
+])("among two types without a msg_id, the error $text refers only to a type that it names", ({ facts, text }) => {
+  const script = adding().send("n0", "n2", { type: "ping" }, 19).send("n0", "n2", share, 20)
+  assertEachMentions(missingAt("n2", script.send("n2", "n0", { ...error(10), text }, 21)).notes, facts)
+})
+
+it("a node that acknowledged an addition and then sent an error is said to have acknowledged it", () => {
+  const script = adding()
+    .send("n0", "n2", share, 15)
+    .send("n0", "c0", { ...error(13), in_reply_to: 1 }, 12)
+  const { notes, steps } = missingAt("n0", script)
+  assertEachMentions(notes, ["n0 acknowledged 7"])
+  assertMentions(steps.join("\n"), "add_ok", "no thanks")
 })
 
 it("a retry with the same msg_id that gets no error counts as received", () => {
