@@ -32,6 +32,7 @@ const persistence: Component.Persistence<State> = {
     const { at, sum } = decodeRecord(record)
     return { sum, changedAtMs: at }
   },
+  // The state without what the journal stores. A replay begins with it.
   without: () => initial
 }
 

@@ -59,7 +59,7 @@ export const make = Effect.fnUntraced(function* (
   const transport = yield* Transport
   const observe = yield* Observer
   const journal = yield* Journal.Journal
-  const metrics = yield* Effect.context<never>()
+  const context = yield* Effect.context<never>()
   const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
     Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
@@ -86,6 +86,7 @@ export const make = Effect.fnUntraced(function* (
     const what = `${calling.name}, Returned`
     const returnWith = (outcome: typeof result) =>
       dispatch({ _tag: "Own", what, step: (slices, env) => calling.step(slices, outcome, env) })
+    // Decodes the reply to see whether its schema throws. A component's `step` reuses the memoized value.
     const decoded = Result.try(() => Result.map(result, (reply) => calling.decode?.(reply)))
     if (Result.isSuccess(decoded)) return returnWith(result)
     const text = `the schema of the reply threw ${textOf(decoded.failure)}`
@@ -111,9 +112,9 @@ export const make = Effect.fnUntraced(function* (
       case "Log":
         return isSuppressed(action)
           ? Effect.void
-          : Effect.provideContext(Effect.logWithLevel(action.level)(action.text), metrics)
+          : Effect.provideContext(Effect.logWithLevel(action.level)(action.text), context)
       case "SetupWarning":
-        return Effect.provideContext(SetupLog.warn(action.text), metrics)
+        return Effect.provideContext(SetupLog.warn(action.text), context)
       case "Defect":
         return Effect.logError(`a defect in ${action.where}`, Cause.die(action.thrown))
       case "Deliver":
@@ -152,7 +153,7 @@ export const make = Effect.fnUntraced(function* (
     observe(before, turn, after, parts)
     // The counters are updated directly, not through one Effect each, because nearly every message between nodes
     // increments a counter.
-    for (const { by, metric } of turn.counts) metric.updateUnsafe(by, metrics)
+    for (const { by, metric } of turn.counts) metric.updateUnsafe(by, context)
     if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health, components)
     // The node survives a message that cannot be serialized. Whether the rest of the batch is lost depends on the
     // transport.

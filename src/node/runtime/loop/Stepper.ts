@@ -85,7 +85,7 @@ export const make = Effect.fnUntraced(function* (
 
   return {
     hasFailed,
-    // A step may also fail in the graceful shutdown that follows an interruption, when the race is already over.
+    // An interruption ends the race before the graceful shutdown runs, so a failure in that shutdown is rethrown.
     untilFailure: (work) =>
       hasJournal
         ? Effect.onInterrupt(Effect.raceFirst(awaitFailure, work), () => (hasFailed() ? awaitFailure : Effect.void))

@@ -14,7 +14,10 @@ interface Field {
   readonly type: SchemaAST.AST
 }
 
-/** The fields of a struct, or of the structs in a union, an array, or a declaration such as a class or a Set. */
+/**
+ * The fields of a struct, or of the structs in an array or in a declaration such as a class or a Set. A union has the
+ * fields of all its members. A `Schema.suspend` has none, because it may be recursive.
+ */
 const fieldsOf = (ast: SchemaAST.AST): ReadonlyArray<Field> => {
   if (ast._tag === "Objects") return [...ast.propertySignatures, ...ast.indexSignatures]
   if (ast._tag === "Union") return ast.types.flatMap(fieldsOf)

@@ -98,7 +98,10 @@ export interface Stalls {
  * @since 0.2.0
  */
 export interface Keeper {
-  /** Opens the journal that belongs to the given node name, and replays its records, oldest first. */
+  /**
+   * Opens the journal that belongs to the given node name, and replays its records, oldest first. It may run in a fiber
+   * that ends before the node's last step. So fork a background fiber into a scope, and not with `forkChild`.
+   */
   readonly open: <A>(node: NodeId, start: A, restore: (before: A, entry: Entry) => A) => Effect.Effect<A>
   /** Appends records: they are queued for the next group commit. */
   readonly note: (entries: ReadonlyArray<Entry>) => void
