@@ -18,11 +18,7 @@ const event = (number: number): LocalEvent => ({
 
 const make = Effect.fnUntraced(function* (applied: Effect.Effect<void> = Effect.void) {
   const batches: Array<ReadonlyArray<number>> = []
-  const tasks = yield* Tasks.make(
-    () => 0,
-    Duration.infinity,
-    () => Effect.void
-  )
+  const tasks = yield* Tasks.make({ nowMs: () => 0, supervise: (work) => work }, Duration.infinity, () => Effect.void)
   const submit = Batcher.make(tasks, ({ events }) => {
     batches.push(events.map(({ what }) => Number(what)))
     return applied

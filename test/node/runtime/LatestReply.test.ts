@@ -127,3 +127,20 @@ describe("a node with a reply deadline", () => {
     })
   )
 })
+
+it.effect.each<[string, <A>(work: Effect.Effect<A>) => Effect.Effect<A>]>([
+  ["in a finalizer", (sleep) => Effect.ensuring(sleep, Effect.die("NoSuchLease"))],
+  ["while it is uninterruptible", (sleep) => Effect.uninterruptible(Effect.andThen(sleep, Effect.die("NoSuchLease")))]
+])("a handler that dies %s after its deadline is a defect, and its client gets only the timeout", ([, wrap]) =>
+  Effect.gen(function* () {
+    const { defects, send, sent } = yield* TestNode
+    yield* send(init(2), work(5000, 2))
+    yield* TestClock.adjust(6000)
+    assert.deepStrictEqual(summarize(yield* sent), [["error", 0, 2]])
+    assert.deepStrictEqual(
+      (yield* defects).map(({ cause }) => cause),
+      ["NoSuchLease"]
+    )
+    assert.lengthOf(yield* send(init(2)), 1)
+  }).pipe(Effect.provide(node(worker(Ref.makeUnsafe<ReadonlyArray<number>>([]), wrap))))
+)

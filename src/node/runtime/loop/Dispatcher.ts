@@ -51,9 +51,10 @@ export interface Dispatcher {
 /** Makes the dispatcher of a node with these parts. */
 export const make = Effect.fnUntraced(function* (
   parts: Resolved,
-  { nowMs, step }: Stepper,
+  stepper: Stepper,
   latestReply: Duration.Duration
 ): Effect.fn.Return<Dispatcher, never, NodeState | Rpc.Rpc | Scope.Scope | Self | Transport> {
+  const { nowMs, step, supervise } = stepper
   const self = yield* Self
   const { ask } = yield* Rpc.Rpc
   const transport = yield* Transport
@@ -63,7 +64,12 @@ export const make = Effect.fnUntraced(function* (
   const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
     Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
-  const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
+  const tasks = yield* Tasks.make(stepper, latestReply, dispatch)
+  /**
+   * A step that dies changes nothing, so its caller may handle the exception. But if the step's effects die, the state
+   * already counts on calls that were never made, and on a timer that was never set. So that always fails the node.
+   */
+  const applySupervised = (taken: Taken): Effect.Effect<void> => supervise(Effect.suspend(() => apply(taken)))
   /**
    * Takes a step, and applies its effects in a separate fiber. The new state already treats the step's messages as
    * sent. So they must be sent even if the caller is interrupted while they wait for the fsync.
@@ -71,10 +77,10 @@ export const make = Effect.fnUntraced(function* (
   const forkStep = (input: Step.Input, notBeforeMs?: number) =>
     Effect.uninterruptible(
       Effect.flatMap(step(input, notBeforeMs), (taken) =>
-        Effect.map(tasks.fork(apply(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
+        Effect.map(tasks.fork(applySupervised(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
       )
     )
-  const timer = yield* Timer.make(nowMs, (tickAtMs) =>
+  const timer = yield* Timer.make(stepper, (tickAtMs) =>
     Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ carriedOut }) => carriedOut)
   )
 
@@ -120,7 +126,7 @@ export const make = Effect.fnUntraced(function* (
       case "Deliver":
         return Deferred.succeed(action.waiter, action.answer)
       case "Call":
-        return tasks.fork(call(action))
+        return tasks.fork(supervise(call(action)))
       case "Task":
         return tasks.start(action)
     }
@@ -176,7 +182,7 @@ export const make = Effect.fnUntraced(function* (
   const running: Running = {
     nowMs,
     step: forkStep,
-    stepInBatch: Batcher.make(tasks, dispatch)
+    stepInBatch: Batcher.make(tasks, (batch) => Effect.flatMap(step(batch), applySupervised))
   }
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
 
@@ -187,7 +193,7 @@ export const make = Effect.fnUntraced(function* (
     yield* awaitResponsive
     yield* forkStep({ _tag: "Disk", isStalled: false })
   })
-  if (journal.stalls !== undefined) yield* Effect.forkScoped(Effect.forever(reportStall(journal.stalls)))
+  if (journal.stalls !== undefined) yield* Effect.forkScoped(supervise(Effect.forever(reportStall(journal.stalls))))
 
   return {
     dispatch,

@@ -35,11 +35,11 @@ const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknow
 /**
  * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
  * each of these may take up to `grace`. For a node without a disk, `grace` does not limit the drain: its parts stop
- * draining by themselves once they make no progress. A node whose stepper has failed stops at once.
+ * draining by themselves once they make no progress. A node that fails stops at once, also during the shutdown.
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
-  { hasFailed }: Stepper,
+  { hasFailed, supervise, untilFailure }: Stepper,
   { dispatch, end }: Dispatcher,
   grace: Duration.Input
 ) {
@@ -50,15 +50,16 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
   })
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
-    yield* runDetached(drain, isDurable ? Effect.sleep(grace) : Fiber.await(reader))
+    yield* runDetached(untilFailure(supervise(drain)), isDurable ? Effect.sleep(grace) : Fiber.await(reader))
     yield* Fiber.interrupt(reader)
-    yield* runDetached(end, Effect.sleep(grace))
+    yield* runDetached(untilFailure(supervise(end)), Effect.sleep(grace))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)
     if (undelivered > 0 && !isDurable) yield* Effect.logError(new Undelivered({ count: undelivered }).message)
   })
-  yield* Effect.acquireUseRelease(Effect.forkScoped(reading), Fiber.join, (reader, exit) =>
+  // The reader is supervised because nobody joins it during the drain.
+  yield* Effect.acquireUseRelease(Effect.forkScoped(supervise(reading)), Fiber.join, (reader, exit) =>
     Exit.hasInterrupts(exit) && !hasFailed() ? shutDown(reader) : Effect.void
   )
 })

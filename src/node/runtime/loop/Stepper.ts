@@ -42,11 +42,16 @@ export interface Stepper {
   /** The node's monotonic time, with fractions of a ms. */
   readonly nowMs: () => number
   /**
-   * Runs the node's work, and dies as soon as a step makes a record that the journal cannot store. That step dies too,
-   * but it may run in a fiber that nobody joins, such as the timer's.
+   * Fails the node if `work` dies. Use it in a fiber that nobody may join, such as the timer's. Otherwise the defect
+   * would end only that fiber, and the node would run on without it. An interruption is no failure.
+   */
+  readonly supervise: <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+  /**
+   * Runs `work` until the node fails, and then dies with the node's defect. The node fails if supervised work dies, or
+   * if any step makes a record with a reserved field.
    */
   readonly untilFailure: <E, R>(work: Effect.Effect<void, E, R>) => Effect.Effect<void, E, R>
-  /** Whether a step has made such a record. */
+  /** Whether the node has failed. */
   readonly hasFailed: () => boolean
 }
 
@@ -75,6 +80,7 @@ export const make = Effect.fnUntraced(function* (
     try {
       journal.note(Replay.recordsOf(before, after, parts))
     } catch (thrown) {
+      // Any other exception is left to the caller of the step, because the caller of a `tell` or `ask` may handle it.
       if (thrown instanceof Replay.ReservedField) Deferred.doneUnsafe(failure, Effect.die(thrown))
       throw thrown
     }
@@ -85,11 +91,10 @@ export const make = Effect.fnUntraced(function* (
 
   return {
     hasFailed,
+    supervise: (work) => Effect.tapDefect(work, (thrown) => Deferred.die(failure, thrown)),
     // An interruption ends the race before the graceful shutdown runs, so a failure in that shutdown is rethrown.
     untilFailure: (work) =>
-      hasJournal
-        ? Effect.onInterrupt(Effect.raceFirst(awaitFailure, work), () => (hasFailed() ? awaitFailure : Effect.void))
-        : work,
+      Effect.onInterrupt(Effect.raceFirst(awaitFailure, work), () => (hasFailed() ? awaitFailure : Effect.void)),
     step: (input, notBeforeMs = 0) =>
       Ref.modify(state, (before): [Taken, State] => {
         const { now, wall } = time.read()

@@ -12,6 +12,7 @@ import { Defect } from "../step/Defect.ts"
 import { RequestError } from "../parts/RequestError.ts"
 import * as Rpc from "../parts/Rpc.ts"
 import type { Done } from "../step/Step.ts"
+import type { Stepper } from "./Stepper.ts"
 import type { Task } from "../step/Turn.ts"
 
 /**
@@ -28,17 +29,20 @@ export interface Tasks {
   readonly awaitEmpty: Effect.Effect<void>
 }
 
+const defectOf = ({ received }: Task, thrown: unknown): Defect =>
+  new Defect(`handler of ${received.message.type}`, thrown)
+
 /** A handler that dies, or interrupts itself, is a defect. */
-const failureOf = ({ received }: Task, cause: Cause.Cause<RequestError>): RequestError | Defect => {
+const failureOf = (task: Task, cause: Cause.Cause<RequestError>): RequestError | Defect => {
   const thrown = Cause.squash(cause)
-  return thrown instanceof RequestError ? thrown : new Defect(`handler of ${received.message.type}`, thrown)
+  return thrown instanceof RequestError ? thrown : defectOf(task, thrown)
 }
 
-/** Makes the tasks of a node. `onDone` gets the result of each handler. */
+/** Makes the tasks of a node. `dispatch` gets the result of each handler, and any defect after its deadline. */
 export const make = Effect.fnUntraced(function* (
-  nowMs: () => number,
+  { nowMs, supervise }: Pick<Stepper, "nowMs" | "supervise">,
   latestReply: Duration.Duration,
-  onDone: (done: Done) => Effect.Effect<void>
+  dispatch: (input: Done | Defect) => Effect.Effect<void>
 ): Effect.fn.Return<Tasks, never, Scope.Scope> {
   const fibers = yield* FiberSet.make()
   // When a node is killed, its fibers are interrupted one by one. A handler that waits for an already interrupted fiber
@@ -47,6 +51,7 @@ export const make = Effect.fnUntraced(function* (
   yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
   const permits = yield* Semaphore.make(maxConcurrentHandlers)
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
+  const report = (input: Done | Defect): Effect.Effect<void> => (isClosed ? Effect.void : dispatch(input))
 
   /**
    * A waiting handler releases its permit, because the node must keep reading to receive what the handler waits for.
@@ -67,7 +72,8 @@ export const make = Effect.fnUntraced(function* (
 
   /**
    * Runs a handler until its reply deadline. At the deadline the handler is interrupted, and the timeout error is sent
-   * without waiting for the handler to end.
+   * without waiting for the handler to end. The handler may still die afterwards, for example in a finalizer, so another
+   * fiber waits to report that defect.
    */
   const runUntil = (task: Task, deadlineMs: number) =>
     Effect.flatMap(fork(run(task)), (fiber) =>
@@ -76,7 +82,11 @@ export const make = Effect.fnUntraced(function* (
         orElse: () => {
           fiber.interruptUnsafe()
           const text = `${task.received.message.type}: no answer within ${Duration.format(latestReply)}`
-          return Effect.succeed(Result.fail(new RequestError({ code: ErrorCode.timeout, text })))
+          const reportDefect = Effect.catchDefect(Fiber.join(fiber), (thrown) => report(defectOf(task, thrown)))
+          return Effect.as(
+            fork(supervise(reportDefect)),
+            Result.fail(new RequestError({ code: ErrorCode.timeout, text }))
+          )
         }
       })
     )
@@ -84,10 +94,10 @@ export const make = Effect.fnUntraced(function* (
   const start = (task: Task) => {
     const { replyBy } = task.received
     const handled = (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
-      Effect.flatMap((result) => (isClosed ? Effect.void : onDone({ _tag: "Done", task, result }))),
+      Effect.flatMap((result) => report({ _tag: "Done", task, result })),
       Effect.ensuring(permits.release(1))
     )
-    return Effect.andThen(permits.take(1), fork(handled))
+    return Effect.andThen(permits.take(1), fork(supervise(handled)))
   }
 
   return { fork, start, awaitEmpty: FiberSet.awaitEmpty(fibers) }

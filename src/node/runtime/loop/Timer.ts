@@ -6,6 +6,7 @@ import * as FiberHandle from "effect/FiberHandle"
 import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import { NodeState } from "../step/State.ts"
+import type { Stepper } from "./Stepper.ts"
 
 /** A timer that keeps firing as long as the state has a next tick. */
 export interface Timer {
@@ -19,7 +20,7 @@ export interface Timer {
  * time.
  */
 export const make = Effect.fnUntraced(function* (
-  nowMs: () => number,
+  { nowMs, supervise }: Stepper,
   tick: (tickAtMs: number) => Effect.Effect<void>
 ): Effect.fn.Return<Timer, never, NodeState | Scope.Scope> {
   const state = yield* NodeState
@@ -34,7 +35,7 @@ export const make = Effect.fnUntraced(function* (
         )
   )
   return {
-    restart: Effect.asVoid(FiberHandle.run(sleeper, run, { startImmediately: true })),
+    restart: Effect.asVoid(FiberHandle.run(sleeper, supervise(run), { startImmediately: true })),
     stop: FiberHandle.clear(sleeper)
   }
 })

@@ -170,7 +170,10 @@ export type Outcome = Stepped | Work
  * @since 0.4.0
  */
 export interface Persistence<State> {
-  /** The journal records for what a step has added to the state. */
+  /**
+   * The journal records for what a step has added to the state. If it throws, the step has no effect, and the node
+   * fails with the exception. Only after a `tell` or `ask` does the caller get the exception, while the node goes on.
+   */
   readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
   /** Replays one record into the state. Throws on an unknown kind of record. */
   readonly restore: (state: State, record: JournalRecord) => State

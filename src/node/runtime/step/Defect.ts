@@ -1,7 +1,8 @@
 /**
  * A defect: an unexpected exception, which means a bug.
  *
- * A node survives its defects. They are logged with their stacks, and a simulated run that has one is not valid.
+ * A node survives the defects of its handlers and of its components' steps. They are logged with their stacks, and a
+ * simulated run that has one is not valid. For the defects that stop a node, see `Stepper.supervise`.
  */
 import * as Cause from "effect/Cause"
 import * as Predicate from "effect/Predicate"
