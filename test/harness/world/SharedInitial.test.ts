@@ -1,4 +1,4 @@
-/** The warning for nodes that mutate an `initial` state that they share. */
+/** The warning for nodes that mutate an `initial` state that they share, or that a restart reuses. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -73,7 +73,24 @@ it.effect.each<[string, () => Parts, number]>([
     3
   ],
   ["a state that each node makes for itself", () => Layer.suspend(mutatesSet), 3],
-  ["a single node", mutatesSet, 1]
+  ["a single node that makes a new state at its restart", () => Layer.suspend(mutatesSet), 1]
 ])("there is no warning of a mutated initial state for %s", ([, makeParts, nodes]) =>
   Effect.map(logsOf(makeParts, nodes), (logs) => assert.isEmpty(logs.flat()))
+)
+
+it.effect("a single node that mutates its initial state causes a warning only if it restarts", () =>
+  Effect.map(logsOf(mutatesSet, 1), ([withRestart, withoutRestart]) => {
+    assertEachMentions(withRestart, ["initial", "mute"])
+    assert.isEmpty(withoutRestart)
+  })
+)
+
+it.effect("a single node causes a warning if it has mutated its initial state only before its restart", () =>
+  Effect.gen(function* () {
+    const log: Array<string> = []
+    yield* TestCluster.use(({ ask, restart }) =>
+      Effect.andThen(ask("n0", { type: "topology", topology: {} }), restart("n0"))
+    ).pipe(Effect.provide(Layer.provide(TestCluster.layer(mutatesSet(), { nodes: 1, seed: 1 }), layerLog(log))))
+    assertEachMentions(log, ["initial", "mute"])
+  })
 )

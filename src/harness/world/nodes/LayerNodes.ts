@@ -108,7 +108,7 @@ export interface Options<A, E, R> {
 /** The means to start and inspect these nodes. */
 export interface LayerNodes<E> {
   readonly start: Start
-  /** Fails when a node fails, which can only happen at startup. */
+  /** Fails when a node fails: at startup, or with a defect that it cannot survive. */
   readonly failure: Effect.Effect<never, E>
   /** Reads a metric of a node. Metrics are reset on restart. */
   readonly metric: <Value, Shown>(node: NodeId, metric: Metric.Metric<Value, Shown>) => Effect.Effect<Shown>
@@ -137,7 +137,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   )
 
   const makeReader = NodeListCache.reader(nodes)
-  const trackInitial = yield* SharedInitial.make
+  const trackStart = yield* SharedInitial.make
 
   const run = Effect.fnUntraced(function* (
     node: NodeId,
@@ -178,7 +178,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       ),
       Effect.provideService(MemoryLimit, () => options.memoryLimitBytes?.(node) ?? Infinity),
       Effect.provideService(ReaderFactory, makeReader),
-      Effect.provideService(OnRegister, (component) => trackInitial(node, component)),
+      Effect.provideService(OnRegister, trackStart()),
       Effect.provideService(Random.Random, random),
       Effect.provideService(Metric.MetricRegistry, record.metrics),
       Effect.provideService(

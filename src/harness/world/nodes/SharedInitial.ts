@@ -1,14 +1,14 @@
 /**
- * Warns if nodes in this process have mutated an `initial` state that they share.
+ * Warns if nodes in this process have mutated an `initial` state that they share, or that a restart reuses.
  *
  * Suppose that a component has `initial: new Set()`, and that its step calls `seen.add(value)`. All nodes then hold the
- * same Set, so every node has every value without any message, and a wrong node passes. This module records the
- * members of such a state when the nodes start, and compares them when the run ends. It adds no work to a step.
+ * same Set, so every node has every value without any message, and a wrong node passes. Likewise, a restarted node
+ * gets the Set back with all its values, although it has journaled none. This module records the members of a state at
+ * its first use, and compares them when the run ends. It adds no work to a step.
  */
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
 import type * as Scope from "effect/Scope"
-import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
 import type { Slot } from "../../../node/runtime/parts/Slices.ts"
 
@@ -45,27 +45,30 @@ const hasChanged = (snapshot: Snapshot): boolean =>
 
 const warn = (component: string): Effect.Effect<void> =>
   SetupLog.warn(
-    `the initial state of the component "${component}" was mutated. The nodes share that object, and saw each ` +
-      "other's changes without any message, so the result cannot be trusted. Return a new state from the step, " +
-      "such as new Set([...seen, value]) instead of seen.add(value)"
+    `the initial state of the component "${component}" was mutated. Every node starts and restarts with that same ` +
+      "object, so changes can reach peers without a message and survive a crash without a journal, and the result " +
+      "cannot be trusted. Return a new state from the step, such as new Set([...seen, value]) instead of seen.add(value)"
   )
 
-/** Records that a node has added a component. */
-export type Track = (node: NodeId, component: Slot<unknown>) => void
+/** Called at each start or restart of a node. Returns the function that records the components of that start. */
+export type TrackStart = () => (component: Slot<unknown>) => void
 
 /** Makes the tracker of one cluster. It logs its warnings when the scope closes. */
-export const make: Effect.Effect<Track, never, Scope.Scope> = Effect.gen(function* () {
-  const firstNodes = new WeakMap<object, NodeId>()
-  const shared = new Map<object, { readonly names: Set<string>; readonly snapshot: Snapshot }>()
+export const make: Effect.Effect<TrackStart, never, Scope.Scope> = Effect.gen(function* () {
+  const firstUses = new WeakMap<object, { readonly start: symbol; readonly snapshot: Snapshot }>()
+  /** The snapshots of the states that a later start has reused, each with the names of its components. */
+  const reused = new Map<Snapshot, ReadonlySet<string>>()
   yield* Effect.addFinalizer(() => {
-    const mutated = [...shared.values()].flatMap(({ names, snapshot }) => (hasChanged(snapshot) ? [...names] : []))
+    const mutated = [...reused].flatMap(([snapshot, names]) => (hasChanged(snapshot) ? [...names] : []))
     return Effect.forEach(mutated, warn)
   })
-  return (node, { initial, name }) => {
-    if (!Predicate.isObjectOrArray(initial)) return
-    if (!firstNodes.has(initial)) firstNodes.set(initial, node)
-    if (firstNodes.get(initial) === node) return
-    if (!shared.has(initial)) shared.set(initial, { names: new Set(), snapshot: takeSnapshot(initial) })
-    shared.get(initial)?.names.add(name)
+  return () => {
+    const start = Symbol()
+    return ({ initial, name }) => {
+      if (!Predicate.isObjectOrArray(initial)) return
+      const first = firstUses.get(initial)
+      if (first === undefined) firstUses.set(initial, { start, snapshot: takeSnapshot(initial) })
+      else if (first.start !== start) reused.set(first.snapshot, new Set(reused.get(first.snapshot)).add(name))
+    }
   }
 })
