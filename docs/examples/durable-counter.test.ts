@@ -1,11 +1,11 @@
-/** The node of durable-counter.ts crashes in a simulation, with and without a disk. */
+/** Tests of durable-counter.ts: a simulated crash with and without a disk, the snapshot, and an unreadable record. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Scenario from "maelstrom-gossip/simulation/Scenario"
 import * as Simulation from "maelstrom-gossip/simulation/Simulation"
 import { gCounter } from "maelstrom-gossip/workload/Counter"
 import { Fault } from "maelstrom-gossip/world/History"
-import { parts } from "./durable-counter.ts"
+import { parts, persistence } from "./durable-counter.ts"
 
 const faults = [{ from: 3000, to: 3100, fault: Fault.Crash({ nodes: ["n0"] }) }]
 const scenario = { ...Scenario.defaults, node_count: 1, faults }
@@ -24,3 +24,16 @@ it.effect("without a disk, the same crash loses acknowledged additions", () =>
     assert.deepStrictEqual(verdict.signature, ["wrong-sum"])
   })
 )
+
+// A short simulation never compacts the journal, so the snapshot needs a test of its own.
+it("restore rebuilds the state from its snapshot", () => {
+  // Every field differs from its initial value. Otherwise a snapshot could omit the field and pass.
+  const state = { sum: 42, changedAtMs: 1500 }
+  // The journal stores records as JSON.
+  const records = Array.from(persistence.snapshot?.(state) ?? [], (record) => JSON.parse(JSON.stringify(record)))
+  assert.deepStrictEqual(records.reduce(persistence.restore, persistence.without(state)), state)
+})
+
+it.each([Number.MAX_SAFE_INTEGER + 5, Infinity])("the sum %d, which restore would refuse, is not journaled", (sum) => {
+  assert.throws(() => persistence.added({ sum: 0, changedAtMs: 0 }, { sum, changedAtMs: 1 }), /sum/)
+})

@@ -20,20 +20,31 @@ interface State {
 }
 const initial: State = { sum: 0, changedAtMs: 0 }
 
-const decodeRecord = Schema.decodeUnknownSync(
-  Schema.Struct({ kind: Schema.Literal("sum"), at: Schema.Finite, sum: Schema.Int })
-)
+const SumRecord = Schema.Struct({ kind: Schema.Literal("sum"), at: Schema.Finite, sum: Schema.Int })
+const decodeRecord = Schema.decodeUnknownSync(SumRecord)
+// The journal does not check records. If it stored one that `restore` refuses, such as a sum of 2^53 or `Infinity`, the
+// node could never start again. Encoding with the same schema throws instead, so the node stops before it writes the
+// record or acknowledges the addition.
+const encodeRecord = Schema.encodeSync(SumRecord)
 
-const persistence: Component.Persistence<State> = {
-  // Never `at: Date.now()`. A restarted node's clock begins at its latest `at` or later, and simulated time is decades
-  // behind the real time.
-  added: (before, after) => (after.sum === before.sum ? [] : [{ kind: "sum", at: after.changedAtMs, sum: after.sum }]),
+// Never `at: Date.now()`. A restarted node's clock begins at its latest `at` or later, and simulated time is decades
+// behind the real time.
+const toRecord = ({ changedAtMs, sum }: State): Component.JournalRecord =>
+  encodeRecord({ kind: "sum", at: changedAtMs, sum })
+
+export const persistence: Component.Persistence<State> = {
+  added: (before, after) => (after.sum === before.sum ? [] : [toRecord(after)]),
   restore: (_, record) => {
     const { at, sum } = decodeRecord(record)
     return { sum, changedAtMs: at }
   },
   // The state without what the journal stores. A replay begins with it.
-  without: () => initial
+  without: () => initial,
+  // Without `snapshot` and `liveBytes`, the journal grows forever. A compaction replaces all earlier records with the
+  // snapshot, so whatever the snapshot omits is lost.
+  snapshot: (state) => [toRecord(state)],
+  // The approximate size of the snapshot as JSON. If your state grows, keep a running total in it.
+  liveBytes: () => 64
 }
 
 export const parts = Component.layer({
