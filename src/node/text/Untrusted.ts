@@ -13,8 +13,21 @@ const invisible = /[\0-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2
 export const printable = (text: string): string =>
   text.replaceAll(invisible, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
 
-/** Cuts the middle out of a text of more than `maxChars` characters. `headShare` of what remains is its beginning. */
-export const shorten = (text: string, maxChars: number, headShare = 0.5): string => {
+/**
+ * Consecutive stack frames: the indented `at …` lines of Java, JavaScript and .NET, and Java's `... 3 more`. A line
+ * such as `at ["sum"]` is no frame, but the path in an error of Effect's Schema.
+ */
+const stackFrames = /(?:\r?\n[ \t]+(?:at (?!\[).*|\.\.\. \d+ more))+/g
+
+/** Replaces the stack frames in a text with an ellipsis. */
+export const dropFrames = (text: string): string => text.replaceAll(stackFrames, "…")
+
+/**
+ * Shortens a text of more than `maxChars` characters. Its stack frames go first, because they would displace the
+ * exception. If the text is still too long, its middle is cut out. `headShare` of what remains is its beginning.
+ */
+export const shorten = (fullText: string, maxChars: number, headShare = 0.5): string => {
+  const text = fullText.length <= maxChars ? fullText : dropFrames(fullText)
   if (text.length <= maxChars) return text
   const headChars = Math.floor(maxChars * headShare)
   // Do not keep half of a surrogate pair.
@@ -26,9 +39,14 @@ export const shorten = (text: string, maxChars: number, headShare = 0.5): string
 /** The longest text of a node that a log line or a report quotes in full. */
 const maxQuoteChars = 200
 
+const escapeControls = (text: string): string => printable(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t")
+
 /** Shortens a text, and escapes all its control characters, so that it fits into one line of a log or a report. */
-export const oneLine = (text: string): string =>
-  shorten(printable(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t"), maxQuoteChars)
+export const oneLine = (text: string): string => {
+  const line = escapeControls(text)
+  // `shorten` cannot recognize frames once their line feeds are escaped.
+  return line.length <= maxQuoteChars ? line : shorten(escapeControls(dropFrames(text)), maxQuoteChars)
+}
 
 /** Quotes the text of an error after a colon. Empty if the error has no text, which Maelstrom allows. */
 export const quoteAfterColon = (text: unknown): string =>

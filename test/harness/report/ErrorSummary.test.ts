@@ -103,3 +103,22 @@ it("a search quotes the errors of a failing run, also if its evidence lists no m
     "nobody handles it"
   )
 })
+
+const quote = (text: string) => summarize(new Script().ask("n0", add, error(13, text), [10, 11]).history()).join()
+
+it.each([
+  ["Java", `\n\tat a.Node.run(Node.java:1)`.repeat(50_000) + "\n\t... 3 more\n"],
+  ["JavaScript", "\n    at run (node.js:1:2)".repeat(10)],
+  [".NET", "\r\n   at Node.run() in Node.cs:line 1".repeat(10)]
+])("a long quote keeps the exception between a request and the stack frames of %s", (_, frames) => {
+  const quoted = quote(`${"request ".repeat(30)}NoSuchLease${frames}`)
+  assertMentions(quoted, "request", "NoSuchLease")
+  assert.notMatch(quoted, /run|more/)
+})
+
+it.each([
+  ["KeyError: 'n9'", `Traceback:${'\n  File "node.py", line 1, in run\n    step()'.repeat(20)}\nKeyError: 'n9'\n`],
+  ["at least one peer", `${"request ".repeat(30)}needs\nat least one peer`],
+  ['at ["sum"]', `${"request ".repeat(30)}Missing key\n  at ["sum"]`],
+  ["node.js:1:2", "a short text\n    at run (node.js:1:2)"]
+])("the quote of an error keeps %s in its last line", (kept, text) => assert.include(quote(text), kept))
