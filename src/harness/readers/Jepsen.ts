@@ -8,14 +8,14 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../node/protocol/Issue.ts"
-import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { Ending } from "../history/History.ts"
-import { type RecordedError, timedOut } from "../history/OperationCause.ts"
+import type { RecordedError } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
 import { clientOf, type Collector, Process, type Recorded, Time } from "./Format.ts"
 import { formatLocation, Invalid, type Location } from "./Invalid.ts"
+import * as JepsenErrors from "./JepsenErrors.ts"
 import * as JepsenValues from "./JepsenValues.ts"
 import * as Numbers from "../history/Numbers.ts"
 
@@ -67,30 +67,6 @@ const maxTimeJitterMs = 1000
 
 /** How long Maelstrom waits before the final reads. */
 const recoveryMs = 10_000
-
-const maxReasonLength = 200
-
-/** Formats an `:error`. Maelstrom records an error reply as `[name text]`, and an exception as a long message. */
-const formatError = (error: unknown): string => {
-  if (error === "net-timeout") return timedOut
-  const parts = [error].flat().filter(Predicate.isNotNullish)
-  const text = parts.map((part) => (Predicate.isString(part) ? part : JSON.stringify(part))).join(": ")
-  const line = text.replaceAll(/[\s\p{Cc}]+/gu, " ")
-  return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line || "no reason is recorded"
-}
-
-/** Maelstrom's names of the errors that a report counts. */
-const codesByName: ReadonlyMap<unknown, number> = new Map([
-  ["not-supported", ErrorCode.notSupported],
-  ["malformed-request", ErrorCode.malformedRequest],
-  ["crash", ErrorCode.crash]
-])
-
-/** Recognizes such an error in an `:error`, or the exception with which Maelstrom rejects a reply. */
-const classifyError = (error: unknown): RecordedError | undefined => {
-  if (Array.isArray(error)) return codesByName.get(error[0])
-  return Predicate.isString(error) && error.includes("Malformed RPC response") ? "malformed-reply" : undefined
-}
 
 /**
  * The node that an event's process talked to. Each Jepsen worker thread is bound to one node. After an `:info`, the
@@ -222,8 +198,9 @@ class Pairing {
     pair.completed = this.#nowNs / nsPerMs
     pair.ending = ending
     pair.result = ending === "ok" ? (event.value ?? null) : undefined
-    pair.reason = ending === "ok" ? undefined : formatError(event.error)
-    pair.error = classifyError(event.error)
+    const error = JepsenErrors.unwrap(event.error)
+    pair.reason = ending === "ok" ? undefined : JepsenErrors.format(error)
+    pair.error = JepsenErrors.classify(error)
     return undefined
   }
 }

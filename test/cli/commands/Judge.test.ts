@@ -400,12 +400,27 @@ describe("the errors in a saved history", () => {
   const jepsen = (error: string) =>
     `{:type :invoke, :process 0, :f :echo, :value "a"}\n` +
     `{:type :info, :process 0, :f :echo, :value "a", :error ${error}}`
+  /** An error reply that Maelstrom's client has not caught. */
+  const uncaught = (code: number, text?: string) =>
+    jepsen(
+      JSON.stringify(
+        `indeterminate: throw+: {:type :rpc-error, :code ${code}, :name :some-name, :definite? false, ` +
+          `:body {:type "error", :code ${code}, :text ${JSON.stringify(text) ?? "nil"}, :in_reply_to 1}}`
+      )
+    )
+  const java = `${"request ".repeat(30)}\nNullPointerException${"\n\tat a.Node.run(Node.java:1)".repeat(9)}`
+  const python = `Traceback:${'\n  File "node.py", line 1, in run'.repeat(9)}\nKeyError`
 
   it.live.each([
     { history: failed({ reply: { code: 13, text: "KeyError" } }), facts: ["13", "echo", "n1", "KeyError"] },
     { history: failed({ cause: "error", reason: "code 12" }), facts: ["error 12", "echo"] },
     { history: failed({ cause: "malformed-reply", reason: "echo_ok: x" }), facts: ["malformed", "echo_ok: x"] },
     { history: jepsen('[:not-supported "no echo"]'), facts: ["error 10", "echo", "no echo"] },
+    { history: jepsen(`[:crash ${JSON.stringify(java)}]`), facts: ["error 13", "NullPointerException", "verdict"] },
+    { history: uncaught(10, 'no "echo"'), facts: ["error 10", 'no "echo"'] },
+    { history: uncaught(12), facts: ["error 12", "echo"] },
+    { history: uncaught(13, java), facts: ["error 13", "NullPointerException"] },
+    { history: uncaught(13, python), facts: ["error 13", "KeyError"] },
     { history: jepsen('"indeterminate: Malformed RPC response. Maelstrom sent"'), facts: ["malformed reply", "echo"] }
   ])("judge counts and quotes the error in $history", ({ facts, history }) =>
     live(Effect.map(judge("", history), ({ stdout }) => assertMentions(stdout, "errors", "1 request", ...facts)))
@@ -414,6 +429,8 @@ describe("the errors in a saved history", () => {
   it.live.each([
     failed({ reply: { code: 11, text: "busy" } }),
     failed({ cause: "error", reason: "crash: its code was not saved" }),
+    uncaught(11, "{:type :rpc-error, :code 13}"),
+    uncaught(1300),
     jepsen('[:precondition-failed "no"]')
   ])("judge shows no line of errors for %s", (history) =>
     live(Effect.map(judge("", history), ({ stdout }) => assert.match(stdout, /^workload(?!.*errors).*verdict/s)))
