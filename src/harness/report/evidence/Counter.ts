@@ -102,11 +102,15 @@ const noteWrongUpdate = (found: Case, updates: ReadonlyArray<Update>): void => {
   for (const [index, write] of writes.entries()) {
     const expected = stored(write.previous) + delta
     const isRight = index === 0 && stored(write) === expected
-    found.highlight(write.request, isRight ? "" : index === 0 ? `should write ${number(expected)}` : "applied again")
+    const remark = index === 0 ? `probably should write ${number(expected)}` : "probably applied again"
+    found.highlight(write.request, isRight ? "" : remark)
   }
+  const others =
+    wrong.length === 1 ? "no other addition" : plural(wrong.length - 1, "other addition", "other additions")
   found.notes.push(
-    `${label} added ${number(delta)}, but its ${request.type} changed ${location} ${steps.join(", and again ")}`,
-    `${wrong.length === 1 ? "no other addition" : plural(wrong.length - 1, "other addition", "other additions")} changed the stored sum by a wrong amount`
+    `${label} added ${number(delta)}, but a ${request.type} that probably belongs to ${label} ` +
+      `changed ${location} ${steps.join(", and again ")}`,
+    `probably ${others} changed the stored sum by a wrong amount`
   )
   const read = found.accessesOf(operation).find((one) => one.location === location && !one.isWrite)
   const [write] = writes
@@ -151,12 +155,14 @@ const noteMessages = (
   if (excess * error > 0 && repeat !== undefined) {
     found.notes.push(
       Network.describeRepeat(found, repeat, label),
-      `${plural(twice.length, "addition", "additions")} reached ${node} more than once; the repeats add up to ${number(excess)}, and ${off}`
+      `${plural(twice.length, "addition", "additions")} probably reached ${node} more than once; ` +
+        `the repeats add up to ${number(excess)}, and ${off}`
     )
   } else if (first.drop !== undefined) {
     found.notes.push(
       Network.describeDrop(found, first.drop, label),
-      `the messages of ${plural(never.length, "addition", "additions")} to ${node} were dropped; these add up to ${number(shortfall)}, and ${off}`
+      `messages that probably belong to ${plural(never.length, "addition", "additions")} were dropped ` +
+        `on the way to ${node}; these add up to ${number(shortfall)}, and ${off}`
     )
   }
   return true

@@ -42,7 +42,10 @@ export const describeRepeat = (found: Case, { again, first }: Repeat, label: str
   // Copies that the network makes come from one line of output, or in virtual time from one instant.
   const isDuplicate = first.line === undefined ? first.sent === again.sent : first.line === again.line
   const cause = isDuplicate ? "the network duplicated it" : `${first.src} sent it again`
-  return `${nameOf(first)} for ${label} arrived twice, at ${ms(endedAt(first))} and at ${ms(endedAt(again))}: ${cause}`
+  return (
+    `${nameOf(first)}, probably for ${label}, arrived twice, ` +
+    `at ${ms(endedAt(first))} and at ${ms(endedAt(again))}: ${cause}`
+  )
 }
 
 /** The first dropped message of an operation for each link and type, if no retry of that type got through. */
@@ -54,7 +57,9 @@ export const dropsOf = (found: Case, operation: Operation): ReadonlyArray<Transm
 /** Highlights a dropped message, and describes it. */
 export const describeDrop = (found: Case, message: Transmission, label: string): string => {
   found.highlight(message)
-  return `${nameOf(message)} for ${label} was ${formatDrop(message)}`
+  // Only the messages to and from a client are attributed exactly.
+  const owner = betweenServers(found.run.history)(message) ? `, probably for ${label},` : ` for ${label}`
+  return `${nameOf(message)}${owner} was ${formatDrop(message)}`
 }
 
 /** Notes the first messages of the finding's operations that arrived twice. */

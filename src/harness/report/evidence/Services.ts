@@ -27,7 +27,8 @@ export const noteStaleReads = (found: Case): void => {
     found.highlight(write.request, "the latest write")
     found.highlight(read.reply, `stale: the latest value is ${formatValue(found, write)}`)
     found.notes.push(
-      `${read.reply.src} answered the read for ${found.cite(operation)} with a stale value, ${formatValue(found, read)}: ` +
+      `${read.reply.src} answered a read, probably for ${found.cite(operation)}, ` +
+        `with a stale value, ${formatValue(found, read)}: ` +
         `${write.request.src} had set ${write.location} to ${formatValue(found, write)} at ${ms(write.reply.sent)}`
     )
   }
@@ -46,8 +47,9 @@ export const noteOverwrites = (found: Case): void => {
       found.highlight(previous.request, "overwritten")
       found.highlight(request, "unconditional")
       found.notes.push(
-        `${request.src} read ${location} for ${found.cite(operation)} at ${ms(read.reply.sent)} and wrote it at ` +
-          `${ms(write.reply.sent)} without compare-and-set, overwriting what ${previous.request.src} wrote in between`
+        `${request.src} read ${location}, probably for ${found.cite(operation)}, at ${ms(read.reply.sent)} ` +
+          `and wrote it at ${ms(write.reply.sent)} without compare-and-set, ` +
+          `overwriting what ${previous.request.src} wrote in between`
       )
       return
     }
@@ -66,7 +68,7 @@ export const noteReorderedWrites = (found: Case): void => {
     found.highlight(request, "sent earlier")
     found.notes.push(
       `two writes of ${request.src} to ${location} arrived out of order: the one sent at ${ms(request.sent)} ` +
-        `overwrote the one for ${found.cite(operation)}, sent at ${ms(previous.request.sent)}`
+        `overwrote another, probably for ${found.cite(operation)}, sent at ${ms(previous.request.sent)}`
     )
     return
   }

@@ -253,7 +253,8 @@ const noteReceiver = (found: Case, id: string, addition: Operation, [node, first
   if (crash !== undefined) found.faults.add(crash)
   found.notes.push(
     `${node} got ${id} in ${describe(first)}, and answered with ${formatErrorReply(bodyOf(error))}` +
-      (crash === undefined ? "" : `; it ${describeCrash(crash)} ${ms(crash.from - at)} later`)
+      (crash === undefined ? "" : `; it ${describeCrash(crash)} ${ms(crash.from - at)} later`) +
+      (found.isReply(error) ? "" : "; the message has no msg_id, so the error may answer another one")
   )
 }
 

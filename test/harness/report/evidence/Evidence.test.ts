@@ -129,7 +129,7 @@ describe("the evidence for a counter", () => {
       .call("n1", "seq-kv", cas(2, 5), casOk, 51)
       .call("n2", "seq-kv", get, readOk(2), 921)
     const { highlighted, notes } = evidenceOf(endingWith(script, 5, 5, 2).report(gCounter), "wrong-sum")
-    assertEachMentions(notes, ["seq-kv", "#1", "stale", "2", "n1", '"sum"', "5"])
+    assertEachMentions(notes, ["seq-kv", "probably", "#1", "stale", "2", "n1", '"sum"', "5"])
     assertEachMentions(highlighted, ["n1 → seq-kv", '"to": 5'], ["#1 seq-kv → n2", '"value": 2', "stale"])
   })
 
@@ -142,7 +142,7 @@ describe("the evidence for a counter", () => {
       .call("n1", "lin-kv", cas(2, 3), casOk, 40)
     const { highlighted, notes, requests } = evidenceOf(endingWith(script, 3, 3, 3).report(gCounter), "wrong-sum")
     assertMentions(requests[1], "#2", "n1", '"delta": 3')
-    assertMentions(notes[0], "#2", "3", "lin-kv", "from 2 to 3")
+    assertMentions(notes[0], "#2", "3", "probably", "lin-kv", "from 2 to 3")
     assertMentions(highlighted.at(-1), "#2 n1 → lin-kv", '"from": 2, "to": 3', "5")
   })
 
@@ -159,6 +159,7 @@ describe("the evidence for a counter", () => {
       "delta",
       "n0",
       "n1",
+      "probably",
       "#2",
       "twice",
       "20 ms",
@@ -169,7 +170,7 @@ describe("the evidence for a counter", () => {
 
   it("a sum that is too low is shown with the message that was dropped", () => {
     const report = endingWith(sharing(lost(12)), 2, 0, 2).report(gCounter)
-    assertMentions(evidenceOf(report, "wrong-sum").notes[0], "delta", "n0", "n1", "#2", "dropped")
+    assertMentions(evidenceOf(report, "wrong-sum").notes[0], "delta", "n0", "n1", "probably", "#2", "dropped")
   })
 })
 
@@ -225,6 +226,7 @@ describe("the evidence for other workloads", () => {
     assertEachMentions(evidenceOf(report, "inconsistent-offsets").notes, [
       "n1",
       '"k" in lin-kv',
+      "probably",
       "#2",
       "compare-and-set",
       "n0"
@@ -240,7 +242,7 @@ describe("the evidence for other workloads", () => {
         .call("n0", "lin-kv", { type: "write", key: "k", value: [1] }, writeOk, 21)
       return evidenceOf(script.report(kafka()), "unseen").notes
     }
-    assertEachMentions(notesOf(10), ['"k" in lin-kv', "out of order", "10 ms", "21 ms"])
+    assertEachMentions(notesOf(10), ['"k" in lin-kv', "out of order", "10 ms", "probably", "21 ms"])
     assert.isEmpty(notesOf(40))
   })
 

@@ -1,5 +1,5 @@
 /** The evidence for a run in which a node answers a message with an error. */
-import { it } from "@effect/vitest"
+import { assert, it } from "@effect/vitest"
 import { Fault, type History } from "../../../../src/harness/history/History.ts"
 import { gCounter } from "../../../../src/harness/workload/Counter.ts"
 import { gSet } from "../../../../src/harness/workload/GSet.ts"
@@ -25,6 +25,7 @@ const missingAt = (lacking: string, script: Script, rest: Partial<History> = {})
 it.each([10, 11, 13, 1000])("a node that answered a value with error %i is not said to have received it", (code) => {
   const { highlighted, notes } = missingAt("n2", adding().call("n0", "n2", share, error(code), 20))
   assertEachMentions(notes, ["n2", "7", "share", "n0", "20 ms", `error ${code}`, "no thanks"])
+  assert.notInclude(notes.join(), "msg_id")
   assertMentions(highlighted.join("\n"), "n0 → n2", "share", "n2 → n0", "error", "no thanks")
 })
 
@@ -42,11 +43,11 @@ it("a node that answered a value with error 13 and then crashed is shown with bo
   assertMentions(steps.join("\n"), "no thanks", "n2 crashed")
 })
 
-it("a message without a msg_id is shown with the error that its receiver sent after it", () => {
+it("a message without a msg_id is shown with the error that its receiver sent after it, as a guess", () => {
   const script = adding()
     .send("n0", "n2", share, 20)
     .send("n2", "n0", { ...error(10), in_reply_to: null }, 21)
-  assertEachMentions(missingAt("n2", script).notes, ["n2", "share", "error 10", "no thanks"])
+  assertEachMentions(missingAt("n2", script).notes, ["n2", "share", "error 10", "no thanks", "msg_id", "may"])
 })
 
 it.each([
