@@ -138,12 +138,16 @@ export const columnData = (outlines: ReadonlyArray<Outline>) => {
 }
 
 /** Explains the columns whose names are not self-explanatory. */
-export const legend = ([first]: ReadonlyArray<Outline>): string => {
+export const legend = (outlines: ReadonlyArray<Outline>): string => {
+  const [first] = outlines
   if (first === undefined) return ""
   if ("spread" in first) {
     return (
       "Stable latency is the time from the acknowledgement of a value to the last read without it. " +
-      "Coverage is the share of the nodes that learned a value."
+      // An outline has no reads, so any run that failed may have a node that did not keep a value.
+      (outlines.every(({ complete, valid }) => valid === true && complete)
+        ? "Coverage is the share of the nodes that learned a value."
+        : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.")
     )
   }
   return Object.keys(first.figures)

@@ -21,6 +21,7 @@ import * as ScenarioText from "./ScenarioText.ts"
 import { shortenSentence } from "./PlainText.ts"
 import * as ErrorSummary from "./ErrorSummary.ts"
 import * as Figures from "./Figures.ts"
+import * as LastReads from "./LastReads.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { formatLocation } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
@@ -65,13 +66,32 @@ const maxNodes = Terminal.terminalWidth / columnWidth - 2
 
 const row = (cells: ReadonlyArray<string>): string => cells.map((cell) => cell.padStart(columnWidth)).join("")
 
+/** The words for a delivery of a value to a node. */
+interface Wording {
+  readonly had: string
+  readonly learned: string
+  /** Follows the coverage. */
+  readonly caveat: string
+}
+
+/** A delivered value counts as learned, unless the final reads contradict that. */
+const chooseWording = (report: Report.Report): Wording =>
+  Report.isBroadcast(report) && LastReads.contradictCoverage(report)
+    ? {
+        had: "received",
+        learned: "received",
+        caveat: "; the table and these figures count messages, not what nodes kept"
+      }
+    : { had: "had", learned: "learned", caveat: "" }
+
 /**
  * The propagation table: when each node learned each of the first values, in ms after the broadcast reached the
  * cluster. Values that reached every node at once, as most do without latency, are only counted.
  */
 const propagationTable = (
   { courses, history, scenario }: Report.BroadcastReport,
-  { flags = false }: Options
+  { flags = false }: Options,
+  { had }: Wording
 ): ReadonlyArray<string> => {
   const nodes = history.nodes.slice(0, maxNodes)
   const all = started(courses)
@@ -82,7 +102,7 @@ const propagationTable = (
   const atOnce = all.length - values.length
   const hint = flags && scenario.latency === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
   if (values.length === 0) {
-    return atOnce === 0 ? [] : [`every node had ${plural(atOnce, "value", "values")} at once${hint}`, ""]
+    return atOnce === 0 ? [] : [`every node ${had} ${plural(atOnce, "value", "values")} at once${hint}`, ""]
   }
   const rows = values.slice(0, maxRows).map(({ lessons, start, value }) => {
     const delays = nodes.map((node) => {
@@ -96,7 +116,7 @@ const propagationTable = (
     ...(history.nodes.length > maxNodes ? [plural(history.nodes.length - maxNodes, "more node", "more nodes")] : [])
   ]
   return [
-    "who had it when (ms after the broadcast):",
+    `who ${had} it when (ms after the broadcast):`,
     row(["value", "at", ...nodes]),
     ...rows.map(row),
     ...(hidden.length === 0 ? [] : [`  … ${hidden.join(", ")}${flags ? ": see --explain VALUE" : ""}`]),
@@ -146,14 +166,14 @@ const forgottenLines = ({ forgotten, verdict }: Report.BroadcastReport): Readonl
 }
 
 /** The longest time that the cluster took to converge after a partition. */
-const healingLines = ({ healing }: Report.BroadcastReport): ReadonlyArray<string> => {
+const healingLines = ({ healing }: Report.BroadcastReport, { had }: Wording): ReadonlyArray<string> => {
   const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
   if (slowest === undefined) return []
   const { after, at, fault, undisturbed } = slowest
   return entry(
     "healing       ",
     `${plural(healing.length, "partition", "partitions")} ended; ` +
-      `${after === null ? "some node never got every value" : `every node had every value at most ${number(after)} ms later`} ` +
+      `${after === null ? "some node never got every value" : `every node ${had} every value at most ${number(after)} ms later`} ` +
       `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
   )
 }
@@ -197,21 +217,24 @@ const latencyLines = ({ latencies }: Verdict.Verdict): ReadonlyArray<string> => 
 }
 
 /** How long values took to reach every node, and how many never did. */
-const spreadTime = ({ spread: { partial_count, times } }: Report.BroadcastReport): ReadonlyArray<string> => {
+const spreadTime = (
+  { spread: { partial_count, times } }: Report.BroadcastReport,
+  { had }: Wording
+): ReadonlyArray<string> => {
   if (times === null) return partial_count === 0 ? [] : ["spread time   none: no value reached every node"]
   const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} never did`
-  return entry("spread time   ", `${formatQuantiles(times)} until all nodes had a value${others}`)
+  return entry("spread time   ", `${formatQuantiles(times)} until all nodes ${had} a value${others}`)
 }
 
 /** The lines that only a run of the broadcast workload has. */
-const broadcastLines = (report: Report.BroadcastReport, options: Options): ReadonlyArray<string> => {
+const broadcastLines = (report: Report.BroadcastReport, options: Options, wording: Wording): ReadonlyArray<string> => {
   const { spread, verdict } = report
   const { set } = verdict
   const latencies = set.stable_latencies
   const { lost } = SetFindings.proven(report.history, set)
   return [
-    `coverage      ${percent(spread.coverage)} of the nodes learned a value`,
-    ...spreadTime(report),
+    ...entry("coverage      ", `${percent(spread.coverage)} of the nodes ${wording.learned} a value${wording.caveat}`),
+    ...spreadTime(report, wording),
     `redundancy    ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
     `hops          ${number(spread.ldh, 2)} from a value's first node to its last`,
     ...entry(
@@ -221,7 +244,7 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
         : `${plural(set.stable_count, "value", "values")}; stable latency ${formatQuantiles(latencies)}: ` +
             "the time from the acknowledgement to the last read without the value"
     ),
-    ...healingLines(report),
+    ...healingLines(report, wording),
     ...missing(report, options),
     ...forgottenLines(report),
     ...(lost.length === 0
@@ -334,6 +357,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { history, verdict, workload } = report
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
+  const wording = chooseWording(report)
   const figures = [
     ...requestLines(report),
     ...latencyLines(verdict),
@@ -346,13 +370,13 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
           : `, ${number(verdict.quiet.server_messages)} of them in the quiet time at the end`)
     ),
     ...ErrorSummary.format(history),
-    ...(isBroadcast ? broadcastLines(report, options) : checkerLines(report))
+    ...(isBroadcast ? broadcastLines(report, options, wording) : checkerLines(report))
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined
   const lines = [
     ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",
-    ...(isBroadcast ? propagationTable(report, options) : []),
+    ...(isBroadcast ? propagationTable(report, options, wording) : []),
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),

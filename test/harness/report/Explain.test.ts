@@ -84,16 +84,16 @@ describe("explain", () => {
     )
   })
 
-  it("the trace of a value says that a node learned it but its last read misses it", () => {
+  it("the trace of a value says that a node only received it if its last read misses it", () => {
     const operations = [
       read([7], 900, { node: "n0", final: true }),
       read([], 900, { node: "n1", final: true }),
       read([], 120, { node: "n0" })
     ]
     const [first, second] = explain(history(operations, { nodes, transmissions }), 7)
-    assertMentions(first, "n0", "100 ms", "c0", "hop 0")
+    assertMentions(first, "n0 learned", "100 ms", "c0", "hop 0")
     assert.notInclude(first, "misses")
-    assertMentions(second, "n1", "150 ms", "n0", "hop 1", "misses")
+    assertMentions(second, "n1 received", "150 ms", "n0", "hop 1", "misses")
   })
 
   it("the trace of a value says why nobody has it if every node that had it forgot it", () => {

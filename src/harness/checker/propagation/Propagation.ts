@@ -97,6 +97,9 @@ export const valuesOf = (transmission: Transmission): ReadonlyArray<Value> => {
 /**
  * Finds the messages that were answered with an error, for example by a node before its `init`. They delivered no
  * values.
+ *
+ * Only an error that refers to a message's id counts. Do not use `ErrorReplies.find`, which also guesses the message
+ * for an error without an id: Forgotten.ts depends on this result, and a guessed pairing must not reach a verdict.
  */
 const findRefused = (history: History): ReadonlySet<Transmission> => {
   const errors = history.transmissions.filter(({ type }) => type === "error")

@@ -26,7 +26,11 @@ const figure = (label: string, value: string, hint: string): string =>
   `<div><dt>${label}</dt><dd>${value}</dd><small>${sentence(hint)}</small></div>`
 
 /** The figures that only a broadcast run has. */
-const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): ReadonlyArray<string> => {
+const valueFigures = ({
+  isCoverageContradicted,
+  set,
+  spread
+}: NonNullable<PageData["values"]>): ReadonlyArray<string> => {
   const latencies = set.stable_latencies
   return [
     figure(
@@ -41,10 +45,16 @@ const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): Readonl
       spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
       spread.times === null
         ? "no value reached every node"
-        : `until all nodes have a value; at most ${number(spread.times["1"])} ms` +
+        : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; at most ${number(spread.times["1"])} ms` +
             (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never did`)
     ),
-    figure("Coverage", percent(spread.coverage), "of the nodes learned a value"),
+    figure(
+      "Coverage",
+      percent(spread.coverage),
+      isCoverageContradicted
+        ? "of the nodes received a value; the diagrams, the charts and these figures count messages, not what nodes kept"
+        : "of the nodes learned a value"
+    ),
     figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
     figure("LDH", number(spread.ldh, 2), "hops to the last node")
   ]
@@ -93,18 +103,21 @@ const figures = ({ hasQuietTime, requests, values, verdict }: PageData): string 
 const chart = (id: string, title: string, explanation: string): string =>
   `<section class="chart"><h2>${title}</h2><p>${explanation}</p><div id="${id}"></div></section>`
 
-const valueCharts = [
-  chart(
-    "coverage",
-    "Coverage of a value",
-    "The share of nodes that know a value: the mean over all values, and a band that holds nine of ten values."
-  ),
-  chart(
-    "everywhere",
-    "Values that reached every node",
-    "The share of values that every node knows this long after the broadcast."
-  )
-].join("\n")
+const valueCharts = (isCoverageContradicted = false): string =>
+  [
+    chart(
+      "coverage",
+      "Coverage of a value",
+      `The share of nodes that ${isCoverageContradicted ? "received" : "know"} a value: ` +
+        "the mean over all values, and a band that holds nine of ten values."
+    ),
+    chart(
+      "everywhere",
+      "Values that reached every node",
+      `The share of values that every node ${isCoverageContradicted ? "has received" : "knows"} ` +
+        "this long after the broadcast."
+    )
+  ].join("\n")
 
 const problems = ({ troubles, values, verdict }: PageData): string => {
   if (values === undefined) {
@@ -180,7 +193,7 @@ const logs = ({ verdict }: PageData): string =>
 const more = (data: PageData): string => {
   const { charts, types, verdict } = data
   const isGossip = types.some(({ type }) => meaning(type) !== undefined)
-  return `${charts.curves === undefined ? "" : valueCharts}
+  return `${charts.curves === undefined ? "" : valueCharts(data.values?.isCoverageContradicted)}
 ${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was active.")}
 ${table(
   "Messages",

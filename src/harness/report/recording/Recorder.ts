@@ -11,6 +11,7 @@ import { betweenServers, type FaultPeriod, type Operation, type Transmission } f
 import { endedAt } from "../../history/Transmissions.ts"
 import { isTimedOut } from "../../history/OperationCause.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
+import * as LastReads from "../LastReads.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
 import * as Report from "../../checker/Report.ts"
@@ -46,20 +47,8 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
   }
 }
 
-/**
- * Each node's last answered read: the index of the node, the keys of the values shown, and whether it was a final read.
- */
-const lastReads = ({ history: { nodes, operations } }: Report.BroadcastReport) => {
-  const answered = operations.filter((one) => one.f === "read" && one.ending === "ok")
-  return nodes.flatMap((name, node) => {
-    const own = answered.filter((one) => one.node === name)
-    const read = own.findLast(({ final }) => final) ?? own.at(-1)
-    return read === undefined ? [] : [{ node, shown: new Set(read.reply.messages.map(key)), isFinal: read.final }]
-  })
-}
-
 /** Whether the messages explain the last reads: every value that a node shows was delivered to it by some message. */
-const explainsReads = ({ messages, values }: Recording, reads: ReturnType<typeof lastReads>): boolean =>
+const explainsReads = ({ messages, values }: Recording, reads: ReadonlyArray<LastReads.LastRead>): boolean =>
   values.every(({ deliveries, text }) => {
     const reached = new Set(deliveries.map((message) => messages[message]?.to))
     return reads.every(({ node, shown }) => reached.has(node) || !shown.has(text))
@@ -129,7 +118,7 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
       }
     })
 
-  const reads = isBroadcast ? lastReads(report) : []
+  const reads = isBroadcast ? LastReads.find(report) : []
   const reasonsForgotten = new Map((isBroadcast ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
     const why = reasonsForgotten.get(text)

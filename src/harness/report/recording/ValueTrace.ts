@@ -69,11 +69,15 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
   const firsts = firstDeliveries(recording, value)
   const attempts = messages.filter(({ carried }) => carried.includes(index))
 
-  const learned = ([first, ...others]: readonly [FirstDelivery, ...ReadonlyArray<FirstDelivery>]): string => {
+  const describeDeliveries = ([first, ...others]: readonly [
+    FirstDelivery,
+    ...ReadonlyArray<FirstDelivery>
+  ]): string => {
     const { ended, from, to, type } = first.message
     const [since, until] = [ms(ended), ms(others.at(-1)?.message.ended ?? ended)]
     return (
-      `${abbreviate([to, ...others.map(({ message }) => message.to)].map(nameOf))} learned it ` +
+      `${abbreviate([to, ...others.map(({ message }) => message.to)].map(nameOf))} ` +
+      `${missing.has(to) ? "received" : "learned"} it ` +
       `at ${since === until ? since : `${since} to ${until}`} from ${nameOf(from)} by ${types[type]}, hop ${first.hop}` +
       (missing.has(to) ? `, but ${others.length === 0 ? "its last read misses it" : "their last reads miss it"}` : "")
     )
@@ -99,7 +103,7 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
   return [
     ...groupConsecutive(firsts, ({ hop, message: { from, to, type } }) =>
       [from, hop, type, missing.has(to)].join(" ")
-    ).map(learned),
+    ).map(describeDeliveries),
     ...groupConsecutive(never, ({ why }) => why).map(
       (group) => `${abbreviate(group.map(({ node }) => nameOf(node)))} never learned it: ${group[0].why}`
     ),

@@ -23,7 +23,7 @@ export const timeline = (
     isReadable
       ? "A dot is a value that a client broadcast: the higher, the longer until every node had it."
       : "A dot is a request of a client: the higher, the longer until it was answered.",
-    ...(isReadable && isAnyLate ? ["Red: some node never had it, or lost it."] : []),
+    ...(isReadable && isAnyLate ? ["Red: some node never received it, or lacks it in the end."] : []),
     ...(suspects.length > 0 ? ["Red: it is evidence of a failure."] : []),
     ...(operations.some(({ reason }) => reason !== -1) ? ["Grey: it got an error or no reply."] : []),
     ...(bars > 0 ? ["A bar is a node: the darker, the more values it has lacked for over a second."] : []),
@@ -84,7 +84,9 @@ export const spaceTime = ({ isReadable, nodeCount }: Recording, { range, scene }
 /** The legend of the cluster diagram. */
 export const cluster = ({ faults, isReadable, values }: Recording, { dot, range }: ViewState): string =>
   [
-    ...(isReadable && range === undefined && dot in values ? [`Filled: knows value ${values[dot]?.text}.`] : []),
+    ...(isReadable && range === undefined && dot in values
+      ? [`Filled: ${values[dot]?.missing.length === 0 ? "knows" : "received"} value ${values[dot]?.text}.`]
+      : []),
     ...(faults.some(({ nodes }) => nodes.length > 0) ? ["Dashed: affected by a fault."] : []),
     "Small dots are messages in flight."
   ].join(" ")
