@@ -10,6 +10,7 @@ import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import { RequestError } from "../../../src/node/runtime/parts/RequestError.ts"
 import { body, union } from "../../../src/node/protocol/Message.ts"
 import type { Envelope } from "../../../src/node/protocol/Wire.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
@@ -144,3 +145,14 @@ it.effect.each<[string, <A>(work: Effect.Effect<A>) => Effect.Effect<A>]>([
     assert.lengthOf(yield* send(init(2)), 1)
   }).pipe(Effect.provide(node(worker(Ref.makeUnsafe<ReadonlyArray<number>>([]), wrap))))
 )
+
+it.effect("a RequestError that a handler throws after its deadline is no defect", () => {
+  const refusal = Effect.die(new RequestError({ code: 11, text: "busy" }))
+  const parts = worker(Ref.makeUnsafe<ReadonlyArray<number>>([]), Effect.ensuring(refusal))
+  return Effect.gen(function* () {
+    const { defects, send } = yield* TestNode
+    yield* send(init(2), work(5000, 2))
+    yield* TestClock.adjust(6000)
+    assert.isEmpty(yield* defects)
+  }).pipe(Effect.provide(node(parts)))
+})

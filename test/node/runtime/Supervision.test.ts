@@ -18,10 +18,11 @@ import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import { Rpc } from "../../../src/node/runtime/parts/Rpc.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 import { connected } from "../gossip/transitions/ScriptedNode.ts"
-import { layerLog, message, type Parts } from "./Cluster.ts"
+import { init, layerLog, message, type Parts } from "./Cluster.ts"
 import { yieldToOthers } from "./SlowDisk.ts"
 
 const bug = new Error("NoSuchLease")
@@ -207,5 +208,40 @@ it.effect("a simulation dies with the exception that `added` throws after a tick
     const parts = Layer.merge(Gossip.layer, ledger("Tick"))
     const simulation = Simulation.simulate({ scenario: Scenario.defaults, parts, disks: true })
     assert.strictEqual(yield* Effect.catchDefect(Effect.asVoid(simulation), Effect.succeed), bug)
+  })
+)
+
+/** Runs a node without a journal on one request. Its transport has only `incoming` and `send`. */
+const runMinimal = (parts: Parts, send: Transport["Service"]["send"]) => {
+  const lines = [init(2), message({ type: "note", event: "Received", msg_id: 2 })].map((one) => JSON.stringify(one))
+  return Effect.provideService(Node.run(parts), Transport, { incoming: Stream.fromArray(lines), send })
+}
+
+it.effect("a node with a minimal transport and no journal fails if a call dies, and takes no further step", () =>
+  Effect.gen(function* () {
+    const events: Array<string> = []
+    const parts = Layer.merge(
+      ledger("never", events),
+      Rpc.layerTest(() => Effect.die(bug))
+    )
+    assert.strictEqual(
+      yield* Effect.catchDefect(
+        runMinimal(parts, () => Effect.void),
+        Effect.succeed
+      ),
+      bug
+    )
+    assert.deepStrictEqual(events, ["Received"])
+  })
+)
+
+it.effect("a fiber that a minimal transport forks in `send` outlives a node without a journal", () =>
+  Effect.gen(function* () {
+    const delivered: Array<string> = []
+    yield* runMinimal(Layer.empty, (all) =>
+      Effect.sync(() => delivered.push(...all.map(({ dest }) => dest))).pipe(Effect.delay(10), Effect.forkChild)
+    )
+    yield* TestClock.adjust(10)
+    assert.deepStrictEqual(delivered, ["c0", "c1"])
   })
 )

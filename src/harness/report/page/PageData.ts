@@ -19,7 +19,6 @@ import type { Told } from "../../drivers/Scenario.ts"
 import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
-import * as LastReads from "../LastReads.ts"
 import { caveats } from "../ProblemText.ts"
 import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
@@ -123,13 +122,7 @@ export interface PageData {
   readonly types: ReadonlyArray<TypeCount>
   /** The results for the values of a broadcast run; undefined for other workloads. */
   readonly values:
-    | {
-        readonly spread: Spread
-        readonly set: SetFigures
-        readonly problems: ReadonlyArray<Problem>
-        /** Whether a node's final read lacks a value that the coverage credits to that node. */
-        readonly isCoverageContradicted: boolean
-      }
+    | { readonly spread: Spread; readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> }
     | undefined
 }
 
@@ -293,11 +286,6 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   return {
     ...general,
     charts: { curves: curves(courses, history), ...charts },
-    values: {
-      spread,
-      set,
-      problems: problems({ ...set, ...SetFindings.proven(history, set) }),
-      isCoverageContradicted: LastReads.contradictCoverage(report)
-    }
+    values: { spread, set, problems: problems({ ...set, ...SetFindings.proven(history, set) }) }
   }
 }

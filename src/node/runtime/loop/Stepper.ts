@@ -1,7 +1,7 @@
 /**
  * The one place where a running node's state changes. For each input, the stepper reads the clock, takes a pure step in
  * a `Ref.modify`, and hands the step's records to the journal. At the node's start, it also recovers the state from
- * that journal.
+ * that journal. Once the node has failed, the stepper takes no further step.
  */
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
@@ -31,7 +31,7 @@ export interface Taken {
 export interface Stepper {
   /**
    * Takes a step on an input. The step's time is the present time, but no earlier than `notBeforeMs` or the time of the
-   * previous step.
+   * previous step. If the node has failed, it dies with the node's defect instead.
    */
   readonly step: (input: Step.Input, notBeforeMs?: number) => Effect.Effect<Taken>
   /**
@@ -42,13 +42,14 @@ export interface Stepper {
   /** The node's monotonic time, with fractions of a ms. */
   readonly nowMs: () => number
   /**
-   * Fails the node if `work` dies. Use it in a fiber that nobody may join, such as the timer's. Otherwise the defect
-   * would end only that fiber, and the node would run on without it. An interruption is no failure.
+   * Fails the node if `work` dies. Use it in a fiber that might never be joined, such as the timer's. Otherwise the
+   * defect would end only that fiber, and the node would run on without it. An interruption is no failure.
    */
   readonly supervise: <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
   /**
    * Runs `work` until the node fails, and then dies with the node's defect. The node fails if supervised work dies, or
-   * if any step makes a record with a reserved field.
+   * if any step makes a record with a reserved field. Without a journal and without `onHealth`, `work` is not
+   * interrupted, but dies at its next step.
    */
   readonly untilFailure: <E, R>(work: Effect.Effect<void, E, R>) => Effect.Effect<void, E, R>
   /** Whether the node has failed. */
@@ -88,30 +89,37 @@ export const make = Effect.fnUntraced(function* (
 
   const awaitFailure = Deferred.await(failure)
   const hasFailed = (): boolean => Deferred.isDoneUnsafe(failure)
+  // A race moves the loop out of the caller's fiber, so what a transport's `send` starts with `forkChild` would end
+  // with the loop. So only the nodes whose ticks run a journal's callbacks or `onHealth` use the race.
+  const needsRace = hasJournal || transport.onHealth !== undefined
+
+  const takeStep = (input: Step.Input, notBeforeMs: number): Effect.Effect<Taken> =>
+    Ref.modify(state, (before): [Taken, State] => {
+      const { now, wall } = time.read()
+      const [after, turn] = Step.step(before, input, {
+        parts,
+        now: Math.max(now, before.time, notBeforeMs),
+        wall,
+        random,
+        entropy,
+        latestReplyMs,
+        batches
+      })
+      // The records are queued inside `Ref.modify`. Code that reads the new state and then waits for `journal.synced`
+      // relies on the state's records being in the queue already.
+      if (hasJournal) appendRecords(before, after)
+      return [{ before, after, turn }, after]
+    })
 
   return {
     hasFailed,
     supervise: (work) => Effect.tapDefect(work, (thrown) => Deferred.die(failure, thrown)),
     // An interruption ends the race before the graceful shutdown runs, so a failure in that shutdown is rethrown.
     untilFailure: (work) =>
-      Effect.onInterrupt(Effect.raceFirst(awaitFailure, work), () => (hasFailed() ? awaitFailure : Effect.void)),
-    step: (input, notBeforeMs = 0) =>
-      Ref.modify(state, (before): [Taken, State] => {
-        const { now, wall } = time.read()
-        const [after, turn] = Step.step(before, input, {
-          parts,
-          now: Math.max(now, before.time, notBeforeMs),
-          wall,
-          random,
-          entropy,
-          latestReplyMs,
-          batches
-        })
-        // The records are queued inside `Ref.modify`. Code that reads the new state and then waits for `journal.synced`
-        // relies on the state's records being in the queue already.
-        if (hasJournal) appendRecords(before, after)
-        return [{ before, after, turn }, after]
-      }),
+      Effect.onInterrupt(needsRace ? Effect.raceFirst(awaitFailure, work) : work, () =>
+        hasFailed() ? awaitFailure : Effect.void
+      ),
+    step: (input, notBeforeMs = 0) => Effect.suspend(() => (hasFailed() ? awaitFailure : takeStep(input, notBeforeMs))),
     recover: Effect.fnUntraced(function* (node) {
       if (!hasJournal || (yield* Ref.get(state)).identity !== undefined) return
       time = Time.start(clock, (yield* Replay.replay(journal, node, state, parts, transport)).time)

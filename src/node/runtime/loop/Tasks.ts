@@ -72,8 +72,8 @@ export const make = Effect.fnUntraced(function* (
 
   /**
    * Runs a handler until its reply deadline. At the deadline the handler is interrupted, and the timeout error is sent
-   * without waiting for the handler to end. The handler may still die afterwards, for example in a finalizer, so another
-   * fiber waits to report that defect.
+   * without waiting for the handler to end. The handler may still die afterwards, for example in a finalizer, so
+   * another fiber waits to report that defect.
    */
   const runUntil = (task: Task, deadlineMs: number) =>
     Effect.flatMap(fork(run(task)), (fiber) =>
@@ -82,7 +82,9 @@ export const make = Effect.fnUntraced(function* (
         orElse: () => {
           fiber.interruptUnsafe()
           const text = `${task.received.message.type}: no answer within ${Duration.format(latestReply)}`
-          const reportDefect = Effect.catchDefect(Fiber.join(fiber), (thrown) => report(defectOf(task, thrown)))
+          const reportDefect = Effect.catchDefect(Fiber.join(fiber), (thrown) =>
+            thrown instanceof RequestError ? Effect.void : report(defectOf(task, thrown))
+          )
           return Effect.as(
             fork(supervise(reportDefect)),
             Result.fail(new RequestError({ code: ErrorCode.timeout, text }))

@@ -172,7 +172,8 @@ export type Outcome = Stepped | Work
 export interface Persistence<State> {
   /**
    * The journal records for what a step has added to the state. If it throws, the step has no effect, and the node
-   * fails with the exception. Only after a `tell` or `ask` does the caller get the exception, while the node goes on.
+   * fails with the exception. If the step came from `tell` or `ask`, the caller gets the exception instead, and the
+   * node keeps running.
    */
   readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
   /** Replays one record into the state. Throws on an unknown kind of record. */
