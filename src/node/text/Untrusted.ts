@@ -14,10 +14,10 @@ export const printable = (text: string): string =>
   text.replaceAll(invisible, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
 
 /**
- * Consecutive stack frames: the indented `at …` lines of Java, JavaScript and .NET, and Java's `... 3 more`. A line
- * such as `at ["sum"]` is no frame, but the path in an error of Effect's Schema.
+ * Consecutive stack frames: the indented `at …` lines of Java, JavaScript and .NET, and Java's `... 3 more`. A frame
+ * has a parenthesis or a line number, unlike "at least one peer". The bound prevents a stack overflow in the regex.
  */
-const stackFrames = /(?:\r?\n[ \t]+(?:at (?!\[).*|\.\.\. \d+ more))+/g
+const stackFrames = /(?:\r?\n[ \t]+(?:at (?=.*(?:\(|:\d)).*|\.\.\. \d+ more)){1,10000}/g
 
 /** Replaces the stack frames in a text with an ellipsis. */
 export const dropFrames = (text: string): string => text.replaceAll(stackFrames, "…")

@@ -118,7 +118,7 @@ it.each([
 
 it.each([
   ["KeyError: 'n9'", `Traceback:${'\n  File "node.py", line 1, in run\n    step()'.repeat(20)}\nKeyError: 'n9'\n`],
-  ["at least one peer", `${"request ".repeat(30)}needs\nat least one peer`],
+  ["at least one peer", `${"request ".repeat(30)}needs\n  at least one peer`],
   ['at ["sum"]', `${"request ".repeat(30)}Missing key\n  at ["sum"]`],
   ["node.js:1:2", "a short text\n    at run (node.js:1:2)"]
 ])("the quote of an error keeps %s in its last line", (kept, text) => assert.include(quote(text), kept))
