@@ -69,6 +69,21 @@ const rowsOf = (page: Page, heading: string) =>
 const percent = (share: number) => `${(100 * share).toFixed(1)} %`
 
 browse("the page of a run", (it) => {
+  it.effect(
+    "the trace, the diagrams and the chart say only that nodes received a value that they lack in the end",
+    () =>
+      Effect.gen(function* () {
+        const folder = yield* simulate("--node-count 1 --nemesis amnesia --nemesis-interval 2")
+        const { page } = yield* visit(`${folder}/index.html`, { before: recordDrawnTexts })
+        yield* Effect.promise(() => page.locator("#more > summary").click())
+        yield* Effect.promise(() => page.waitForFunction(`drawn.some((text) => text.startsWith("nodes that"))`))
+        assert.include(yield* Effect.promise(() => page.evaluate<string>("drawn.join()")), "nodes that received")
+        const viewer = yield* Effect.promise(() => page.locator("#viewer").textContent())
+        assert.include(viewer, "n0 received it")
+        assert.notMatch(viewer ?? "", /learned it|knows value|lost it\b/)
+      })
+  )
+
   it.effect.each(["light", "dark"] as const)("the page draws its charts and shows its figures, %s", (colorScheme) =>
     Effect.gen(function* () {
       const { consoleOutput, page, requests, results } = yield* open(colorScheme)

@@ -170,10 +170,13 @@ const healingLines = ({ healing }: Report.BroadcastReport, { had }: Wording): Re
   const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
   if (slowest === undefined) return []
   const { after, at, fault, undisturbed } = slowest
+  const outcome =
+    after === null
+      ? "some node never got every value"
+      : `every node ${had} every value at most ${number(after)} ms later`
   return entry(
     "healing       ",
-    `${plural(healing.length, "partition", "partitions")} ended; ` +
-      `${after === null ? "some node never got every value" : `every node ${had} every value at most ${number(after)} ms later`} ` +
+    `${plural(healing.length, "partition", "partitions")} ended; ${outcome} ` +
       `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
   )
 }

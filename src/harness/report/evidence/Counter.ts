@@ -102,15 +102,17 @@ const noteWrongUpdate = (found: Case, updates: ReadonlyArray<Update>): void => {
   for (const [index, write] of writes.entries()) {
     const expected = stored(write.previous) + delta
     const isRight = index === 0 && stored(write) === expected
-    const remark = index === 0 ? `probably should write ${number(expected)}` : "probably applied again"
-    found.highlight(write.request, isRight ? "" : remark)
+    const remark = index === 0 ? `should write ${number(expected)}` : "applied again"
+    found.highlight(write.request, isRight ? "" : `${remark}, if it belongs to ${label}`)
   }
   const others =
-    wrong.length === 1 ? "no other addition" : plural(wrong.length - 1, "other addition", "other additions")
+    wrong.length === 1
+      ? "no other addition seems"
+      : plural(wrong.length - 1, "other addition seems", "other additions seem")
   found.notes.push(
     `${label} added ${number(delta)}, but a ${request.type} that probably belongs to ${label} ` +
       `changed ${location} ${steps.join(", and again ")}`,
-    `probably ${others} changed the stored sum by a wrong amount`
+    `${others} to have changed the stored sum by a wrong amount`
   )
   const read = found.accessesOf(operation).find((one) => one.location === location && !one.isWrite)
   const [write] = writes

@@ -254,7 +254,7 @@ const noteReceiver = (found: Case, id: string, addition: Operation, [node, first
   found.notes.push(
     `${node} got ${id} in ${describe(first)}, and answered with ${formatErrorReply(bodyOf(error))}` +
       (crash === undefined ? "" : `; it ${describeCrash(crash)} ${ms(crash.from - at)} later`) +
-      (found.isReply(error) ? "" : "; the message has no msg_id, so the error may answer another one")
+      (found.isReply(error) ? "" : "; the message has no msg_id, so the error may answer another message")
   )
 }
 

@@ -13,7 +13,7 @@ import * as Embedded from "./Embedded.ts"
 import * as Findings from "./Findings.ts"
 import { logTail } from "../PlainText.ts"
 import { badge, document, escape, json, sentence, table } from "./Html.ts"
-import type { PageData } from "./PageData.ts"
+import type { Charts, PageData } from "./PageData.ts"
 import { formatFate } from "../ScenarioText.ts"
 
 const { number, percent, seconds } = Words
@@ -26,11 +26,10 @@ const figure = (label: string, value: string, hint: string): string =>
   `<div><dt>${label}</dt><dd>${value}</dd><small>${sentence(hint)}</small></div>`
 
 /** The figures that only a broadcast run has. */
-const valueFigures = ({
-  isCoverageContradicted,
-  set,
-  spread
-}: NonNullable<PageData["values"]>): ReadonlyArray<string> => {
+const valueFigures = (
+  { set, spread }: NonNullable<PageData["values"]>,
+  { isCoverageContradicted = false }: Charts
+): ReadonlyArray<string> => {
   const latencies = set.stable_latencies
   return [
     figure(
@@ -45,14 +44,16 @@ const valueFigures = ({
       spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
       spread.times === null
         ? "no value reached every node"
-        : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; at most ${number(spread.times["1"])} ms` +
+        : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; ` +
+            `at most ${number(spread.times["1"])} ms` +
             (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never did`)
     ),
     figure(
       "Coverage",
       percent(spread.coverage),
       isCoverageContradicted
-        ? "of the nodes received a value; the diagrams, the charts and these figures count messages, not what nodes kept"
+        ? "of the nodes received a value; " +
+            "the diagrams, the charts and these figures count messages, not what nodes kept"
         : "of the nodes learned a value"
     ),
     figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
@@ -78,7 +79,7 @@ const latencyFigure = ({ latencies }: PageData["verdict"]): ReadonlyArray<string
   return [figure("Request latency, median", Figures.formatLatency(all["0.5"]), hint)]
 }
 
-const figures = ({ hasQuietTime, requests, values, verdict }: PageData): string => {
+const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData): string => {
   const { net, quiet } = verdict
   const { servers } = net
   return [
@@ -93,7 +94,7 @@ const figures = ({ hasQuietTime, requests, values, verdict }: PageData): string 
       `of ${Words.plural(requests.count, "request", "requests")} succeeded`
     ),
     ...latencyFigure(verdict),
-    ...(values === undefined ? checkerFigures(verdict) : valueFigures(values)),
+    ...(values === undefined ? checkerFigures(verdict) : valueFigures(values, charts)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])
@@ -103,7 +104,7 @@ const figures = ({ hasQuietTime, requests, values, verdict }: PageData): string 
 const chart = (id: string, title: string, explanation: string): string =>
   `<section class="chart"><h2>${title}</h2><p>${explanation}</p><div id="${id}"></div></section>`
 
-const valueCharts = (isCoverageContradicted = false): string =>
+const valueCharts = ({ isCoverageContradicted = false }: Charts): string =>
   [
     chart(
       "coverage",
@@ -193,7 +194,7 @@ const logs = ({ verdict }: PageData): string =>
 const more = (data: PageData): string => {
   const { charts, types, verdict } = data
   const isGossip = types.some(({ type }) => meaning(type) !== undefined)
-  return `${charts.curves === undefined ? "" : valueCharts(data.values?.isCoverageContradicted)}
+  return `${charts.curves === undefined ? "" : valueCharts(charts)}
 ${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was active.")}
 ${table(
   "Messages",

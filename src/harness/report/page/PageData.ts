@@ -19,6 +19,7 @@ import type { Told } from "../../drivers/Scenario.ts"
 import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
+import * as LastReads from "../LastReads.ts"
 import { caveats } from "../ProblemText.ts"
 import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
@@ -63,6 +64,8 @@ export interface FaultRow {
 export interface Charts {
   /** Undefined if there are no values that spread. */
   readonly curves?: Curves | undefined
+  /** Whether the run failed, and a node's final read lacks a value that the coverage credits to it. Default: false. */
+  readonly isCoverageContradicted?: boolean
   readonly traffic: Traffic
   /** In the order in which they began. */
   readonly faults: ReadonlyArray<FaultRow>
@@ -285,7 +288,11 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const { set } = report.verdict
   return {
     ...general,
-    charts: { curves: curves(courses, history), ...charts },
+    charts: {
+      curves: curves(courses, history),
+      ...(LastReads.contradictCoverage(report) && { isCoverageContradicted: true }),
+      ...charts
+    },
     values: { spread, set, problems: problems({ ...set, ...SetFindings.proven(history, set) }) }
   }
 }

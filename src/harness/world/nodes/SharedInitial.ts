@@ -47,7 +47,8 @@ const warn = (component: string): Effect.Effect<void> =>
   SetupLog.warn(
     `the initial state of the component "${component}" was mutated. Every node starts and restarts with that same ` +
       "object, so changes can reach peers without a message and survive a crash without a journal, and the result " +
-      "cannot be trusted. Return a new state from the step, such as new Set([...seen, value]) instead of seen.add(value)"
+      "cannot be trusted. Return a new state from the step, " +
+      "such as new Set([...seen, value]) instead of seen.add(value)"
   )
 
 /** Called at each start or restart of a node. Returns the function that records the components of that start. */

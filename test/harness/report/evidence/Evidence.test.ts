@@ -143,7 +143,7 @@ describe("the evidence for a counter", () => {
     const { highlighted, notes, requests } = evidenceOf(endingWith(script, 3, 3, 3).report(gCounter), "wrong-sum")
     assertMentions(requests[1], "#2", "n1", '"delta": 3')
     assertMentions(notes[0], "#2", "3", "probably", "lin-kv", "from 2 to 3")
-    assertMentions(highlighted.at(-1), "#2 n1 → lin-kv", '"from": 2, "to": 3', "5")
+    assertMentions(highlighted.at(-1), "#2 n1 → lin-kv", '"from": 2, "to": 3', "5", "if", "#2")
   })
 
   const sharing = (...fates: ReadonlyArray<ReturnType<typeof lost>>) =>

@@ -110,10 +110,10 @@ const shares = (
   ]
 }
 
-const coverage = (curves: Curves): Chart =>
+const coverage = (curves: Curves, isContradicted = false): Chart =>
   shares(
     curves,
-    "nodes that know the value",
+    `nodes that ${isContradicted ? "received" : "know"} the value`,
     [
       [share("mean of all values", colour("--series-0")), curves.mean],
       [share("slowest 5 % of the values", colour("--series-0"), { width: 1, dash: [4, 4] }), curves.low],
@@ -210,7 +210,7 @@ const more = document.querySelector<HTMLDetailsElement>("#more")
 const drawAll = (): void => {
   if (more?.open !== true) return
   if (charts.curves !== undefined) {
-    draw("coverage", coverage(charts.curves))
+    draw("coverage", coverage(charts.curves, charts.isCoverageContradicted))
     draw("everywhere", everywhere(charts.curves))
   }
   draw("traffic", traffic(charts.traffic, charts.faults))
