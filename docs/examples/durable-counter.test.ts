@@ -37,3 +37,9 @@ it("restore rebuilds the state from its snapshot", () => {
 it.each([Number.MAX_SAFE_INTEGER + 5, Infinity])("the sum %d, which restore would refuse, is not journaled", (sum) => {
   assert.throws(() => persistence.added({ sum: 0, changedAtMs: 0 }, { sum, changedAtMs: 1 }), /sum/)
 })
+
+it("liveBytes is about the size of the snapshot", () => {
+  const state = { sum: 1_000_000, changedAtMs: 1_800_000_000_000 }
+  const bytes = JSON.stringify([...(persistence.snapshot?.(state) ?? [])]).length
+  assert.closeTo(persistence.liveBytes?.(state) ?? 0, bytes, bytes / 2)
+})

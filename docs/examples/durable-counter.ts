@@ -24,7 +24,7 @@ const SumRecord = Schema.Struct({ kind: Schema.Literal("sum"), at: Schema.Finite
 const decodeRecord = Schema.decodeUnknownSync(SumRecord)
 // The journal does not check records. If it stored one that `restore` refuses, such as a sum of 2^53 or `Infinity`, the
 // node could never start again. Encoding with the same schema throws instead, so the node stops before it writes the
-// record or acknowledges the addition.
+// record or acknowledges the addition. To keep the node running, also refuse such a request in `step`.
 const encodeRecord = Schema.encodeSync(SumRecord)
 
 // Never `at: Date.now()`. A restarted node's clock begins at its latest `at` or later, and simulated time is decades
