@@ -20,7 +20,7 @@ export const printable = (text: string): string =>
 const stackFrames = /(?:\r?\n[ \t]+(?:at (?=.*(?:\(|:\d)).*|\.\.\. \d+ more)){1,10000}/g
 
 /** Replaces the stack frames in a text with an ellipsis. */
-export const dropFrames = (text: string): string => text.replaceAll(stackFrames, "…")
+const dropFrames = (text: string): string => text.replaceAll(stackFrames, "…")
 
 /**
  * Shortens a text of more than `maxChars` characters. Its stack frames go first, because they would displace the

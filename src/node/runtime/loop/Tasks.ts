@@ -29,13 +29,10 @@ export interface Tasks {
   readonly awaitEmpty: Effect.Effect<void>
 }
 
-const defectOf = ({ received }: Task, thrown: unknown): Defect =>
-  new Defect(`handler of ${received.message.type}`, thrown)
-
 /** A handler that dies, or interrupts itself, is a defect. */
-const failureOf = (task: Task, cause: Cause.Cause<RequestError>): RequestError | Defect => {
+const failureOf = ({ received }: Task, cause: Cause.Cause<RequestError>): RequestError | Defect => {
   const thrown = Cause.squash(cause)
-  return thrown instanceof RequestError ? thrown : defectOf(task, thrown)
+  return thrown instanceof RequestError ? thrown : new Defect(`handler of ${received.message.type}`, thrown)
 }
 
 /** Makes the tasks of a node. `dispatch` gets the result of each handler, and any defect after its deadline. */
@@ -70,10 +67,16 @@ export const make = Effect.fnUntraced(function* (
       Effect.result
     )
 
+  /** A handler may still die after its deadline, for example in a finalizer. */
+  const reportLateDefect = (task: Task, handler: Fiber.Fiber<unknown>): Effect.Effect<unknown> =>
+    Effect.catchDefect(Fiber.join(handler), (thrown) => {
+      const failure = failureOf(task, Cause.die(thrown))
+      return failure._tag === "Defect" ? report(failure) : Effect.void
+    })
+
   /**
    * Runs a handler until its reply deadline. At the deadline the handler is interrupted, and the timeout error is sent
-   * without waiting for the handler to end. The handler may still die afterwards, for example in a finalizer, so
-   * another fiber waits to report that defect.
+   * without waiting for the handler to end.
    */
   const runUntil = (task: Task, deadlineMs: number) =>
     Effect.flatMap(fork(run(task)), (fiber) =>
@@ -82,11 +85,8 @@ export const make = Effect.fnUntraced(function* (
         orElse: () => {
           fiber.interruptUnsafe()
           const text = `${task.received.message.type}: no answer within ${Duration.format(latestReply)}`
-          const reportDefect = Effect.catchDefect(Fiber.join(fiber), (thrown) =>
-            thrown instanceof RequestError ? Effect.void : report(defectOf(task, thrown))
-          )
           return Effect.as(
-            fork(supervise(reportDefect)),
+            fork(supervise(reportLateDefect(task, fiber))),
             Result.fail(new RequestError({ code: ErrorCode.timeout, text }))
           )
         }
