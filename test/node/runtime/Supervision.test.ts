@@ -35,7 +35,8 @@ const { call, reply } = Output.of<typeof Ok.Type>()
 
 /**
  * A component that ticks every second, calls a peer at each request, and never finishes its drain. Its `added` throws
- * after the event `trigger`, and its health names its last event. A handler of `relay` tells it the event "Told".
+ * after the event `trigger`, and its health names its last event. A handler of `relay` tells it the event "Told",
+ * which moves its next tick forward to 500 ms.
  */
 const ledger = (trigger: string, events: Array<string> = [], sharesSteps = false): Parts =>
   Component.register({
@@ -44,7 +45,7 @@ const ledger = (trigger: string, events: Array<string> = [], sharesSteps = false
     sends: Message.union(Ok),
     returns: Message.union(Ok),
     initial: { event: "", ticks: 0 },
-    due: ({ ticks }, awake) => awake + 1000 * (ticks + 1),
+    due: ({ event, ticks }, awake) => awake + (event === "Told" ? 500 : 1000 * (ticks + 1)),
     step: ({ ticks }, input) => {
       const event = input._tag === "Received" ? input.message.event : input._tag
       events.push(event)
@@ -164,20 +165,30 @@ it.effect.each([false, true])(
     })
 )
 
-it.effect.each([
-  ["Tick", false],
-  ["Returned", false],
-  ["Told", false],
-  ["Told", true]
-] as const)(
-  "a node without a journal fails if its transport's `onHealth` throws after %s (batched: %s)",
-  ([trigger, sharesSteps]) =>
+it.effect.each(["Tick", "Returned"])(
+  "a node without a journal fails if its transport's `onHealth` throws after %s",
+  (trigger) =>
     Effect.gen(function* () {
-      const { outcomeAfter, write } = yield* start(ledger("never", [], sharesSteps), Journal.none, {
+      const { outcomeAfter, write } = yield* start(ledger("never"), Journal.none, {
         onHealth: ({ notCurrent }) => throwIf(notCurrent === trigger)
       })
       yield* write("relay")
       assert.strictEqual(yield* outcomeAfter(1000), bug)
+    })
+)
+
+it.effect.each([false, true])(
+  "if `onHealth` throws under a `tell`, its caller gets the exception, and the step's timer fires (batched: %s)",
+  (sharesSteps) =>
+    Effect.gen(function* () {
+      const events: Array<string> = []
+      const { outcomeAfter, replies, write } = yield* start(ledger("never", events, sharesSteps), Journal.none, {
+        onHealth: ({ notCurrent }) => throwIf(notCurrent === "Told")
+      })
+      yield* write("relay")
+      assert.strictEqual(yield* outcomeAfter(500), "running")
+      assert.deepStrictEqual(replies, [13])
+      assert.deepStrictEqual(events, ["Told", "Tick"])
     })
 )
 

@@ -40,6 +40,9 @@ const topicIntervalMs = 10_000
  */
 const maxUnsyncedSteps = 32
 
+/** Whether a part waits for the effects of a forked step. No part waits for the inputs that the node makes itself. */
+const hasCaller = ({ _tag }: Step.Input): boolean => _tag !== "Tick" && _tag !== "Disk" && _tag !== "Forget"
+
 /** Drives a node. */
 export interface Dispatcher {
   /** Takes a step, and applies its effects. */
@@ -66,9 +69,14 @@ export const make = Effect.fnUntraced(function* (
     Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
   const tasks = yield* Tasks.make(stepper, latestReply, dispatch)
   /**
-   * A step that dies changes nothing, so its caller may handle the exception. But if the step's effects die, the state
-   * already counts on calls that were never made, and on a timer that was never set. So that always fails the node.
+   * Applies the effects of a step whose caller gets any defect, such as a `tell`. The node then goes on with the step's
+   * state, so the timer must still be set.
    */
+  const applyForCaller = (taken: Taken): Effect.Effect<void> =>
+    Effect.tapDefect(
+      Effect.suspend(() => apply(taken)),
+      () => (taken.after.alarm < taken.before.alarm ? timer.restart : Effect.void)
+    )
   const applySupervised = (taken: Taken): Effect.Effect<void> => supervise(Effect.suspend(() => apply(taken)))
   /**
    * Takes a step, and applies its effects in a separate fiber. The new state already treats the step's messages as
@@ -77,7 +85,10 @@ export const make = Effect.fnUntraced(function* (
   const forkStep = (input: Step.Input, notBeforeMs?: number) =>
     Effect.uninterruptible(
       Effect.flatMap(step(input, notBeforeMs), (taken) =>
-        Effect.map(tasks.fork(applySupervised(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
+        Effect.map(tasks.fork(hasCaller(input) ? applyForCaller(taken) : applySupervised(taken)), (fiber) => ({
+          turn: taken.turn,
+          carriedOut: Fiber.join(fiber)
+        }))
       )
     )
   const timer = yield* Timer.make(stepper, (tickAtMs) =>
@@ -182,7 +193,7 @@ export const make = Effect.fnUntraced(function* (
   const running: Running = {
     nowMs,
     step: forkStep,
-    stepInBatch: Batcher.make(tasks, (batch) => Effect.flatMap(step(batch), applySupervised))
+    stepInBatch: Batcher.make(tasks, (batch) => Effect.flatMap(step(batch), applyForCaller))
   }
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
 
