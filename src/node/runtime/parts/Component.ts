@@ -29,6 +29,7 @@ import { journalCheck } from "../persistence/JournalCheck.ts"
 import type { Health } from "../transport/Link.ts"
 import { persistenceOf } from "../persistence/Kept.ts"
 import * as Output from "./Output.ts"
+import * as OutputCheck from "./OutputCheck.ts"
 import {
   type Calling,
   type Ended,
@@ -253,6 +254,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   ): Stepped => {
     const before = Slices.get(slices, component)
     const [after, outputs] = transition(before, providedRandom === undefined ? env : { ...env, random: providedRandom })
+    OutputCheck.assertList(outputs)
     const next = after === before ? slices : Slices.set(slices, component, after)
     return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs, encodeReply) }
   }

@@ -3,7 +3,7 @@
  *
  * A handler may need services; its layer then needs them too. It runs in its own fiber while the node keeps reading. If
  * a handler fails, the sender of the message gets an error with the failure's code. If it dies, the sender gets error
- * 13 and the stack is logged.
+ * 13 and the stack is logged. The same holds if a handler fails, and one of its finalizers then throws.
  *
  * @module
  * @since 0.1.0
@@ -16,8 +16,10 @@ import { encoder, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
 import * as DuplicateSends from "./DuplicateSends.ts"
 import * as Output from "./Output.ts"
+import * as OutputCheck from "./OutputCheck.ts"
 import { type Env, type Part, Registry } from "./Registry.ts"
 import { type Refusal, RequestError } from "./RequestError.ts"
+import * as SetupLog from "./SetupLog.ts"
 
 /**
  * The context of a handler: the node's environment, the message's header, and the constructors of its outputs.
@@ -35,12 +37,20 @@ export interface Context<Request, Body> extends Env, Pick<Output.Outputs<Body>, 
 const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string]: BodySchema } =>
   Object.fromEntries(schemas.map((schema) => [typeOf(schema), schema]))
 
+/** In plain JavaScript, an ignored result may be a bare body or a Promise, whose client then gets no reply. */
+const warnOfIgnoredResult = (requestType: string): Effect.Effect<void> =>
+  SetupLog.warn(
+    `the handler of ${requestType} has returned a value that is not a list of outputs, so nothing was sent. ` +
+      "To answer, return `[reply(body)]`. To send nothing, wrap the handler's Effect in `Effect.asVoid`"
+  )
+
 /**
  * Adds a handler to a node.
  *
  * - `request` is the schema of the messages that it handles.
  * - `sends` has the schemas of all bodies that it sends. Default: it sends nothing.
- * - `handle` returns the replies and messages to send, in order. It may return nothing.
+ * - `handle` returns a list of outputs: the replies and messages to send, in order. To send nothing, it may return any
+ *   `Effect<void>`. An output outside a list is a defect, and so is a list that mixes outputs with other values.
  * - With `override`, the handler replaces the component or handler that otherwise handles this type. Default: false.
  *
  * If you provide a `Random` to this layer, the handler takes its random numbers from that `Random`. Otherwise the
@@ -95,6 +105,7 @@ export const layer = <
       yield* DuplicateSends.warn(type, sends)
       const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
       const { reply, send } = Output.of<Sends[number]["Type"]>()
+      const onIgnoredResult = sends.length === 0 ? Effect.void : warnOfIgnoredResult(type)
       const part: Part = {
         name: `handler of ${type}`,
         requests: byType([request]),
@@ -106,7 +117,10 @@ export const layer = <
           return {
             _tag: "Work",
             effect: work.pipe(
-              Effect.map((outputs) => (outputs ?? []).map(encode)),
+              Effect.flatMap((result) => {
+                const outputs = OutputCheck.fromHandler(result)
+                return outputs === undefined ? Effect.as(onIgnoredResult, []) : Effect.succeed(outputs.map(encode))
+              }),
               Effect.mapError(({ code, message }) => new RequestError({ code, text: message })),
               // So `Random.next` in the handler draws from the same generator as `context.random`.
               Effect.provideService(Random.Random, random),

@@ -1,0 +1,66 @@
+/**
+ * Checks at run time that what a part has returned is a list of outputs.
+ *
+ * The types cannot ensure that. A handler may return an `Effect<void>`, which can have any value: `Ref.set`, for
+ * example, succeeds with an object. And a part may be written in plain JavaScript.
+ */
+import * as Predicate from "effect/Predicate"
+import type { Output } from "./Output.ts"
+
+/** Whether a value is an output or a call. The tag is not enough, because a user's own data may have the same tag. */
+const isOutput = (value: unknown): boolean => {
+  if (!Predicate.isObject(value)) return false
+  switch (value["_tag"]) {
+    case "Reply":
+      return "body" in value
+    case "Send":
+    case "Call":
+      return "to" in value && "body" in value
+    case "Count":
+      return "metric" in value
+    case "Note":
+      return "text" in value
+    default:
+      return false
+  }
+}
+
+/** Describes a value without its content, which may be large or secret: the client gets the text of a defect. */
+const describe = (value: unknown): string => {
+  if (Predicate.isNullish(value) || Predicate.isBoolean(value)) return String(value)
+  if (Array.isArray(value)) return "a list"
+  if (isOutput(value)) return "a single output"
+  return typeof value === "object" ? "an object" : `a ${typeof value}`
+}
+
+/** Throws unless `outputs` is a list that has only outputs and calls. */
+export const assertList = (outputs: unknown): void => {
+  if (!Array.isArray(outputs)) {
+    throw new TypeError(
+      `expected a list of outputs, but got ${describe(outputs)}: return a list, such as [reply(body)]`
+    )
+  }
+  const index = outputs.findIndex((output) => !isOutput(output))
+  if (index === -1) return
+  throw new TypeError(
+    `the list of outputs has ${describe(outputs[index])} at index ${index}, which is not an output: ` +
+      "remove it, or make an output with `reply` or `send`"
+  )
+}
+
+/**
+ * The outputs in a handler's result. Returns undefined for a result that has no output, other than `undefined` and
+ * `[]`. Throws on an output outside a list, on a list that mixes outputs with other values, and on a call.
+ */
+export const fromHandler = <Body>(
+  result: ReadonlyArray<Output<Body>> | void
+): ReadonlyArray<Output<Body>> | undefined => {
+  if (result === undefined) return []
+  const values: ReadonlyArray<unknown> = Array.isArray(result) ? result : [result]
+  if (values.length > 0 && !values.some(isOutput)) return undefined
+  assertList(result)
+  if (values.some((output) => Predicate.isTagged(output, "Call"))) {
+    throw new TypeError("only a component can return the output `call`: in a handler, use `Rpc.call`")
+  }
+  return result
+}

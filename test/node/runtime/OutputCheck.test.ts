@@ -1,0 +1,98 @@
+/** What a node does with the results that `Effect<void>` and plain JavaScript allow. */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
+import * as Component from "../../../src/node/runtime/parts/Component.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
+import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { init, layerLog, message, type Parts } from "./Cluster.ts"
+
+const Go = Message.body("go", {})
+const Ok = Message.body("ok", {})
+const { call, reply } = Output.of<typeof Ok.Type>()
+const ok = reply({ type: "ok" })
+
+const handler = (work: Effect.Effect<void>, sends = [Ok]) => Handler.layer({ request: Go, sends, handle: () => work })
+
+/** Sends `go` twice, and then `init`, whose reply shows that the node still runs. */
+const run = (parts: Parts) => {
+  const log: Array<string> = []
+  return Effect.gen(function* () {
+    const { defects, send } = yield* TestNode
+    yield* send(init(1))
+    const sent = yield* send(message({ type: "go", msg_id: 2 }), message({ type: "go", msg_id: 3 }))
+    assert.lengthOf(yield* send(init(1)), 1)
+    return { log, defects: yield* defects, replies: sent.map(({ body }) => body["code"] ?? body["type"]) }
+  }).pipe(Effect.provide(Layer.provide(TestNode.layer(parts, { seed: 1 }), layerLog(log))))
+}
+
+const withoutOutputs: ReadonlyArray<{ name: string; work: Effect.Effect<void> }> = [
+  { name: "the value of Ref.set", work: Ref.set(Ref.makeUnsafe(0), 1) },
+  { name: "a list of undefined", work: Effect.forEach([1, 2], () => Effect.void) },
+  { name: "a number", work: Effect.succeed(0) },
+  { name: "null", work: Effect.succeed(null) },
+  { name: "a bare body", work: Effect.succeed({ type: "ok" }) },
+  { name: "a list of bare bodies", work: Effect.succeed([{ type: "ok" }]) },
+  { name: "data with the tag of an output", work: Effect.succeed([{ _tag: "Count", total: 3 }]) }
+]
+
+it.effect.each(withoutOutputs)("a handler without `sends` that returns $name sends and logs nothing", ({ work }) =>
+  Effect.gen(function* () {
+    assert.deepStrictEqual(yield* run(handler(work, [])), { log: [], defects: [], replies: [] })
+  })
+)
+
+it.effect.each(withoutOutputs)("a handler with `sends` that returns $name sends nothing, and warns once", ({ work }) =>
+  Effect.gen(function* () {
+    const { defects, log, replies } = yield* run(handler(work))
+    assert.deepStrictEqual([defects, replies], [[], []])
+    assertEachMentions(log, ["handler of go", "reply", "Effect.asVoid"])
+  })
+)
+
+it.effect.each([{ result: undefined }, { result: [] }, { result: [ok] }])(
+  "a handler with `sends` that returns $result gets no warning",
+  ({ result }) =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual((yield* run(handler(Effect.succeed(result)))).log, [])
+    })
+)
+
+const mistakes = [
+  { name: "an output outside a list", result: ok, facts: ["list"] },
+  { name: "false before an output", result: [false, ok], facts: ["false", "index 0"] },
+  { name: "undefined after an output", result: [ok, undefined], facts: ["undefined", "index 1"] },
+  { name: "a nested list after an output", result: [ok, [ok]], facts: ["index 1"] }
+]
+
+it.effect.each([...mistakes, { name: "a call", result: [call("n2", { type: "ok" })], facts: ["Rpc.call"] }])(
+  "a handler that returns $name has a defect, and the node goes on",
+  ({ facts, result }) =>
+    Effect.gen(function* () {
+      const { log, replies } = yield* run(handler(Effect.succeed(result)))
+      assert.deepStrictEqual(replies, [13, 13])
+      assertEachMentions(log, ["handler of go", ...facts], ["handler of go", ...facts])
+    })
+)
+
+it.effect.each([...mistakes, { name: "a bare body in a list", result: [{ type: "ok" }], facts: ["index 0"] }])(
+  "a component that returns $name has a defect, and keeps its state",
+  ({ facts, result }) =>
+    Effect.gen(function* () {
+      const { log, replies } = yield* run(
+        Component.layer({
+          name: "careless",
+          requests: Message.union(Go),
+          sends: Message.union(Ok),
+          initial: 0,
+          step: (count, { _tag }) => [count + 1, count === 0 && _tag === "Received" ? (result as never) : []]
+        })
+      )
+      assert.deepStrictEqual(replies, [13, 13])
+      assertEachMentions(log, ["careless", ...facts], ["careless", ...facts])
+    })
+)
