@@ -8,7 +8,9 @@ import { Fault } from "maelstrom-gossip/world/History"
 import { parts, persistence } from "./durable-counter.ts"
 
 const faults = [{ from: 3000, to: 3100, fault: Fault.Crash({ nodes: ["n0"] }) }]
-const scenario = { ...Scenario.defaults, node_count: 1, faults }
+// With many clients and a high rate, requests queue up during an fsync, and the node handles several of them together.
+// Only then does an `added` that journals just the latest addition lose the others.
+const scenario = { ...Scenario.defaults, node_count: 1, rate: 500, concurrency: 10, time_limit: 4000, faults }
 
 it.effect("the counter keeps its sum through a crash", () =>
   Effect.gen(function* () {

@@ -33,12 +33,15 @@ const toRecord = ({ changedAtMs, sum }: State): Component.JournalRecord =>
   encodeRecord({ kind: "sum", at: changedAtMs, sum })
 
 export const persistence: Component.Persistence<State> = {
+  // `before` and `after` may be many messages apart: the node calls `added` once for all messages that arrive together.
+  // The sum covers them all. To journal events instead, such as the latest delta, you need `perStep: true`, which costs
+  // one call and one record for each addition. Only a single record is atomic in a crash.
   added: (before, after) => (after.sum === before.sum ? [] : [toRecord(after)]),
   restore: (_, record) => {
     const { at, sum } = decodeRecord(record)
     return { sum, changedAtMs: at }
   },
-  // The state without what the journal stores. A replay begins with it.
+  // Resets what the journal stores. The result must agree with `initial`, because a replay may begin with either.
   without: () => initial,
   // Without `snapshot` and `liveBytes`, the journal grows forever. A compaction replaces all earlier records with the
   // snapshot, so whatever the snapshot omits is lost.

@@ -1,5 +1,5 @@
 /** A defect in a fiber that nobody joins fails the node. An exception that a caller can handle does not. */
-import { assert, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
@@ -38,7 +38,7 @@ const { call, reply } = Output.of<typeof Ok.Type>()
  * after the event `trigger`, and its health names its last event. A handler of `relay` tells it the event "Told",
  * which moves its next tick forward to 500 ms.
  */
-const ledger = (trigger: string, events: Array<string> = [], sharesSteps = false): Parts =>
+const ledger = (trigger: string, events: Array<string> = [], sharesSteps = false, perStep = false): Parts =>
   Component.register({
     name: "ledger",
     requests: Message.union(Message.body("note", { event: Schema.String })),
@@ -57,6 +57,7 @@ const ledger = (trigger: string, events: Array<string> = [], sharesSteps = false
     drain: (state) => [{ ...state, event: "Drain" }, []],
     health: ({ event }) => ({ notCurrent: event, undelivered: 0, isDraining: true }),
     persistence: {
+      perStep,
       added: (_, { event }) => {
         throwIf(event === trigger)
         return []
@@ -120,50 +121,52 @@ const start = Effect.fnUntraced(function* (
   }
 })
 
-it.effect.each(["Received", "Tick", "Returned"])("a node fails at once if `added` throws after %s", (trigger) =>
-  Effect.gen(function* () {
-    const events: Array<string> = []
-    const { outcomeAfter, write } = yield* start(ledger(trigger, events))
-    yield* write("note")
-    assert.strictEqual(yield* outcomeAfter(1000), bug)
-    assert.strictEqual(events.at(-1), trigger)
-  })
-)
-
-it.effect.each(["Drain", "Received", "Tick", "Returned", "Ended"])(
-  "a node in a graceful shutdown fails at once if `added` throws after %s",
-  (trigger) =>
+describe.each([false, true])("with perStep: %s", (perStep) => {
+  it.effect.each(["Received", "Tick", "Returned"])("a node fails at once if `added` throws after %s", (trigger) =>
     Effect.gen(function* () {
       const events: Array<string> = []
-      const { interrupt, outcomeAfter, write } = yield* start(ledger(trigger, events))
-      yield* Effect.andThen(interrupt, write("note"))
-      assert.strictEqual(yield* outcomeAfter(trigger === "Ended" ? 3000 : 1000), bug)
-      assert.strictEqual(events.includes("Ended"), trigger === "Ended")
+      const { outcomeAfter, write } = yield* start(ledger(trigger, events, false, perStep))
+      yield* write("note")
+      assert.strictEqual(yield* outcomeAfter(1000), bug)
+      assert.strictEqual(events.at(-1), trigger)
     })
-)
+  )
 
-it.effect("a node that is interrupted with a timer and a pending call takes its last step, and does not fail", () =>
-  Effect.gen(function* () {
-    const events: Array<string> = []
-    const { interrupt, outcomeAfter, write } = yield* start(ledger("never", events))
-    yield* Effect.andThen(write("note"), interrupt)
-    assert.strictEqual(yield* outcomeAfter(3000), "stopped")
-    assert.strictEqual(events.at(-1), "Ended")
-  })
-)
+  it.effect.each(["Drain", "Received", "Tick", "Returned", "Ended"])(
+    "a node in a graceful shutdown fails at once if `added` throws after %s",
+    (trigger) =>
+      Effect.gen(function* () {
+        const events: Array<string> = []
+        const { interrupt, outcomeAfter, write } = yield* start(ledger(trigger, events, false, perStep))
+        yield* Effect.andThen(interrupt, write("note"))
+        assert.strictEqual(yield* outcomeAfter(trigger === "Ended" ? 3000 : 1000), bug)
+        assert.strictEqual(events.includes("Ended"), trigger === "Ended")
+      })
+  )
 
-it.effect.each([false, true])(
-  "if `added` throws under a `tell`, its caller gets the exception, and the node goes on (batched: %s)",
-  (sharesSteps) =>
+  it.effect("a node that is interrupted with a timer and a pending call takes its last step, and does not fail", () =>
     Effect.gen(function* () {
       const events: Array<string> = []
-      const { outcomeAfter, replies, write } = yield* start(ledger("Told", events, sharesSteps))
-      yield* Effect.andThen(write("relay"), write("note"))
-      assert.strictEqual(yield* outcomeAfter(2000), "running")
-      assert.deepStrictEqual(replies, [13, "ok"])
-      assert.deepStrictEqual(events, ["Told", "Received", "Returned", "Tick", "Tick"])
+      const { interrupt, outcomeAfter, write } = yield* start(ledger("never", events, false, perStep))
+      yield* Effect.andThen(write("note"), interrupt)
+      assert.strictEqual(yield* outcomeAfter(3000), "stopped")
+      assert.strictEqual(events.at(-1), "Ended")
     })
-)
+  )
+
+  it.effect.each([false, true])(
+    "if `added` throws under a `tell`, its caller gets the exception, and the node goes on (batched: %s)",
+    (sharesSteps) =>
+      Effect.gen(function* () {
+        const events: Array<string> = []
+        const { outcomeAfter, replies, write } = yield* start(ledger("Told", events, sharesSteps, perStep))
+        yield* Effect.andThen(write("relay"), write("note"))
+        assert.strictEqual(yield* outcomeAfter(2000), "running")
+        assert.deepStrictEqual(replies, [13, "ok"])
+        assert.deepStrictEqual(events, ["Told", "Received", "Returned", "Tick", "Tick"])
+      })
+  )
+})
 
 it.effect.each(["Tick", "Returned"])(
   "a node without a journal fails if its transport's `onHealth` throws after %s",

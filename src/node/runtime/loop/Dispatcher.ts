@@ -183,9 +183,12 @@ export const make = Effect.fnUntraced(function* (
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)
+    // The replay of the journal changes the slices outside any step. The restarted node wakes in the next step, so that
+    // step announces the change.
+    const followsReplay = before.awake !== undefined && wakes(taken)
     // `publishUnsafe` is the fast path. It fails while any subscriber has not taken the previous notification. In that
     // case `publish` replaces that notification, so that a slow subscriber does not delay the others.
-    const isSame = after.slices === before.slices && after.availability === before.availability
+    const isSame = after.slices === before.slices && after.availability === before.availability && !followsReplay
     const isNotified = isSame || PubSub.publishUnsafe(self.changed, undefined)
     return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
   }

@@ -18,7 +18,7 @@ import { NodeState, type State, update } from "../step/State.ts"
 import * as Step from "../step/Step.ts"
 import * as Time from "../environment/Time.ts"
 import { Transport } from "../transport/Transport.ts"
-import type { Turn } from "../step/Turn.ts"
+import type { PerStepRecords, Turn } from "../step/Turn.ts"
 
 /** A step that was taken: the states before and after it, and its effects, which are still to be applied. */
 export interface Taken {
@@ -68,6 +68,7 @@ export const make = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   const journal = yield* Journal.Journal
   const hasJournal = journal !== Journal.none
+  const perStepParts = hasJournal ? parts.parts.filter(({ kept }) => kept?.perStep === true) : []
   let time = Time.start(clock, (yield* Ref.get(state)).time)
 
   /** Derives the next `msg_id` from the clock, so that a restarted node never reuses an id. */
@@ -77,9 +78,9 @@ export const make = Effect.fnUntraced(function* (
   if (hasJournal || members !== undefined) yield* seedMessageIds
 
   const failure = yield* Deferred.make<never>()
-  const appendRecords = (before: State, after: State): void => {
+  const appendRecords = (before: State, after: State, perStepRecords: PerStepRecords | undefined): void => {
     try {
-      journal.note(Replay.recordsOf(before, after, parts))
+      journal.note(Replay.recordsOf(before, after, parts, perStepRecords))
     } catch (thrown) {
       // Any other exception is left to the caller of the step, because the caller of a `tell` or `ask` may handle it.
       if (thrown instanceof Replay.ReservedField) Deferred.doneUnsafe(failure, Effect.die(thrown))
@@ -96,18 +97,19 @@ export const make = Effect.fnUntraced(function* (
   const takeStep = (input: Step.Input, notBeforeMs: number): Effect.Effect<Taken> =>
     Ref.modify(state, (before): [Taken, State] => {
       const { now, wall } = time.read()
-      const [after, turn] = Step.step(before, input, {
+      const [after, turn, perStepRecords] = Step.step(before, input, {
         parts,
         now: Math.max(now, before.time, notBeforeMs),
         wall,
         random,
         entropy,
         latestReplyMs,
-        batches
+        batches,
+        perStepParts
       })
       // The records are queued inside `Ref.modify`. Code that reads the new state and then waits for `journal.synced`
       // relies on the state's records being in the queue already.
-      if (hasJournal) appendRecords(before, after)
+      if (hasJournal) appendRecords(before, after, perStepRecords)
       return [{ before, after, turn }, after]
     })
 

@@ -202,15 +202,25 @@ const liftPersistence = <State>(
   persistence: Persistence<State>,
   slot: Slices.Slot<State>
 ): Persistence<Slices.Slices> => {
-  const { beginReplay, liveBytes, snapshot } = persistence
+  // The functions may be methods that use `this`.
+  const beginReplay = persistence.beginReplay?.bind(persistence)
+  const snapshot = persistence.snapshot?.bind(persistence)
+  const liveBytes = persistence.liveBytes?.bind(persistence)
   return {
-    added: (before, after) => persistence.added(Slices.get(before, slot), Slices.get(after, slot)),
+    perStep: persistence.perStep ?? false,
+    added: (slicesBefore, slicesAfter) => {
+      const [before, after] = [Slices.get(slicesBefore, slot), Slices.get(slicesAfter, slot)]
+      return Object.is(before, after) ? [] : persistence.added(before, after)
+    },
     restore: (slices, record) => Slices.set(slices, slot, persistence.restore(Slices.get(slices, slot), record)),
     without: (slices) => Slices.set(slices, slot, persistence.without(Slices.get(slices, slot))),
     ...(beginReplay && {
       beginReplay: (first) => {
-        const { add, finish } = beginReplay(Slices.get(first, slot))
-        return { add, finish: (slices) => Slices.set(slices, slot, finish(Slices.get(slices, slot))) }
+        const builder = beginReplay(Slices.get(first, slot))
+        return {
+          add: (record) => builder.add(record),
+          finish: (slices) => Slices.set(slices, slot, builder.finish(Slices.get(slices, slot)))
+        }
       }
     }),
     ...(snapshot === undefined ? {} : { snapshot: (slices) => snapshot(Slices.get(slices, slot)) }),
@@ -365,8 +375,9 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
  * use the component:
  *
  * - `state`: the component's current state, once its persistent part is synced to disk.
- * - `changes`: a stream of its state: the current state, and then the new state after each step that changed it. A slow
- *   reader gets only the latest state.
+ * - `changes`: a stream of its state: the current state, and then the new state after each change, including the
+ *   replay of the journal. It skips the states between messages that arrive together, and a slow reader gets only the
+ *   latest state.
  * - `tell`: dispatches a local request to the component. The request is not validated against its schema and gets no
  *   reply. `tell` waits until the node is awake, and completes when the step's messages are sent. If the step throws,
  *   `tell` dies and the state is unchanged.

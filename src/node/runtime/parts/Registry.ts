@@ -171,11 +171,29 @@ export type Outcome = Stepped | Work
  */
 export interface Persistence<State> {
   /**
-   * The journal records for what a step has added to the state. If it throws, the step has no effect, and the node
-   * fails with the exception. If the step came from `tell` or `ask`, the caller gets the exception instead, and the
-   * node keeps running.
+   * Returns the journal records that turn `before` into `after`.
+   *
+   * **By default, `before` and `after` may be many messages apart.** The node handles all messages that arrive
+   * together, and then calls `added` once, if the component's state has changed. So the records must cover the whole
+   * difference. If they describe only the latest event, set `perStep`, or a restart loses acknowledged writes.
+   *
+   * **Only a single record is atomic.** A crash may keep the first records of a call, and lose the rest. So put changes
+   * that belong together, such as a debit and its credit, into one record.
+   *
+   * If `added` throws, none of the messages that arrived together has any effect, and the node fails with the
+   * exception. If the step came from `tell` or `ask`, the caller gets the exception instead, and the node keeps running.
    */
   readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
+  /**
+   * Whether `added` is called after each step that has changed the component's state, so that `before` and `after` are
+   * exactly one input apart. A component needs this if it journals events, and its state has only the latest event.
+   *
+   * A burst of 1,000 writes then costs 1,000 calls and their records, although they still share one fsync. So do not
+   * set it if `added` compares or journals a large state as a whole. Default: false.
+   *
+   * @since 0.8.10
+   */
+  readonly perStep?: boolean
   /** Replays one record into the state. Throws on an unknown kind of record. */
   readonly restore: (state: State, record: JournalRecord) => State
   /**
@@ -189,7 +207,12 @@ export interface Persistence<State> {
     /** Returns the state with all records that were added. It is called once, after the last `add`. */
     readonly finish: (state: State) => State
   }
-  /** The state without its persistent part. */
+  /**
+   * Returns the state with its persistent part reset to what it is in the component's `initial`. The two must agree,
+   * because a replay may begin with either: a process begins with `initial`, whereas a simulated restart and the replay
+   * of a snapshot begin with the result of `without`. For example, if `initial` has a balance of 100 and the records
+   * are deltas, `without` must reset the balance to 100, and a snapshot must hold the difference from 100.
+   */
   readonly without: (state: State) => State
   /**
    * Returns records from which `restore` rebuilds the state, starting from the result of `without`. If a component has

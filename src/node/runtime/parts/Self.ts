@@ -75,8 +75,8 @@ export class Self extends Context.Service<
 }
 
 /**
- * Emits at once, and then after each step that has changed the state of a part. A slow reader gets one event for
- * several steps.
+ * Emits at once, after the journal has restored the parts' states, and after each step of the node that has changed the
+ * state of a part. A slow reader gets one event for several steps.
  *
  * @category accessors
  * @since 0.3.0

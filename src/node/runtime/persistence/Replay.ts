@@ -12,6 +12,7 @@ import { anew, type Entry, type JournalRecord, type Keeper, type SnapshotSource 
 import type { Persistence, Resolved } from "../parts/Registry.ts"
 import type { Slices } from "../parts/Slices.ts"
 import { type State, update } from "../step/State.ts"
+import type { PerStepRecords } from "../step/Turn.ts"
 import type { Transport } from "../transport/Transport.ts"
 
 /** A record has a field `set`. It would replace the component's name, so a replay would never restore the record. */
@@ -34,14 +35,23 @@ const validate = (component: string, record: JournalRecord): JournalRecord => {
   return record
 }
 
-/** The records of what a step has added to the persistent state. Throws {@link ReservedField}. */
-export const recordsOf = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Entry> => {
+/**
+ * The records of what a node's step has added to the persistent state. The parts with `perStep` have made their records
+ * during that step, and the other parts make theirs now. Throws {@link ReservedField}.
+ */
+export const recordsOf = (
+  before: State,
+  after: State,
+  { parts }: Resolved,
+  perStepRecords: PerStepRecords | undefined
+): ReadonlyArray<Entry> => {
   if (after.slices === before.slices) return []
-  const records = parts.flatMap(({ kept, name }) =>
-    kept === undefined
-      ? []
-      : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...validate(name, record) }))
-  )
+  const records = parts.flatMap((part) => {
+    const { kept, name } = part
+    if (kept === undefined) return []
+    const added = kept.perStep === true ? (perStepRecords?.get(part) ?? []) : kept.added(before.slices, after.slices)
+    return added.map((record) => ({ set: name, ...validate(name, record) }))
+  })
   const { initialSync: earlier = InitialSync.begun } = before
   if (earlier.isDone || after.initialSync === undefined) return records
   // The record that ends the initial sync comes last. Otherwise a torn write could keep that record, but lose data that
@@ -87,13 +97,13 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
       return update(state, { time, awake: time, initialSync, slices: restore(state.slices, entry) })
     },
     finish: (state: State): State =>
-      update(state, { slices: [...begun.values()].reduce((slices, { finish }) => finish(slices), state.slices) })
+      update(state, { slices: [...begun.values()].reduce((slices, builder) => builder.finish(slices), state.slices) })
   }
 }
 
 const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyArray<SnapshotSource> =>
   parts.flatMap(({ kept, name }) => {
-    const { liveBytes, snapshot } = kept ?? {}
+    const [liveBytes, snapshot] = [kept?.liveBytes?.bind(kept), kept?.snapshot?.bind(kept)]
     if (liveBytes === undefined || snapshot === undefined) return []
     const slices = () => Ref.getUnsafe(state).slices
     const takeSnapshot = () => {

@@ -28,7 +28,7 @@ import type { Ended, Env, Outcome, Part, Resolved, Stepped, Tick } from "../part
 import type { RequestError } from "../parts/RequestError.ts"
 import type { Slices } from "../parts/Slices.ts"
 import type { Identity, State, Waiter } from "./State.ts"
-import { Draft, type Task, type Turn, wantsNoError } from "./Turn.ts"
+import { Draft, type PerStepRecords, type Task, type Turn, wantsNoError } from "./Turn.ts"
 import * as UnhandledErrors from "./UnhandledErrors.ts"
 
 /** A chunk of lines from the transport. */
@@ -115,6 +115,8 @@ export interface StepEnv extends Omit<Env, "self" | "nodes"> {
   readonly latestReplyMs?: number
   /** Whether parts get `env.more` when more lines or events follow in the same step. */
   readonly batches?: boolean
+  /** The parts that make journal records after each of their own steps (`Persistence.perStep`). Default: none. */
+  readonly perStepParts?: ReadonlyArray<Part>
 }
 
 /** When the node woke; undefined if it is not awake or does not know its identity yet. */
@@ -228,7 +230,7 @@ const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Iden
   if (outcome._tag === "Work") {
     next.actions.push({ _tag: "Task", received, effect: outcome.effect })
   } else {
-    next.state.slices = outcome.slices
+    next.setSlices(outcome.slices)
     next.post(received, EarlyReads.hold(next, part, read, outcome))
   }
 }
@@ -312,7 +314,7 @@ const stepLocally = (
 ): Defect | undefined => {
   const outcome = Result.try(step)
   if (Result.isFailure(outcome)) return new Defect(what, outcome.failure)
-  next.state.slices = outcome.success.slices
+  next.setSlices(outcome.success.slices)
   next.post(localHeader(identity.self), outcome.success.outputs)
   return undefined
 }
@@ -425,10 +427,14 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
 
 /**
  * The step of a node. It mutates neither the state nor the input. The next state's `alarm` is the time of the next
- * `Tick`; after `Ended` there is none.
+ * `Tick`; after `Ended` there is none. It throws if the `added` of a part with `perStep` throws.
  */
-export const step = (state: State, input: Input, env: StepEnv): readonly [state: State, turn: Turn] => {
-  const next = new Draft(state, env.now)
+export const step = (
+  state: State,
+  input: Input,
+  env: StepEnv
+): readonly [state: State, turn: Turn, perStepRecords: PerStepRecords | undefined] => {
+  const next = new Draft(state, env.now, env.perStepParts)
   handle(next, input, env)
   const { identity } = next.state
   if (identity?.link !== undefined) {
@@ -440,5 +446,5 @@ export const step = (state: State, input: Input, env: StepEnv): readonly [state:
   }
   for (const part of env.parts.parts) next.state.alarm = Math.min(next.state.alarm, dueOf(next, part))
   if (input._tag === "Ended") next.state.alarm = Infinity
-  return [next.state, next]
+  return [next.state, next, next.perStepRecords]
 }

@@ -14,7 +14,9 @@ import type { Answer, Header, Outgoing, Received } from "../../protocol/Wire.ts"
 import type { Defect } from "./Defect.ts"
 import * as Metrics from "../loop/Metrics.ts"
 import * as Output from "../parts/Output.ts"
-import type { Calling, Work } from "../parts/Registry.ts"
+import type { Calling, Part, Work } from "../parts/Registry.ts"
+import type { Slices } from "../parts/Slices.ts"
+import type { JournalRecord } from "../persistence/Journal.ts"
 import type { State, Waiter } from "./State.ts"
 
 /** Writes a line to the node's log. */
@@ -60,6 +62,9 @@ export interface Turn {
   readonly unread?: ReadonlyArray<Line>
 }
 
+/** For each part with `Persistence.perStep`, the records that it has made during a node's step, oldest first. */
+export type PerStepRecords = ReadonlyMap<Part, ReadonlyArray<JournalRecord>>
+
 const countErrorReply = Output.count(Metrics.errorsReplied, 1)
 
 /** The `type` of an error reply. */
@@ -79,8 +84,10 @@ export class Draft implements Turn {
   readonly counts: Array<Output.Count>
   readonly actions: Array<Action>
   readonly unread: Array<Line>
+  /** Undefined if no part journals per step. */
+  readonly perStepRecords: ReadonlyMap<Part, Array<JournalRecord>> | undefined
 
-  constructor(before: State, now: number) {
+  constructor(before: State, now: number, perStepParts: ReadonlyArray<Part> = []) {
     // The fields are copied one by one. If a spread copies an object that a spread has made, Node 20 gives each copy a
     // new hidden class, which slows down all code that reads the state.
     const { alarm, awake, calls, complaints, health, identity, lines, nextCallId, nextId, resting, slices } = before
@@ -106,6 +113,22 @@ export class Draft implements Turn {
     this.counts = []
     this.actions = []
     this.unread = []
+    this.perStepRecords = perStepParts.length === 0 ? undefined : new Map(perStepParts.map((part) => [part, []]))
+  }
+
+  /**
+   * Stores the slices that a component's step has returned. The parts with `perStep` make their records at once, so
+   * that no intermediate state stays in memory. An exception in their `added` must abort the node's whole step, so do
+   * not catch it as a defect of the component.
+   */
+  setSlices(slices: Slices): void {
+    const before = this.state.slices
+    this.state.slices = slices
+    if (this.perStepRecords === undefined || slices === before) return
+    // Every such part is asked, because a shared message changes several components.
+    for (const [{ kept }, records] of this.perStepRecords) {
+      if (kept !== undefined) for (const record of kept.added(before, slices)) records.push(record)
+    }
   }
 
   /**
