@@ -9,6 +9,7 @@ import * as Metric from "effect/Metric"
 import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
@@ -16,9 +17,12 @@ import * as Output from "../../../src/node/runtime/parts/Output.ts"
 import type { Provided } from "../../../src/node/runtime/loop/Node.ts"
 import { DuplicateHandler } from "../../../src/node/runtime/parts/Registry.ts"
 import { RequestError } from "../../../src/node/runtime/parts/RequestError.ts"
-import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
+import { layerRandom, TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { body, ErrorCode, Init, InitOk } from "../../../src/node/protocol/Message.ts"
+import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
+import { connected } from "../gossip/transitions/ScriptedNode.ts"
 import { init, layerLog, message } from "./Cluster.ts"
+import { runNode } from "./SlowDisk.ts"
 
 const Echo = body("echo", { echo: Schema.Json })
 const EchoOk = body("echo_ok", { echo: Schema.Json })
@@ -500,3 +504,33 @@ describe("Handler", () => {
     assert.isTrue(Layer.isLayer(provided))
   })
 })
+
+const refusal = Effect.fail(new RequestError({ code: 22, text: "no funds" }))
+const ownRefusal = Effect.fail({ code: 1000, message: "no funds" })
+const rollback = Effect.ensuring(Effect.die("NoSuchLease"))
+
+it.effect.each([
+  { name: "a RequestError and a finalizer that throws", work: rollback(refusal), code: 13, causes: ["NoSuchLease"] },
+  { name: "its own error and a finalizer that throws", work: rollback(ownRefusal), code: 13, causes: ["NoSuchLease"] },
+  { name: "a defect and a finalizer that throws", work: rollback(Effect.die("first")), code: 13, causes: ["first"] },
+  { name: "a RequestError under orDie", work: Effect.orDie(refusal), code: 22, causes: [] }
+])("a handler with $name answers with error $code", ({ causes, code, work }) =>
+  Effect.gen(function* () {
+    const { defects, send } = yield* TestNode
+    const [, answer] = yield* send(init(1), message({ type: "hint", msg_id: 2 }))
+    assert.deepStrictEqual([answer?.body["code"], (yield* defects).map(({ cause }) => cause)], [code, causes])
+  }).pipe(Effect.provide(node(Handler.layer({ request: Hint, handle: () => work }))))
+)
+
+it.effect("a handler gets the transport's link, and entropy that is not the Random of its layer", () =>
+  Effect.gen(function* () {
+    const contexts: Array<Handler.Context<unknown, never>> = []
+    const spy = Handler.layer({ request: Hint, handle: (_, context) => Effect.sync(() => void contexts.push(context)) })
+    const members = Stream.make({ self: "n1", nodes: ["n1"], link: connected })
+    const { write } = yield* runNode(Journal.none, Layer.provide(spy, layerRandom(7)), { members })
+    yield* write(message({ type: "hint" }))
+    const { entropy, link, random } = contexts[0] ?? assert.fail()
+    assert.strictEqual(link, connected)
+    assert.notStrictEqual(entropy ?? random, random)
+  })
+)

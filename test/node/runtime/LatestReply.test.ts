@@ -131,6 +131,14 @@ describe("a node with a reply deadline", () => {
 
 it.effect.each<[string, <A>(work: Effect.Effect<A>) => Effect.Effect<A>]>([
   ["in a finalizer", (sleep) => Effect.ensuring(sleep, Effect.die("NoSuchLease"))],
+  [
+    "after a refusal",
+    (sleep) =>
+      sleep.pipe(
+        Effect.ensuring(Effect.die(new RequestError({ code: 11, text: "busy" }))),
+        Effect.ensuring(Effect.die("NoSuchLease"))
+      )
+  ],
   ["while it is uninterruptible", (sleep) => Effect.uninterruptible(Effect.andThen(sleep, Effect.die("NoSuchLease")))]
 ])("a handler that dies %s after its deadline is a defect, and its client gets only the timeout", ([, wrap]) =>
   Effect.gen(function* () {

@@ -47,7 +47,7 @@ const hasCaller = ({ _tag }: Step.Input): boolean => _tag !== "Tick" && _tag !==
 export interface Dispatcher {
   /** Takes a step, and applies its effects. */
   readonly dispatch: (input: Step.Input) => Effect.Effect<void>
-  /** Waits for all handlers, stops the timer, and takes the last step. */
+  /** Waits for all handlers, stops the timer, waits for the components' pending calls, and takes the last step. */
   readonly end: Effect.Effect<void>
 }
 
@@ -211,9 +211,10 @@ export const make = Effect.fnUntraced(function* (
 
   return {
     dispatch,
-    // The timer stops only after the handlers have ended, because a handler may be waiting for a tick. The second wait
-    // is for the messages of the last ticks, which may still be waiting for the fsync.
-    end: tasks.awaitEmpty.pipe(
+    // The timer stops only after the handlers have ended, because a handler may be waiting for a tick. It stops before
+    // the wait for pending calls, because ticks could make new calls forever. That second wait is also for the messages
+    // of the last ticks, which may still be waiting for the fsync.
+    end: tasks.awaitHandlers.pipe(
       Effect.andThen(timer.stop),
       Effect.andThen(tasks.awaitEmpty),
       Effect.andThen(dispatch({ _tag: "Ended" }))

@@ -4,6 +4,7 @@ import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as FiberSet from "effect/FiberSet"
+import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
 import * as Semaphore from "effect/Semaphore"
@@ -26,12 +27,26 @@ export interface Tasks {
   readonly fork: <A>(effect: Effect.Effect<A>) => Effect.Effect<Fiber.Fiber<A>>
   /** Waits for a permit, then starts a handler. */
   readonly start: (task: Task) => Effect.Effect<unknown>
+  /** Waits until no handler runs, including handlers past their deadline. */
+  readonly awaitHandlers: Effect.Effect<void>
+  /** Waits for the handlers and for all fibers of `fork`. */
   readonly awaitEmpty: Effect.Effect<void>
 }
 
-/** A handler that dies, or interrupts itself, is a defect. */
+/** Whether a thrown value has an error code, as every `Refusal` does. */
+const hasErrorCode = (thrown: unknown): boolean =>
+  Predicate.hasProperty(thrown, "code") && Predicate.isNumber(thrown.code)
+
+/**
+ * A handler that dies, or interrupts itself, is a defect. Only a `RequestError`, as under `orDie`, keeps its code.
+ *
+ * If a handler refuses a request and its finalizer then throws, Effect makes a `Die` of each. The defect to log is the
+ * finalizer's exception, and not the refusal that comes first.
+ */
 const failureOf = ({ received }: Task, cause: Cause.Cause<RequestError>): RequestError | Defect => {
-  const thrown = Cause.squash(cause)
+  const dies = cause.reasons.filter(Cause.isDieReason).filter(({ defect }) => !(defect instanceof RequestError))
+  const die = dies.find(({ defect }) => !hasErrorCode(defect)) ?? dies.at(-1)
+  const thrown = die === undefined ? Cause.squash(cause) : die.defect
   return thrown instanceof RequestError ? thrown : new Defect(`handler of ${received.message.type}`, thrown)
 }
 
@@ -41,6 +56,9 @@ export const make = Effect.fnUntraced(function* (
   latestReply: Duration.Duration,
   dispatch: (input: Done | Defect) => Effect.Effect<void>
 ): Effect.fn.Return<Tasks, never, Scope.Scope> {
+  // The handlers are a subset of `fibers`. Finalizers run in reverse order, so `fibers` is closed first, and an
+  // interrupted handler can fork nothing.
+  const handlers = yield* FiberSet.make()
   const fibers = yield* FiberSet.make()
   // When a node is killed, its fibers are interrupted one by one. A handler that waits for an already interrupted fiber
   // then fails too. `isClosed` keeps that failure from being reported as a defect.
@@ -48,6 +66,8 @@ export const make = Effect.fnUntraced(function* (
   yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
   const permits = yield* Semaphore.make(maxConcurrentHandlers)
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
+  const forkHandler = <A>(effect: Effect.Effect<A>) =>
+    Effect.tap(fork(effect), (fiber) => FiberSet.add(handlers, fiber))
   const report = (input: Done | Defect): Effect.Effect<void> => (isClosed ? Effect.void : dispatch(input))
 
   /**
@@ -69,8 +89,8 @@ export const make = Effect.fnUntraced(function* (
 
   /** A handler may still die after its deadline, for example in a finalizer. */
   const reportLateDefect = (task: Task, handler: Fiber.Fiber<unknown>): Effect.Effect<unknown> =>
-    Effect.catchDefect(Fiber.join(handler), (thrown) => {
-      const failure = failureOf(task, Cause.die(thrown))
+    Effect.catchCauseIf(Fiber.join(handler), Cause.hasDies, (cause) => {
+      const failure = failureOf(task, cause)
       return failure._tag === "Defect" ? report(failure) : Effect.void
     })
 
@@ -79,7 +99,7 @@ export const make = Effect.fnUntraced(function* (
    * without waiting for the handler to end.
    */
   const runUntil = (task: Task, deadlineMs: number) =>
-    Effect.flatMap(fork(run(task)), (fiber) =>
+    Effect.flatMap(forkHandler(run(task)), (fiber) =>
       Effect.timeoutOrElse(Fiber.join(fiber), {
         duration: Math.max(0, deadlineMs - nowMs()),
         orElse: () => {
@@ -99,8 +119,8 @@ export const make = Effect.fnUntraced(function* (
       Effect.flatMap((result) => report({ _tag: "Done", task, result })),
       Effect.ensuring(permits.release(1))
     )
-    return Effect.andThen(permits.take(1), fork(supervise(handled)))
+    return Effect.andThen(permits.take(1), forkHandler(supervise(handled)))
   }
 
-  return { fork, start, awaitEmpty: FiberSet.awaitEmpty(fibers) }
+  return { fork, start, awaitHandlers: FiberSet.awaitEmpty(handlers), awaitEmpty: FiberSet.awaitEmpty(fibers) }
 })

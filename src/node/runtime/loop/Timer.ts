@@ -12,6 +12,7 @@ import type { Stepper } from "./Stepper.ts"
 export interface Timer {
   /** Rereads the time of the next tick. Call it when a step has moved that time earlier. */
   readonly restart: Effect.Effect<void>
+  /** Stops the timer permanently: a later `restart` does nothing. */
   readonly stop: Effect.Effect<void>
 }
 
@@ -34,8 +35,13 @@ export const make = Effect.fnUntraced(function* (
           Effect.andThen(run)
         )
   )
+  const start = Effect.asVoid(FiberHandle.run(sleeper, supervise(run), { startImmediately: true }))
+  let isStopped = false
   return {
-    restart: Effect.asVoid(FiberHandle.run(sleeper, supervise(run), { startImmediately: true })),
-    stop: FiberHandle.clear(sleeper)
+    restart: Effect.suspend(() => (isStopped ? Effect.void : start)),
+    stop: Effect.suspend(() => {
+      isStopped = true
+      return FiberHandle.clear(sleeper)
+    })
   }
 })

@@ -111,9 +111,10 @@ export const layer = <
         requests: byType([request]),
         override,
         receive: (_, received: Received<Request>, env) => {
-          const { nodes, self, wall = env.now } = env
+          const { entropy = env.random, link, nodes, self, wall = env.now } = env
           const random = providedRandom ?? env.random
-          const work = handle(received.message, { self, nodes, now: wall, wall, random, reply, send, received })
+          const context = { self, nodes, now: wall, wall, random, entropy, link, reply, send, received }
+          const work = handle(received.message, context)
           return {
             _tag: "Work",
             effect: work.pipe(

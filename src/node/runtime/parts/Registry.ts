@@ -63,6 +63,7 @@ export interface Env {
   /**
    * Whether more messages of the same chunk follow this one. If so, the step may defer its sends to batch them, until
    * its next tick at the latest. Absent or false if none follow, or if the transport has not enabled `batches`.
+   * A handler has no ticks, and never gets this field.
    */
   readonly more?: boolean
   /**
