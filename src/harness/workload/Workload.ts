@@ -145,7 +145,7 @@ export interface Learning<State, Op extends Operation> {
   readonly initial: (run: Run) => State
   /** Generates a client's next request. */
   readonly next: (state: State, turn: Turn, random: Random.Random) => readonly [request: Op["request"], state: State]
-  /** Generates a client's final requests; called until it returns undefined. Default: no final requests. */
+  /** Generates a client's final requests; called until it returns undefined. Default: the workload's `final`. */
   readonly last?: (
     state: State,
     turn: Turn,
@@ -340,6 +340,16 @@ export const leave = <Request extends Message.Tagged>(
   }
 }
 
+/** Makes the function that tells whether a turn is the first of its client's slot. */
+const trackFirstTurns = (): ((turn: Turn) => boolean) => {
+  const seen = new Set<number>()
+  return ({ place }) => {
+    const isFirst = !seen.has(place)
+    seen.add(place)
+    return isFirst
+  }
+}
+
 /**
  * Makes a workload. Its requests are members of the union of the requests in `calls`; its history pairs each with its
  * reply.
@@ -396,7 +406,10 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * randomness other than `random`, so that a seed always gives the same requests.
    */
   readonly requests: ((random: Random.Random) => Iterator<Ops[number]["request"], never>) | Learning<State, Ops[number]>
-  /** The final request of every client. Default: none. */
+  /**
+   * The final request of every client. If `requests` is a stateful generator, its `last` replaces this request, and a
+   * scenario's `convergence_timeout` does not repeat it. Default: none.
+   */
   readonly final?: Ops[number]["request"]
   /** Whether clients send every node a `topology` message before they start. Default: false. */
   readonly topology?: boolean
@@ -485,7 +498,8 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
         }
       }
     }
-    const { replay } = requests
+    const replay = requests.replay?.bind(requests)
+    const isFirstTurn = trackFirstTurns()
     return {
       ...(replay !== undefined && { replay: (turn, request) => withFollowUp(replay(state, turn, request), turn) }),
       next: (turn) => {
@@ -494,7 +508,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
         return withFollowUp(request, turn)
       },
       last: (turn) => {
-        const [request, after] = requests.last?.(state, turn, random) ?? [undefined, state]
+        const [request, after] = requests.last?.(state, turn, random) ?? [isFirstTurn(turn) ? final : undefined, state]
         state = after
         return request === undefined ? undefined : withFollowUp(request, turn)
       },
@@ -505,7 +519,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
   }
   return {
     ...common,
-    asksLast: requests.last !== undefined,
+    asksLast: requests.last !== undefined || final !== undefined,
     converse,
     requests: function* (random) {
       const { next } = converse({ nodes: 1, clients: 1 }, random)
@@ -564,17 +578,13 @@ export const begin = <Op extends Operation>(
     return { arrive: () => ({ after: drawIntervalMs(random, rate), ask: next }), last, learn }
   }
   const source = arrivals(workload, random, rate)
-  const finished = new Set<number>()
+  const isFirstTurn = trackFirstTurns()
   return {
     arrive: () => {
       const { after, asked } = source.next().value
       return { after, ask: () => asked }
     },
-    last: ({ place }) => {
-      if (finished.has(place)) return undefined
-      finished.add(place)
-      return final
-    },
+    last: (turn) => (isFirstTurn(turn) ? final : undefined),
     learn: constVoid
   }
 }

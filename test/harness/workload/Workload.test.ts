@@ -278,3 +278,28 @@ describe("a session", () => {
     })
   )
 })
+
+it.effect.each([
+  { name: "sends `final` once for each client", last: undefined, expected: ["read", "read", undefined] },
+  {
+    name: "prefers its own `last` to `final`",
+    last: () => [undefined, 0] as const,
+    expected: [undefined, undefined, undefined]
+  }
+])("a stateful generator $name, in every run", ({ expected, last }) =>
+  Effect.gen(function* () {
+    const stateful = Workload.make({
+      name: "reader",
+      calls: [Workload.query(Read, ReadOk)],
+      requests: { initial: () => 0, next: () => [{ type: "read" }, 0], learn: () => 0, ...(last && { last }) },
+      final: { type: "read" },
+      check: () => ({ valid: true, complete: true, problems: [], figures: {} })
+    })
+    assert.isTrue(stateful.asksLast)
+    for (const seed of [1, 2]) {
+      const session = Workload.begin(stateful, { nodes: 2, clients: 2, rate: 1, random: yield* seeded(seed) })
+      const sent = [0, 1, 0].map((place) => session.last({ client: `c${place}`, place, now: 0 })?.body.type)
+      assert.deepStrictEqual(sent, expected)
+    }
+  })
+)
