@@ -7,12 +7,16 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import { Gossip } from "../../node/api/Gossip.ts"
 import * as Handler from "../../node/runtime/parts/Handler.ts"
+import { RequestError } from "../../node/runtime/parts/RequestError.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as GSet from "../workload/GSet.ts"
 
-/** Adds a value to gossip. This cannot fail, because the request schema accepts only values that gossip can carry. */
-const addValue = (value: Value) => Gossip.use(({ add }) => Effect.orDie(add(value)))
+/** Adds a value to gossip. If gossip refuses it, as in a shutdown, the client gets the code of that refusal. */
+const addValue = (value: Value) =>
+  Gossip.use(({ add }) => add(value)).pipe(
+    Effect.mapError(({ code, message, refusalCode = code }) => new RequestError({ code: refusalCode, text: message }))
+  )
 
 const known = Gossip.use((gossip) => gossip.known)
 

@@ -61,7 +61,10 @@ export class InvalidValue extends Data.TaggedError("InvalidValue")<{
    */
   readonly kind?: RefusalKind
 }> {
-  /** The error code that a client gets if a handler fails with this error. */
+  /**
+   * The error code that a client gets if a handler fails with this error. It is always 12, whatever the cause. To pass
+   * on `refusalCode`, fail with `new RequestError({ code: error.refusalCode ?? error.code, text: error.message })`.
+   */
   readonly code = ErrorCode.malformedRequest
   override get message(): string {
     if (this.reason !== undefined) return this.reason
@@ -123,6 +126,8 @@ export class Gossip extends Context.Service<
     /**
      * Emits copies of all values that the node knows, oldest first, and then each new value as the node learns it. Each
      * value is emitted once. The stream never ends.
+     *
+     * A cache that is built from this stream lags behind the node, above all after a restart. `known` does not lag.
      */
     readonly learned: Stream.Stream<Value>
   }
