@@ -55,6 +55,12 @@ export type { Ended, Env, Kept, Persistence, Tick } from "./Registry.ts"
  * The result of a call that the component made: a reply or a failure. Calls that are pending when the node crashes are
  * lost and never return.
  *
+ * A reply does not keep its order among the callee's messages. If the reply and a later message arrive together, the
+ * component gets that message first.
+ *
+ * When its input ends, a node waits for all pending calls. So a component that retries at each failed `Returned`,
+ * without a limit, keeps the node from ending.
+ *
  * @category models
  * @since 0.1.0
  */
@@ -119,8 +125,11 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   /** The messages that it handles: `Message.union(…)`. */
   readonly requests: Bodies<Request>
   /**
-   * The types among `requests` that another component may handle too, with the same schema. Both components then get
-   * each such message, but only the other component's reply is sent. Default: none.
+   * The types among `requests` that another component may handle too. Both components then get each such message, but
+   * only the other component's reply is sent. Default: none.
+   *
+   * Both components must use the same schema object for the type. This component gets none of these messages, without a
+   * warning, if the schemas are only equal, if the other component has `override`, or if the other part is a handler.
    *
    * @since 0.4.0
    */
@@ -143,8 +152,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    * state changes. After a tick it must return a time that is later than that tick. Default: no ticks.
    *
    * `awake` is the time at which the node woke; there are no ticks before that. A node wakes when it handles its first
-   * message other than `init`, or its first membership update. A node that was awake before a restart wakes with the
-   * `init` itself.
+   * message other than `init`, or its first membership update. A restarted process wakes with the `init` itself only if
+   * its journal has a record. In a `TestCluster` or a simulation, a node that was awake before a crash always does.
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
@@ -158,15 +167,21 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly members?: Callback<[state: State, env: Env], Step<State, NoInfer<Body>, NoInfer<Reply>>>
   /**
-   * Handles the start of a graceful shutdown. The node keeps reading while `health` reports that the component is
-   * draining. `isDurable` says whether the node has a journal. Default: nothing.
+   * Handles the start of a graceful shutdown. `isDurable` says whether the node has a journal. Default: nothing.
+   *
+   * If the transport reports a `link`, as the NATS transport does, the node keeps reading while `health` reports that
+   * the component is draining. Without a `link`, the node does not wait.
+   *
+   * The transport's `farewell` limits that wait only on a node with a journal. So the component needs a time limit of
+   * its own. Otherwise a peer that is down keeps a node without a journal from ending.
    *
    * @since 0.3.0
    */
   readonly drain?: Callback<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
   /**
    * Reports whether the component is up to date, and what a shutdown would lose. If the transport reports a `link`, as
-   * the NATS transport does, the node calls this function after every step. Default: up to date, with nothing to lose.
+   * the NATS transport does, the node calls this function after each of its own steps, which may cover many messages.
+   * Default: up to date, with nothing to lose.
    *
    * @since 0.3.0
    */
@@ -185,8 +200,9 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly kept?: NoInfer<Persistence<State>>
   /**
-   * Returns the invariants that a step has violated, one sentence each. The simulator calls it after every step; a node
-   * in production never does.
+   * Returns the invariants that were violated between two states, one sentence each. The simulator calls it once for
+   * all messages that arrive together, so `before` and `after` may be many steps of the component apart, or none. Check
+   * rules such as "the count never falls", and not "a step adds at most 1". A node in production never calls it.
    */
   readonly violations?: Callback<[before: State, after: State], ReadonlyArray<string>>
 }
@@ -382,7 +398,8 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
  *   reply. `tell` waits until the node is awake, and completes when the step's messages are sent. If the step throws,
  *   `tell` dies and the state is unchanged.
  * - `ask`: like `tell`, but returns the encoded body of the step's reply, if there is one. The body is not converted
- *   to its JSON form, so a Set stays a Set.
+ *   to its JSON form, so a Set stays a Set. Only a plain `reply(body)` counts: `ask` does not return a
+ *   `reply(body, received)`, even if `received` is this request.
  *
  * @category layers
  * @since 0.1.0

@@ -255,9 +255,9 @@ export interface Part {
   /** Whether it replaces other parts for these types. */
   readonly override: boolean
   /**
-   * The message types that this part may share with another part that has the same schema for them. The other part then
-   * gets each such message first and answers it. This part gets the message second, and its reply to that message is
-   * dropped. Default: none.
+   * The message types that this part may share with another part that has the same schema object for them. The other
+   * part then gets each such message first and answers it. This part gets the message second, and its reply to that
+   * message is dropped. It gets no such message if the other part is a handler, or has `override`. Default: none.
    *
    * @since 0.4.0
    */
@@ -286,7 +286,7 @@ export interface Part {
     | undefined
   /** Persistence: which part of its state is journaled, if the node has a disk. Default: nothing. */
   readonly kept?: Persistence<Slices>
-  /** The invariants that a step has violated, one sentence each. Expensive, so only the simulator calls it. */
+  /** The invariants that a node's step has violated, one sentence each. Expensive, so only the simulator calls it. */
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
 }
 

@@ -2,8 +2,8 @@
  * Gives a part (a component or a handler) access to the running node that it belongs to.
  *
  * A node must send nothing but replies until it is **awake**. It wakes when it handles its first message other than
- * `init`, or when its transport first reports the members. A node that restarts from saved state already wakes with its
- * `init`.
+ * `init`, or when its transport first reports the members. A node that restarts from saved state, such as a journal
+ * with at least one record, already wakes with its `init`.
  *
  * When the node wakes, its loop completes the Deferred `awake`. A layer that awaits this Deferred while the layer is
  * being built deadlocks, because the node starts only after its layers are built. Fork such work instead

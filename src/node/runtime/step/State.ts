@@ -94,8 +94,8 @@ export interface State {
   /**
    * When the node became active ("awake"), in ms of `Env.now`; undefined if it is not awake yet. A node wakes at its
    * first message other than `init`, or at its first membership update. Until then it sends only replies, because
-   * Maelstrom treats a peer that has not started yet as a nonexistent address. A node that restarts later already has
-   * running peers, so it is awake as soon as it knows its identity.
+   * Maelstrom treats a peer that has not started yet as a nonexistent address. A node that restarts from saved state,
+   * such as a journal with a record, has running peers, so it is awake as soon as it knows its identity.
    */
   readonly awake: number | undefined
   /** The time of the next tick, in ms of `Env.now`; `Infinity` if none is scheduled. */

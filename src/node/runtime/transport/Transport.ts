@@ -77,6 +77,9 @@ export class Transport extends Context.Service<
     /**
      * Serializes and sends a batch of messages, in order. Each message is plain data. Suspends while the reader lags
      * behind (backpressure).
+     *
+     * It must not interrupt itself: after a tick, that would stop the node's timer without a log line. A fiber that it
+     * starts with `forkChild` may be interrupted as soon as `send` has returned, so fork into a scope instead.
      */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
@@ -94,8 +97,11 @@ export class Transport extends Context.Service<
      */
     readonly batches?: boolean
     /**
-     * The grace period of a shutdown: how long an interrupted node may take to hand its writes to peers (to drain), and
-     * to send its last messages. Default: none; the node stops as if it had been killed.
+     * The grace period of a shutdown. An interrupted node first hands its writes to peers (it drains), and then sends
+     * its last messages. Each of the two phases may take this long, except that the drain of a node without a journal
+     * has no time limit. The node waits for the drain only if the updates in `members` have a `link`.
+     *
+     * Default: none; the node stops as if it had been killed.
      */
     readonly farewell?: Duration.Input
     /**
