@@ -7,6 +7,7 @@ import { plural, shortList } from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type History, type Transmission } from "../history/History.ts"
 import { keyOf, type MessageFate } from "../history/Inputs.ts"
+import * as MessageType from "../history/MessageType.ts"
 
 /**
  * A kind of fault that the nemesis injected without any effect.
@@ -165,7 +166,7 @@ const findUnmatchedFates = (
   const [first] = unmatched
   if (first === undefined) return []
   const { cause, dest, nth = 1, src, type } = first
-  const name = `${type} number ${nth} from ${src} to ${dest} with cause ${cause}`
+  const name = `${MessageType.noun(type)} number ${nth} from ${src} to ${dest} with cause ${cause}`
   const wasSent = transmissions.some(
     (message) => message.cause !== undefined && keyOf({ ...message, cause: message.cause }) === keyOf(first)
   )

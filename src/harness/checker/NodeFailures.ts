@@ -4,6 +4,7 @@
 import type { Failure, History, Operation, Silence } from "../history/History.ts"
 import { number } from "../../node/text/Words.ts"
 import * as Finding from "./Finding.ts"
+import * as MessageType from "../history/MessageType.ts"
 
 /** Formats a node failure that aborted the run. */
 export const formatFailure = ({ at, node, text }: Failure): string => `${node} ${text} (at ${number(at)} ms)`
@@ -49,7 +50,7 @@ export const formatSilence = (operations: History["operations"], silence: Silenc
         ? `to ${dest}, which does not exist`
         : `to ${dest}, who had left at ${number(unanswered.completed)} ms without an answer`
   const where = line === undefined ? "" : `, in line ${number(line)} of its output`
-  return `${node} wrote ${type} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
+  return `${node} wrote ${MessageType.describe(type)} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
 }
 
 /** Reports the first node whose output was no longer read. */

@@ -5,6 +5,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import { number } from "../../node/text/Words.ts"
 import type { Failure, History, Operation } from "../history/History.ts"
 import type { Tap } from "../world/network/Network.ts"
+import * as MessageType from "../history/MessageType.ts"
 
 /** The limit of one run. */
 export interface MessageLimit {
@@ -32,7 +33,9 @@ export const make = (
               tap?.onSend?.(message, at)
               const { dest, id, src, type } = message
               if (id < maxMessages || failure !== undefined || !nodes.includes(src)) return
-              const text = `kept sending: its ${type} to ${dest} exceeded the limit of ${number(maxMessages)} messages`
+              const text =
+                `kept sending: its ${MessageType.noun(type)} to ${dest} ` +
+                `exceeded the limit of ${number(maxMessages)} messages`
               failure = { node: src, at, text, hasRun: true }
               abort()
             }

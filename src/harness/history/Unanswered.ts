@@ -6,6 +6,7 @@ import { keepDigits } from "../../node/protocol/Literals.ts"
 import type { History, Operation, Silence, Transmission } from "./History.ts"
 import { isTimedOut } from "./OperationCause.ts"
 import { bodyOf } from "./Transmissions.ts"
+import * as MessageType from "./MessageType.ts"
 
 type Traffic = Pick<History, "transmissions" | "unended" | "silences">
 
@@ -46,14 +47,15 @@ export const explainRequest = (
   const later = transmissions.filter((one) => one.id > id && (one.by ?? one.src) === node)
   const spoofed = later.find((one) => one.by !== undefined && isHarmfulSpoof(one, request, silences))
   if (spoofed !== undefined) {
-    return `wrote ${spoofed.type} with ${spoofed.src} as its src, which must be the name of the node`
+    const what = MessageType.describe(spoofed.type)
+    return `wrote ${what} with ${spoofed.src} as its src, which must be the name of the node`
   }
   const answer = later.find(({ dest }) => dest === client)
   if (answer !== undefined) {
     const { in_reply_to: replied } = exactBodyOf(answer)
     if (replied === asked) return undefined
     const has = replied === undefined ? "without in_reply_to" : `with in_reply_to ${print(replied)}`
-    return `wrote ${answer.type} ${has}, which must be ${print(asked)}, the msg_id of the request`
+    return `wrote ${MessageType.describe(answer.type)} ${has}, which must be ${print(asked)}, the msg_id of the request`
   }
   const line = unended[node]
   return line === undefined ? undefined : `printed ${line} without a line feed at its end`

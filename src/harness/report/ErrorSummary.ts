@@ -12,6 +12,7 @@ import { betweenServers, type History, type Operation, type Transmission } from 
 import { causeOf, codeInReason, type RecordedError } from "../history/OperationCause.ts"
 import { bodyOf } from "../history/Transmissions.ts"
 import * as Terminal from "./Terminal.ts"
+import * as MessageType from "../history/MessageType.ts"
 
 /** One error, or one malformed reply. Occurrences with the same `group` and `error` are of one kind. */
 interface Occurrence {
@@ -46,7 +47,7 @@ const findInMessages = (history: History): ReadonlyArray<Occurrence> => {
     const [group, from] = isBetweenServers(reply)
       ? (["between nodes", ` from ${reply.dest}`] as const)
       : (["to clients", ""] as const)
-    const message = `${request?.type ?? "a message"}${from} to ${reply.src}`
+    const message = `${MessageType.describe(request?.type ?? "a message")}${from} to ${reply.src}`
     return [{ group, error, message, text: bodyOf(reply)["text"] }]
   })
 }

@@ -9,6 +9,7 @@ import type { Circumstances } from "../checker/Report.ts"
 import type { Told } from "../drivers/Scenario.ts"
 import type { History } from "../history/History.ts"
 import { keyOf, type MessageFate } from "../history/Inputs.ts"
+import * as MessageType from "../history/MessageType.ts"
 
 /** The settings of a run, with the lists of its script if it has a script. */
 type Scripted = Circumstances & Partial<Pick<Told, "client_requests" | "fates" | "requests">>
@@ -21,7 +22,7 @@ export const formatDelay = (delayMs: number): string =>
 export const formatFate = ({ delay = 0, dest, fate, nth = 1, src, type }: MessageFate): string => {
   const late = `${formatDelay(delay)} late`
   const effect = { lost: "is lost", late: `is ${late}`, twice: `arrives twice${delay > 0 ? `, once ${late}` : ""}` }
-  return `${type}${nth > 1 ? ` number ${nth}` : ""} from ${src} to ${dest} ${effect[fate]}`
+  return `${MessageType.noun(type)}${nth > 1 ? ` number ${nth}` : ""} from ${src} to ${dest} ${effect[fate]}`
 }
 
 const fateNames = { lost: "lost", late: "late", twice: "duplicated" }

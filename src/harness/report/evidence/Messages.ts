@@ -3,6 +3,7 @@
  */
 import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
+import * as MessageType from "../../history/MessageType.ts"
 
 /** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time)} ms`
@@ -20,4 +21,5 @@ export const formatDrop = ({ dest, fate }: Transmission): string | undefined => 
 }
 
 /** Names a message, as in "the cas from n0 to lin-kv". */
-export const nameOf = ({ dest, src, type }: Transmission): string => `the ${type} from ${src} to ${dest}`
+export const nameOf = ({ dest, src, type }: Transmission): string =>
+  `the ${MessageType.noun(type)} from ${src} to ${dest}`

@@ -10,13 +10,14 @@ import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
 import { formatErrorReply } from "../../../node/text/Untrusted.ts"
-import { abbreviate, number } from "../../../node/text/Words.ts"
+import { abbreviate, number, plural } from "../../../node/text/Words.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
 import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
 import { formatDrop, ms } from "./Messages.ts"
 import { describeCrash, firstCrash } from "./NodeFaults.ts"
+import * as MessageType from "../../history/MessageType.ts"
 
 const maxDepth = 8
 const headerFields = new Set(["type", "msg_id", "in_reply_to"])
@@ -150,7 +151,8 @@ const follow = (
 /** How many nodes get a note of their own. */
 const maxNodes = 4
 
-const describe = ({ sent, src, type }: Transmission): string => `the ${type} that ${src} sent at ${ms(sent)}`
+const describe = ({ sent, src, type }: Transmission): string =>
+  `the ${MessageType.noun(type)} that ${src} sent at ${ms(sent)}`
 
 /** How many messages are highlighted that may carry a value in an unknown form. */
 const maxCandidates = 4
@@ -191,14 +193,17 @@ const noteUnreached = (
     const again =
       last.sent === first.sent
         ? "and it was never sent again"
-        : `as were ${number(same.length - 1)} more, the last sent at ${ms(last.sent)}`
+        : same.length === 2
+          ? `as was 1 more, sent at ${ms(last.sent)}`
+          : `as were ${number(same.length - 1)} more, the last sent at ${ms(last.sent)}`
     found.notes.push(
       pending === undefined
         ? `${first.dest} never learned ${id}: ${describe(first)} was ${formatDrop(first)}, ${again}`
         : `${id} was late, and may not be lost: ${describe(pending)} had not reached ${first.dest} by its last read`
     )
   }
-  if (attempts.length > maxNodes) found.notes.push(`likewise ${number(attempts.length - maxNodes)} more nodes`)
+  if (attempts.length > maxNodes)
+    found.notes.push(`likewise ${plural(attempts.length - maxNodes, "more node", "more nodes")}`)
   // The messages do not show what a node wrote after the network began to ignore its output.
   if ((found.run.history.silences ?? []).length > 0) return
   const ignored = nodes.filter((node) => !byNode.has(node))

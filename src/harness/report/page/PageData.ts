@@ -25,6 +25,7 @@ import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
+import * as MessageType from "../../history/MessageType.ts"
 
 /** Coverage over the time since the broadcast. Each array has one entry per sample time. */
 export interface Curves {
@@ -211,7 +212,7 @@ const traffic = (history: History): Traffic => {
     bucket,
     from: dropped.map((_, index) => index * bucket),
     types: [...byType]
-      .map(([type, ofType]) => ({ type, counts: ofType }))
+      .map(([type, ofType]) => ({ type: MessageType.describe(type), counts: ofType }))
       .toSorted((a, b) => total(b.counts) - total(a.counts)),
     dropped
   }
@@ -222,7 +223,7 @@ const typeCounts = (history: History): ReadonlyArray<TypeCount> => {
   const found = new Map<string, { type: string; betweenNodes: number; withClients: number; dropped: number }>()
   for (const transmission of history.transmissions) {
     const { fate, type } = transmission
-    const count = found.get(type) ?? { type, betweenNodes: 0, withClients: 0, dropped: 0 }
+    const count = found.get(type) ?? { type: MessageType.describe(type), betweenNodes: 0, withClients: 0, dropped: 0 }
     found.set(type, count)
     if (isBetweenServers(transmission)) count.betweenNodes++
     else count.withClients++

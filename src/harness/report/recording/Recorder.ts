@@ -15,6 +15,7 @@ import * as LastReads from "../LastReads.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
 import * as Report from "../../checker/Report.ts"
+import * as MessageType from "../../history/MessageType.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)
 
@@ -110,7 +111,7 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
         id: one.id,
         from: names.intern(one.src),
         to: names.intern(one.dest),
-        type: types.intern(one.type),
+        type: types.intern(MessageType.describe(one.type)),
         sent: micros(one.sent),
         ended: micros(one.fate._tag === "InFlight" ? Math.max(one.sent, lastRequestsAt) : endedAt(one)),
         fate: fateOf(one, arrived === Infinity),

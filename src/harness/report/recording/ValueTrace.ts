@@ -6,7 +6,7 @@
  */
 import { trace } from "../../checker/propagation/Trace.ts"
 import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
-import { number, abbreviate } from "../../../node/text/Words.ts"
+import { abbreviate, plural } from "../../../node/text/Words.ts"
 import { ms } from "./Time.ts"
 
 /** Groups consecutive elements that have the same key. */
@@ -90,7 +90,9 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
       .map(([first, ...others]) => {
         const last = others.at(-1)
         const more =
-          last === undefined ? "" : `, and likewise ${number(others.length)} more times until ${ms(last.sent)}`
+          last === undefined
+            ? ""
+            : `, and likewise ${plural(others.length, "more time", "more times")} until ${ms(last.sent)}`
         return `what ${nameOf(first.from)} sent at ${ms(first.sent)} ${describeFate(first)}${more}`
       })
       .join("; ")

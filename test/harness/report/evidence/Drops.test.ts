@@ -1,0 +1,22 @@
+/** The notes on dropped messages are whole sentences, whatever the number and the type of the messages. */
+import { assert, it } from "@effect/vitest"
+import { nameOf } from "../../../../src/harness/report/evidence/Messages.ts"
+import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
+import { assertMentions } from "../../../Mentions.ts"
+import { message } from "../../checker/Histories.ts"
+import { evidenceOf, lost, Script } from "./Script.ts"
+
+it.each([
+  { type: "", drops: 1, facts: ["the message that n0"] },
+  { type: "share", drops: 2, facts: ["the share that n0", "was 1 more", "21 ms"] },
+  { type: "share", drops: 3, facts: ["were 2 more", "22 ms"] }
+])("the note on $drops dropped messages of type $type has a noun, and a verb that fits", ({ drops, facts, type }) => {
+  const script = new Script().ask("n0", { type: "broadcast", message: 7 }, { type: "broadcast_ok" }, [10, 11])
+  for (let at = 20; at < 20 + drops; at++) script.send("n0", "n1", { type, message: 7 }, at, lost(at))
+  script.ask("n1", { type: "read" }, { type: "read_ok", messages: [] }, [900, 901])
+  assertMentions(evidenceOf(script.report(broadcast), "lost").notes.join("\n"), ...facts)
+})
+
+it("the name of a message without a type has no gap", () => {
+  assert.match(nameOf(message("n0", "n1", { type: "" }, 0)), /^the \w+ from n0/)
+})
