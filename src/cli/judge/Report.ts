@@ -2,7 +2,6 @@
  * The work of `judge`: reads a history, runs its workload's checker, and formats the verdict.
  */
 import * as Effect from "effect/Effect"
-import * as Record from "effect/Record"
 import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
@@ -127,9 +126,7 @@ const formatReport = (
   judgement: Verdict.Judgement,
   { errors }: Operations.Loaded
 ): ReadonlyArray<string> => [
-  ...Record.toEntries(Figures.proven(judgement)).flatMap(([name, figure]) =>
-    Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
-  ),
+  ...Figures.formatLines(judgement),
   ...ErrorSummary.format(history, errors),
   ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),
   ...ProblemText.evidence(history, judgement)

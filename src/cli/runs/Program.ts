@@ -15,7 +15,6 @@ import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
 import { clientCount } from "../../harness/drivers/Requests.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import type { History, Operation } from "../../harness/history/History.ts"
-import { record } from "../../harness/report/recording/Recorder.ts"
 import { type Script, toScenario } from "../../harness/search/Script.ts"
 import { broadcast } from "../../harness/workload/Broadcast.ts"
 import type { Workload } from "../../harness/workload/Workload.ts"
@@ -142,13 +141,7 @@ export const runUnchecked = (program: Program, spec: Run, observers: Observers) 
   spec.workload === "broadcast"
     ? Effect.map(historyOf(program, spec, broadcast, observers), (history): Unchecked => ({
         history,
-        assess: () => {
-          const report = Report.assessBroadcast(spec.scenario, broadcast, history)
-          // Values cannot be traced if the nodes gossip in a format of their own. The report then omits propagation.
-          return spec.nodes.length === 1 || record(report).isReadable
-            ? report
-            : Report.assess(spec.scenario, broadcast, history)
-        }
+        assess: () => Report.assessBroadcast(spec.scenario, broadcast, history)
       }))
     : Workloads.workloads[spec.workload]((make) => {
         const workload = make(spec.options)

@@ -88,6 +88,12 @@ export type BroadcastOperation =
 /**
  * The report of a broadcast run, which adds how each value propagated through the cluster.
  *
+ * The added fields rest on a trace of the messages. They are right only if nodes send one value in the field `message`,
+ * or a list of values in `messages`. The values **cannot be traced** if a node's last read shows a value that no such
+ * message has delivered to it, or if these fields hold a value that no client broadcast and no read shows. The added
+ * fields are then still present, but misleading, and `account` and `page` leave them out. The verdict, with its stable
+ * latencies, needs only the reads.
+ *
  * @category models
  * @since 0.1.0
  */
@@ -96,13 +102,19 @@ export interface BroadcastReport<Scenario extends Circumstances = Circumstances>
   SetFull.SetJudgement,
   BroadcastOperation
 > {
-  /** The propagation of each value. */
+  /** The propagation of each value, as far as the fields `message` and `messages` show it. */
   readonly courses: Propagation.Courses
-  /** The propagation metrics over all values. */
+  /** The propagation metrics over all values. Right only if values travel in `message` or `messages`. */
   readonly spread: Spread.Spread
-  /** The recovery from every partition, in the order in which the partitions ended. */
+  /**
+   * The recovery from every partition, in the order in which the partitions ended. Right only if values travel in
+   * `message` or `messages`.
+   */
   readonly healing: ReadonlyArray<Spread.Healing>
-  /** The values lost to amnesia: every node that had them lost its state. */
+  /**
+   * The values lost to amnesia: every node that had them lost its state. Right only if values travel in `message` or
+   * `messages`.
+   */
   readonly forgotten: ReadonlyArray<Forgotten.Forgotten>
 }
 

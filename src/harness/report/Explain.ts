@@ -9,17 +9,21 @@ import { key, type Value } from "../../node/protocol/Value.ts"
 import { record } from "./recording/Recorder.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
 import { formatTrace } from "./recording/ValueTrace.ts"
+import * as Traceability from "./Traceability.ts"
 
 /**
  * Traces a value through the cluster, in sentences: first the nodes that learned it, in the order in which they did;
- * then the nodes that did not. If the value was lost to amnesia, the last sentence says so.
+ * then the nodes that did not. If the value was lost to amnesia, the last sentence says so. If the messages
+ * do not show how a node got the value, the only sentence says that it cannot be traced.
  *
  * @category formatting
  * @since 0.1.0
  */
 export const explain = (report: BroadcastReport, value: Value): ReadonlyArray<string> => {
   const id = key(value)
-  const recording = record(report)
+  const reason = Traceability.whyValueUntraceable(report, id)
+  if (reason !== undefined) return [`${id} cannot be traced: ${reason}`]
+  const recording = record(report, [], { traced: report })
   const index = recording.values.findIndex(({ text }) => text === id)
   return index === -1 ? [`${id} was never broadcast in this run`] : formatTrace(recording, index)
 }

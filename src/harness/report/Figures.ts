@@ -2,17 +2,46 @@
  * Which figures of a run are shown to people, with their labels, explanations and number formats.
  */
 import * as Record from "effect/Record"
-import { number } from "../../node/text/Words.ts"
+import * as Schema from "effect/Schema"
+import { number, plural } from "../../node/text/Words.ts"
 import { finalReadFailed, isRequest } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
+import type { Quantiles } from "../checker/Quantiles.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
+import * as Terminal from "./Terminal.ts"
 
 /** The figures to show. `lost` is left out if values count as lost only because the final reads did not succeed. */
 export const proven = ({ figures, findings = [] }: Judgement): Judgement["figures"] => {
   const names = new Set(findings.map(nameOf))
   return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
 }
+
+const StableValues = Schema.Struct({
+  stable_count: Schema.Finite,
+  stable_latencies: Schema.NullOr(Schema.Struct({ "0.5": Schema.Finite, "0.95": Schema.Finite, "1": Schema.Finite }))
+})
+
+/** How many values the set checker found stable, and their stable latencies in ms. */
+export type StableValues = typeof StableValues.Type
+
+// The name of the field is not enough, because a user's checker may return anything as `set`.
+const hasStableValues = Schema.is(Schema.Struct({ set: StableValues }))
+
+/** The stable values in a judgement of the set checker, as for `broadcast` and `g-set`. Otherwise undefined. */
+export const stableValuesOf = (judgement: Judgement): StableValues | undefined =>
+  hasStableValues(judgement) ? judgement.set : undefined
+
+/** Formats the median and the maximum of times in ms. */
+export const formatQuantiles = ({ "0.5": median, "1": longest }: Pick<Quantiles, "0.5" | "1">): string =>
+  `${number(median)} ms (median), ${number(longest)} ms (at most)`
+
+/** Formats the number of stable values, and their stable latency. */
+export const formatStable = ({ stable_count, stable_latencies }: StableValues): string =>
+  stable_latencies === null
+    ? "no value"
+    : `${plural(stable_count, "value", "values")}; stable latency ${formatQuantiles(stable_latencies)}: ` +
+      "the time from the acknowledgement to the last read without the value"
 
 /** How many requests clients sent, and the share that succeeded. */
 export interface RequestCounts {
@@ -49,3 +78,13 @@ export const format = (value: number): string => number(value, Number.isInteger(
 
 /** Formats a latency in ms, with a decimal below 10 ms. */
 export const formatLatency = (ms: number): string => `${number(ms, ms > 0 && ms < 10 ? 1 : 0)} ms`
+
+/** The lines of a checker's figures in a text report. The figure `stable` comes with the stable latency. */
+export const formatLines = (judgement: Judgement, { withMeanings = false } = {}): ReadonlyArray<string> => {
+  const stable = stableValuesOf(judgement)
+  return Object.entries(proven(judgement)).flatMap(([name, figure]) => {
+    const heading = label(name).padEnd(14)
+    if (name === "stable" && stable !== undefined) return Terminal.entry(heading, formatStable(stable))
+    return Terminal.entry(heading, format(figure) + (withMeanings && meanings.has(name) ? ` (${meaning(name)})` : ""))
+  })
+}

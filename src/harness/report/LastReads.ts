@@ -1,6 +1,7 @@
 /**
  * The last reads of a broadcast run. They show what the nodes kept, while the messages show only what they received.
  */
+import { memoize } from "effect/Function"
 import { key } from "../../node/protocol/Value.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
 
@@ -13,15 +14,15 @@ export interface LastRead {
   readonly isFinal: boolean
 }
 
-/** Finds the last read of each node that has answered any. */
-export const find = ({ history: { nodes, operations } }: BroadcastReport): ReadonlyArray<LastRead> => {
+/** Finds the last read of each node that has answered any. Memoized, because several parts of a report ask. */
+export const find = memoize(({ history: { nodes, operations } }: BroadcastReport): ReadonlyArray<LastRead> => {
   const answered = operations.filter((one) => one.f === "read" && one.ending === "ok")
   return nodes.flatMap((name, node) => {
     const own = answered.filter((one) => one.node === name)
     const read = own.findLast(({ final }) => final) ?? own.at(-1)
     return read === undefined ? [] : [{ node, shown: new Set(read.reply.messages.map(key)), isFinal: read.final }]
   })
-}
+})
 
 /**
  * Whether a node's final read lacks a value that the coverage credits to that node, for example because the node

@@ -8,6 +8,7 @@ import { type Figure, type FigurePath, type Outline, type Summary, summarise } f
 import * as Figures from "./Figures.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
+import * as Traceability from "./Traceability.ts"
 
 interface Column {
   readonly name: string
@@ -32,8 +33,7 @@ const messages: Column = {
   width: 11
 }
 
-const broadcastColumns: ReadonlyArray<Column> = [
-  messages,
+const stableLatencyColumns: ReadonlyArray<Column> = [
   {
     name: "stable latency, median",
     head: ["stable,", "median"],
@@ -47,7 +47,12 @@ const broadcastColumns: ReadonlyArray<Column> = [
     path: "set.stable_latencies.1" satisfies FigurePath,
     text: ms,
     width: 11
-  },
+  }
+]
+
+const broadcastColumns: ReadonlyArray<Column> = [
+  messages,
+  ...stableLatencyColumns,
   {
     name: "coverage",
     head: ["", "coverage"],
@@ -73,8 +78,13 @@ const checkerColumns = ({ figures }: Outline): ReadonlyArray<Column> => [
   })
 ]
 
+const hasStableLatency = (outline: Outline): boolean => Figures.stableValuesOf(outline) !== undefined
+
+/** The columns depend only on the workload, because the header is printed before the later runs have ended. */
 const columnsOf = (outline: Outline): ReadonlyArray<Column> =>
-  "spread" in outline ? broadcastColumns : checkerColumns(outline)
+  outline.workload === "broadcast"
+    ? broadcastColumns
+    : [...checkerColumns(outline), ...(hasStableLatency(outline) ? stableLatencyColumns : [])]
 
 const seedWidth = 4
 const verdictWidth = "NOT VALID, NOT COMPLETE".length
@@ -137,25 +147,33 @@ export const columnData = (outlines: ReadonlyArray<Outline>) => {
   }))
 }
 
+const stableLatencyLegend =
+  "Stable latency is the time from the acknowledgement of a value to the last read without it."
+
+const broadcastLegend = (outlines: ReadonlyArray<Outline>): string =>
+  [
+    stableLatencyLegend,
+    // An outline has no reads, so any run that failed may have a node that did not keep a value.
+    outlines.every(({ complete, valid }) => valid === true && complete)
+      ? "Coverage is the share of the nodes that learned a value."
+      : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.",
+    ...(outlines.every((outline) => "spread" in outline)
+      ? []
+      : [`It is a dash if the run's values cannot be traced; ${Traceability.advice}.`])
+  ].join(" ")
+
 /** Explains the columns whose names are not self-explanatory. */
 export const legend = (outlines: ReadonlyArray<Outline>): string => {
   const [first] = outlines
   if (first === undefined) return ""
-  if ("spread" in first) {
-    return (
-      "Stable latency is the time from the acknowledgement of a value to the last read without it. " +
-      // An outline has no reads, so any run that failed may have a node that did not keep a value.
-      (outlines.every(({ complete, valid }) => valid === true && complete)
-        ? "Coverage is the share of the nodes that learned a value."
-        : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.")
-    )
-  }
-  return Object.keys(first.figures)
+  if (first.workload === "broadcast") return broadcastLegend(outlines)
+  const meanings = Object.keys(first.figures)
     .flatMap((name) => {
       const meaning = Figures.meaning(name)
       return meaning === undefined ? [] : [`${Figures.label(name)}: ${meaning}`]
     })
     .join("; ")
+  return hasStableLatency(first) ? `${meanings}. ${stableLatencyLegend}` : meanings
 }
 
 /** The row of a run. */

@@ -2,8 +2,9 @@
  * The JSON output of a run (its outline), and the summary of several runs: mean, minimum and maximum of every figure.
  */
 import * as Predicate from "effect/Predicate"
-import * as Report from "../checker/Report.ts"
+import type * as Report from "../checker/Report.ts"
 import { mean } from "../checker/propagation/Spread.ts"
+import * as Traceability from "./Traceability.ts"
 
 const generalOutline = ({ history: { crashes = {}, overload }, scenario, verdict, workload }: Report.Report) => ({
   seed: scenario.seed,
@@ -26,9 +27,11 @@ const broadcastOutline = (report: Report.BroadcastReport) => {
 /** The fields of a run's JSON output that all workloads have. */
 export type Outline = ReturnType<typeof generalOutline>
 
-/** The JSON output of a run: its report without the history. */
-export const outline = (report: Report.Report): Outline =>
-  Report.isBroadcast(report) ? broadcastOutline(report) : generalOutline(report)
+/** The JSON output of a run: its report without the history, and without the figures of a trace that failed. */
+export const outline = (report: Report.Report): Outline => {
+  const traced = Traceability.ifTraceable(report)
+  return traced === undefined ? generalOutline(report) : broadcastOutline(traced)
+}
 
 /** The dotted paths of all numbers and booleans in `A`, skipping arrays. */
 type PathIn<A> = {

@@ -13,7 +13,6 @@ import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
 import * as SetFindings from "../checker/set/SetFindings.ts"
 import * as Report from "../checker/Report.ts"
-import type { Quantiles } from "../checker/Quantiles.ts"
 import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
@@ -26,6 +25,7 @@ import { descriptorOf } from "../faults/Fault.ts"
 import { formatLocation } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
+import * as Traceability from "./Traceability.ts"
 
 const { entry } = Terminal
 const { number, percent, plural, seconds } = Words
@@ -75,8 +75,8 @@ interface Wording {
 }
 
 /** A delivered value counts as learned, unless the final reads contradict that. */
-const chooseWording = (report: Report.Report): Wording =>
-  Report.isBroadcast(report) && LastReads.contradictCoverage(report)
+const chooseWording = (traced: Report.BroadcastReport | undefined): Wording =>
+  traced !== undefined && LastReads.contradictCoverage(traced)
     ? {
         had: "received",
         learned: "received",
@@ -125,7 +125,7 @@ const propagationTable = (
   ]
 }
 
-const missing = ({ history, verdict }: Report.BroadcastReport, { flags = false }: Options): ReadonlyArray<string> => {
+const missing = ({ history, verdict }: Report.BroadcastReport, suggestsExplain: boolean): ReadonlyArray<string> => {
   const { duplicated, duplicated_count } = verdict.set
   const { incomplete } = SetFindings.proven(history, verdict.set)
   const [first] = incomplete
@@ -135,7 +135,7 @@ const missing = ({ history, verdict }: Report.BroadcastReport, { flags = false }
     `${plural(incomplete.length, "value is", "values are")} missing at some nodes` +
       `${duplicated_count === 0 ? "" : `, or shown twice (${formatValues(duplicated)})`}; the first is ` +
       `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
-      (flags ? ` (--explain ${key(first.value)} shows why)` : "")
+      (suggestsExplain ? ` (--explain ${key(first.value)} shows why)` : "")
   )
 }
 
@@ -208,9 +208,6 @@ const evidence = ({ history, verdict }: Report.Report, options: Options): Readon
   return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }
 
-const formatQuantiles = ({ "0.5": median, "1": longest }: Quantiles): string =>
-  `${number(median)} ms (median), ${number(longest)} ms (at most)`
-
 /** How long the requests that succeeded took. */
 const latencyLines = ({ latencies }: Verdict.Verdict): ReadonlyArray<string> => {
   const all = latencies?.all
@@ -226,30 +223,33 @@ const spreadTime = (
 ): ReadonlyArray<string> => {
   if (times === null) return partial_count === 0 ? [] : ["spread time   none: no value reached every node"]
   const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} never did`
-  return entry("spread time   ", `${formatQuantiles(times)} until all nodes ${had} a value${others}`)
+  return entry("spread time   ", `${Figures.formatQuantiles(times)} until all nodes ${had} a value${others}`)
 }
 
-/** The lines that only a run of the broadcast workload has. */
-const broadcastLines = (report: Report.BroadcastReport, options: Options, wording: Wording): ReadonlyArray<string> => {
-  const { spread, verdict } = report
-  const { set } = verdict
-  const latencies = set.stable_latencies
-  const { lost } = SetFindings.proven(report.history, set)
+/** How far, how fast and at what cost values spread. These figures rest on the trace. */
+const spreadLines = (report: Report.BroadcastReport, wording: Wording): ReadonlyArray<string> => {
+  const { spread } = report
   return [
     ...entry("coverage      ", `${percent(spread.coverage)} of the nodes ${wording.learned} a value${wording.caveat}`),
     ...spreadTime(report, wording),
     `redundancy    ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
-    `hops          ${number(spread.ldh, 2)} from a value's first node to its last`,
-    ...entry(
-      "stable        ",
-      latencies === null
-        ? "no value"
-        : `${plural(set.stable_count, "value", "values")}; stable latency ${formatQuantiles(latencies)}: ` +
-            "the time from the acknowledgement to the last read without the value"
-    ),
-    ...healingLines(report, wording),
-    ...missing(report, options),
-    ...forgottenLines(report),
+    `hops          ${number(spread.ldh, 2)} from a value's first node to its last`
+  ]
+}
+
+/** The lines that only a run of the broadcast workload has. */
+const broadcastLines = (report: Report.BroadcastReport, options: Options, wording: Wording): ReadonlyArray<string> => {
+  const { verdict } = report
+  const { set } = verdict
+  const { lost } = SetFindings.proven(report.history, set)
+  const whyUntraceable = Traceability.whyUntraceable(report)
+  const isTraced = whyUntraceable === undefined
+  return [
+    ...(isTraced ? spreadLines(report, wording) : entry("not traced    ", whyUntraceable)),
+    ...entry("stable        ", Figures.formatStable(set)),
+    ...(isTraced ? healingLines(report, wording) : []),
+    ...missing(report, isTraced && options.flags === true),
+    ...(isTraced ? forgottenLines(report) : []),
     ...(lost.length === 0
       ? []
       : entry(
@@ -276,13 +276,7 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options, wordin
 
 /** The checker's figures and problems, for workloads other than broadcast. Anomalies are shown with their evidence. */
 const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
-  ...Object.entries(Figures.proven(verdict)).flatMap(([name, figure]) => {
-    const meaning = Figures.meaning(name)
-    return entry(
-      Figures.label(name).padEnd(14),
-      Figures.format(figure) + (meaning === undefined ? "" : ` (${meaning})`)
-    )
-  }),
+  ...Figures.formatLines(verdict, { withMeanings: true }),
   ...ProblemText.format(ProblemText.withoutAnomalies(verdict))
 ]
 
@@ -351,7 +345,7 @@ const heading = ({ history, scenario }: Report.Report): string =>
 
 /**
  * Formats the text report of a run, as the `simulate` command prints it. It works for any run, including your own nodes
- * and workloads.
+ * and workloads. If the values of a broadcast run cannot be traced, it leaves out the figures that rest on the trace.
  *
  * @category formatting
  * @since 0.2.0
@@ -360,7 +354,8 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { history, verdict, workload } = report
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
-  const wording = chooseWording(report)
+  const traced = Traceability.ifTraceable(report)
+  const wording = chooseWording(traced)
   const figures = [
     ...requestLines(report),
     ...latencyLines(verdict),
@@ -379,7 +374,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const lines = [
     ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",
-    ...(isBroadcast ? propagationTable(report, options, wording) : []),
+    ...(traced === undefined ? [] : propagationTable(traced, options, wording)),
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),

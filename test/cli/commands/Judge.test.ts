@@ -436,3 +436,18 @@ describe("the errors in a saved history", () => {
     live(Effect.map(judge("", history), ({ stdout }) => assert.match(stdout, /^workload(?!.*errors).*verdict/s)))
   )
 })
+
+it.live.each(["broadcast", "add"])("judge shows the stable latency of a history of %s and read", (f) =>
+  live(
+    Effect.gen(function* () {
+      const [added, shown] = f === "add" ? ["element", "value"] : ["message", "messages"]
+      const history = [
+        { f, request: { [added]: 7 }, reply: {}, invoked: 9, completed: 10 },
+        { f: "read", request: {}, reply: { [shown]: [] }, invoked: 685, completed: 686 },
+        { f: "read", request: {}, reply: { [shown]: [7] }, invoked: 900, completed: 901, final: true }
+      ]
+      const { stdout } = yield* judge("", history.map((fields) => echo(fields)).join("\n"))
+      assertMentions(stdout, "stable latency 675 ms")
+    })
+  )
+)

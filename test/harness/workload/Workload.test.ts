@@ -297,8 +297,8 @@ it.effect.each([
     })
     assert.isTrue(stateful.asksLast)
     for (const seed of [1, 2]) {
-      const session = Workload.begin(stateful, { nodes: 2, clients: 2, rate: 1, random: yield* seeded(seed) })
-      const sent = [0, 1, 0].map((place) => session.last({ client: `c${place}`, place, now: 0 })?.body.type)
+      const begun = Workload.begin(stateful, { nodes: 2, clients: 2, rate: 1, random: yield* seeded(seed) })
+      const sent = [0, 1, 0].map((place) => begun.last({ client: `c${place}`, place, now: 0 })?.body.type)
       assert.deepStrictEqual(sent, expected)
     }
   })

@@ -108,6 +108,9 @@ export function run<A, E, R, Op extends Operation>(
 /**
  * The report on a simulated broadcast run: its history, its verdict, and how values propagated.
  *
+ * `courses`, `spread`, `healing` and `forgotten` are right only if the nodes send one value in the field `message`, or
+ * a list of values in `messages`. `verdict.set.stable_latencies` is right for any node.
+ *
  * @category models
  * @since 0.1.0
  */

@@ -7,6 +7,7 @@ import viewing from "../../../../build/page/View.js.txt"
 import * as Figures from "../Figures.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
+import type { Spread } from "../../checker/propagation/Spread.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
@@ -25,12 +26,9 @@ const verdictLine = ({ verdict: { complete, valid } }: PageData): string =>
 const figure = (label: string, value: string, hint: string): string =>
   `<div><dt>${label}</dt><dd>${value}</dd><small>${sentence(hint)}</small></div>`
 
-/** The figures that only a broadcast run has. */
-const valueFigures = (
-  { set, spread }: NonNullable<PageData["values"]>,
-  { isCoverageContradicted = false }: Charts
-): ReadonlyArray<string> => {
-  const latencies = set.stable_latencies
+const stableLatencyFigure = (verdict: PageData["verdict"]): ReadonlyArray<string> => {
+  const latencies = Figures.stableValuesOf(verdict)?.stable_latencies
+  if (latencies === undefined) return []
   return [
     figure(
       "Stable latency, median",
@@ -38,28 +36,32 @@ const valueFigures = (
       latencies === null
         ? "nothing is stable"
         : `from the acknowledgement to the last read without the value; 95 %: ${number(latencies["0.95"])} ms, at most ${number(latencies["1"])} ms`
-    ),
-    figure(
-      "Spread time, median",
-      spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
-      spread.times === null
-        ? "no value reached every node"
-        : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; ` +
-            `at most ${number(spread.times["1"])} ms` +
-            (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never did`)
-    ),
-    figure(
-      "Coverage",
-      percent(spread.coverage),
-      isCoverageContradicted
-        ? "of the nodes received a value; " +
-            "the diagrams, the charts and these figures count messages, not what nodes kept"
-        : "of the nodes learned a value"
-    ),
-    figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
-    figure("LDH", number(spread.ldh, 2), "hops to the last node")
+    )
   ]
 }
+
+/** The figures that rest on the trace of a broadcast run's values. */
+const spreadFigures = (spread: Spread, { isCoverageContradicted = false }: Charts): ReadonlyArray<string> => [
+  figure(
+    "Spread time, median",
+    spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
+    spread.times === null
+      ? "no value reached every node"
+      : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; ` +
+          `at most ${number(spread.times["1"])} ms` +
+          (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never did`)
+  ),
+  figure(
+    "Coverage",
+    percent(spread.coverage),
+    isCoverageContradicted
+      ? "of the nodes received a value; " +
+          "the diagrams, the charts and these figures count messages, not what nodes kept"
+      : "of the nodes learned a value"
+  ),
+  figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
+  figure("LDH", number(spread.ldh, 2), "hops to the last node")
+]
 
 /** The checker's figures, for workloads other than broadcast. */
 const checkerFigures = (verdict: PageData["verdict"]): ReadonlyArray<string> =>
@@ -94,12 +96,17 @@ const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData):
       `of ${Words.plural(requests.count, "request", "requests")} succeeded`
     ),
     ...latencyFigure(verdict),
-    ...(values === undefined ? checkerFigures(verdict) : valueFigures(values, charts)),
+    ...stableLatencyFigure(verdict),
+    ...(values === undefined ? checkerFigures(verdict) : []),
+    ...(values?.spread === undefined ? [] : spreadFigures(values.spread, charts)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])
   ].join("\n")
 }
+
+const untraceableNote = ({ whyUntraceable }: PageData): string =>
+  whyUntraceable === undefined ? "" : `<p><strong>Not traced:</strong> ${escape(whyUntraceable)}.</p>`
 
 const chart = (id: string, title: string, explanation: string): string =>
   `<section class="chart"><h2>${title}</h2><p>${explanation}</p><div id="${id}"></div></section>`
@@ -258,7 +265,7 @@ ${viewer(data)}
 ${Findings.warnings(data)}
 <dl>
 ${figures(data)}
-</dl>${Findings.errors(data)}
+</dl>${untraceableNote(data)}${Findings.errors(data)}
 <details id="more"><summary>More: charts and tables</summary>
 ${more(data)}
 <p>Drag over a chart to zoom in, double-click to zoom out.</p>

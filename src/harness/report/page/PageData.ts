@@ -26,6 +26,7 @@ import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
 import * as MessageType from "../../history/MessageType.ts"
+import * as Traceability from "../Traceability.ts"
 
 /** Coverage over the time since the broadcast. Each array has one entry per sample time. */
 export interface Curves {
@@ -126,8 +127,10 @@ export interface PageData {
   readonly types: ReadonlyArray<TypeCount>
   /** The results for the values of a broadcast run; undefined for other workloads. */
   readonly values:
-    | { readonly spread: Spread; readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> }
+    | { readonly spread?: Spread; readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> }
     | undefined
+  /** Why the values of a broadcast run cannot be traced. If this is present, `values` has no `spread`. */
+  readonly whyUntraceable?: string
 }
 
 const maxPoints = 200
@@ -285,8 +288,11 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     types: typeCounts(history)
   }
   if (!Report.isBroadcast(report)) return { ...general, charts, values: undefined }
-  const { courses, spread } = report
   const { set } = report.verdict
+  const values = { set, problems: problems({ ...set, ...SetFindings.proven(history, set) }) }
+  const whyUntraceable = Traceability.whyUntraceable(report)
+  if (whyUntraceable !== undefined) return { ...general, charts, values, whyUntraceable }
+  const { courses, spread } = report
   return {
     ...general,
     charts: {
@@ -294,6 +300,6 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
       ...(LastReads.contradictCoverage(report) && { isCoverageContradicted: true }),
       ...charts
     },
-    values: { spread, set, problems: problems({ ...set, ...SetFindings.proven(history, set) }) }
+    values: { ...values, spread }
   }
 }

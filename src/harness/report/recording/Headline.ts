@@ -7,7 +7,7 @@ import type { OperationCause } from "../../history/History.ts"
 import { causeOf } from "../../history/OperationCause.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { isDisturbed } from "../../checker/propagation/Trace.ts"
-import * as Report from "../../checker/Report.ts"
+import type * as Report from "../../checker/Report.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { capitalize, list, number, plural, shortList } from "../../../node/text/Words.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -15,6 +15,7 @@ import type { Impact } from "../../faults/Impact.ts"
 import type { FaultPeriod } from "../../history/History.ts"
 import { spread, convergedAt } from "./Knowledge.ts"
 import { type Recording, truncate } from "./Recording.ts"
+import * as Traceability from "../Traceability.ts"
 
 /** Formats a duration in ms or s, with a precision that suits its size. */
 const formatDuration = (ms: number): string =>
@@ -139,8 +140,9 @@ export const introduce = (text: string): string =>
 const describeFailure = (report: Report.Report, recording: Recording): string | undefined => {
   const finding = report.verdict.findings?.find(({ fails, kind }) => fails && kind !== "unknown")
   if (finding === undefined) return undefined
-  const isAboutValues = Report.isBroadcast(report) && (finding.kind === "lost" || finding.kind === "missing")
-  return (isAboutValues ? missing(report, recording) : undefined) ?? `What is wrong: ${introduce(finding.text)}.`
+  const traced = Traceability.ifTraceable(report)
+  const isAboutValues = traced !== undefined && (finding.kind === "lost" || finding.kind === "missing")
+  return (isAboutValues ? missing(traced, recording) : undefined) ?? `What is wrong: ${introduce(finding.text)}.`
 }
 
 /** Summarizes a run in a sentence or two: its worst fault and its outcome. */
@@ -154,7 +156,7 @@ export const headline = (report: Report.Report, recording: Recording): string =>
     (one, other) => (other.everywhere - other.start > one.everywhere - one.start ? other : one),
     { start: 0, everywhere: 0 }
   )
-  const forgotten = Report.isBroadcast(report) ? report.forgotten : []
+  const forgotten = Traceability.ifTraceable(report)?.forgotten ?? []
   const harm =
     forgotten.length > 0 ? valuesWiped(forgotten) : lossDuring(slowest.start / 1000, slowest.everywhere / 1000)
   const worstFault = findWorstFault(history.faults, harm)

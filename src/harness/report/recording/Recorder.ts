@@ -14,8 +14,9 @@ import type { Evidence } from "../evidence/Evidence.ts"
 import * as LastReads from "../LastReads.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
-import * as Report from "../../checker/Report.ts"
+import type * as Report from "../../checker/Report.ts"
 import * as MessageType from "../../history/MessageType.ts"
+import * as Traceability from "../Traceability.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)
 
@@ -48,13 +49,6 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
   }
 }
 
-/** Whether the messages explain the last reads: every value that a node shows was delivered to it by some message. */
-const explainsReads = ({ messages, values }: Recording, reads: ReadonlyArray<LastReads.LastRead>): boolean =>
-  values.every(({ deliveries, text }) => {
-    const reached = new Set(deliveries.map((message) => messages[message]?.to))
-    return reads.every(({ node, shown }) => reached.has(node) || !shown.has(text))
-  })
-
 /** Converts a fault period for the recording, unless it had no impact. */
 const spanOf = ({ fault, from, to }: FaultPeriod, indexOf: (name: string) => number): ReadonlyArray<FaultSpan> => {
   const { impact: found, lostMs = 0 } = descriptorOf(fault)
@@ -83,15 +77,22 @@ const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cite
   return operation === undefined ? -1 : operations.indexOf(operation)
 }
 
-/** Builds the recording of a run. The viewer will at first select the first failure in the evidence. */
-export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> = []): Recording => {
+/**
+ * Builds the recording of a run. The viewer will at first select the first failure in the evidence. By default, the
+ * recording has the run's values only if they can be traced. To record them in any case, pass the report as `traced`.
+ */
+export const record = (
+  report: Report.Report,
+  evidence: ReadonlyArray<Evidence> = [],
+  { traced = Traceability.ifTraceable(report) } = {}
+): Recording => {
   const { history, verdict } = report
   const { lastRequestsAt, nodes, transmissions } = history
   const cited = new Set(evidence.flatMap((one) => one.operations))
   // Omit the operations in which a client crashes on purpose. They would be drawn like requests that failed.
   const operations = history.operations.filter((one) => isRequest(one) || cited.has(one))
   const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
-  const isBroadcast = Report.isBroadcast(report)
+  const isReadable = traced !== undefined
   const [names, types, keys, reasons] = [
     stringTable([...nodes, ...services]),
     stringTable(),
@@ -100,7 +101,7 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
   ]
 
   const carriers = new Map<Transmission, Carriage>(
-    (isBroadcast ? carriages(history) : []).map((one) => [one.transmission, one])
+    (isReadable ? carriages(history) : []).map((one) => [one.transmission, one])
   )
   const isBetweenServers = betweenServers(history)
   const messages = transmissions
@@ -119,8 +120,8 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
       }
     })
 
-  const reads = isBroadcast ? LastReads.find(report) : []
-  const reasonsForgotten = new Map((isBroadcast ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
+  const reads = isReadable ? LastReads.find(traced) : []
+  const reasonsForgotten = new Map((traced?.forgotten ?? []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
     const why = reasonsForgotten.get(text)
     return {
@@ -151,10 +152,9 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
     values,
     faults,
     operations: [],
-    isReadable: false,
+    isReadable,
     end: faults.reduce((latest, { to }) => Math.max(latest, to), 0)
   })
-  const isReadable = isBroadcast && explainsReads(recording, reads)
   // If the run passed, end the timeline before the quiet period, which would only take up space.
   const shown =
     isReadable && verdict.valid === true && verdict.complete ? operations.filter(({ final }) => !final) : operations
@@ -169,7 +169,6 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
   const focus = isReadable || first === undefined ? focusValue : focusOperation(operations, first)
   return {
     ...recording,
-    isReadable,
     // The viewer shows operations only if it cannot trace values.
     ...(isReadable ? {} : { operations: operations.map(operationOf), suspects: suspectsOf(operations, failures) }),
     ...(focus === -1 ? {} : { focus }),

@@ -1,0 +1,140 @@
+/** A report has the stable latency for any format of gossip, and the figures of the trace only if they are right. */
+import { assert, it } from "@effect/vitest"
+import * as Report from "../../../src/harness/checker/Report.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import { Fault, type History } from "../../../src/harness/history/History.ts"
+import { explain } from "../../../src/harness/report/Explain.ts"
+import { pageData } from "../../../src/harness/report/page/PageData.ts"
+import { page } from "../../../src/harness/report/RunPage.ts"
+import * as RunTable from "../../../src/harness/report/RunTable.ts"
+import { outline } from "../../../src/harness/report/Summary.ts"
+import { account } from "../../../src/harness/report/TextReport.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+import { gSet } from "../../../src/harness/workload/GSet.ts"
+import type { Value } from "../../../src/node/protocol/Value.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { Script } from "./evidence/Script.ts"
+
+interface Run {
+  /** The fields of the gossip from n0 to its peers. */
+  readonly fields: Record<string, Value>
+  readonly value?: Value
+  /** What the final reads show. */
+  readonly shown?: ReadonlyArray<Value>
+  readonly play?: (script: Script) => Script
+}
+
+/** A client broadcasts a value at n0 during a partition. A read at n1 still misses it 675 ms later. */
+const reportOf = ({ fields, play, value = 7, shown = [value] }: Run) => {
+  const script = new Script()
+    .ask("n0", { type: "broadcast", message: value }, { type: "broadcast_ok" }, [9, 10])
+    .ask("n1", { type: "read" }, { type: "read_ok", messages: [] }, [685, 686])
+  play?.(script)
+  for (const node of ["n1", "n2"]) script.send("n0", node, { type: "share", ...fields }, 700)
+  for (const node of ["n0", "n1", "n2"])
+    script.ask(node, { type: "read" }, { type: "read_ok", messages: shown }, [900, 901])
+  const faults = [{ from: 0, to: 600, fault: Fault.Partition({ groups: [["n0"], ["n1", "n2"]] }) }]
+  return Report.assessBroadcast(
+    Scenario.defaults,
+    broadcast,
+    script.history({ faults }) as History<Report.BroadcastOperation>
+  )
+}
+
+const assertTraced = (report: ReturnType<typeof reportOf>, isTraced: boolean) => {
+  const [text, html] = [account(report).join("\n"), page(report)]
+  for (const start of ["who ", "coverage", "spread time", "redundancy", "hops", "healing"]) {
+    assert.strictEqual(text.includes(`\n${start}`), isTraced, start)
+  }
+  for (const part of ["<dt>Coverage", 'id="coverage"']) assert.strictEqual(html.includes(part), isTraced, part)
+  for (const one of [text, html]) assert.strictEqual(/not traced.*message.*messages/is.test(one), !isTraced)
+  assert.strictEqual(pageData(report, "").diagrams?.columns.isReadable, isTraced)
+  assert.strictEqual("spread" in outline(report), isTraced)
+}
+
+const assertStableLatency = (report: Parameters<typeof page>[0]) => {
+  assertMentions(account(report).join("\n"), "stable latency 675 ms")
+  assert.match(page(report), /Stable latency[^\n]*675 ms/)
+}
+
+const eight = { type: "broadcast", message: 8 }
+
+it.each<[string, Run]>([
+  ["a value in `message`", { fields: { message: 7 } }],
+  ["a list in `messages`", { fields: { messages: [7] } }],
+  ["a list that a client broadcast", { fields: { message: [] }, value: [] }],
+  ["an object that a client broadcast", { fields: { message: { b: 2, a: 1 } }, value: { a: 1, b: 2 } }],
+  [
+    "an invented value that reads show",
+    {
+      fields: { messages: [7, 8] },
+      play: (script) => script.ask("n1", { type: "read" }, { type: "read_ok", messages: [7, 8] }, [800, 801])
+    }
+  ],
+  [
+    "a value whose broadcast is still open",
+    { fields: { messages: [7, 8] }, play: (script) => script.send("c9", "n0", eight, 20) }
+  ],
+  [
+    "a value whose broadcast got an error",
+    { fields: { messages: [7, 8] }, play: (script) => script.ask("n0", eight, { type: "error", code: 13 }, [20, 21]) }
+  ]
+])("a run is traced if nodes send %s", (_, run) => {
+  assertTraced(reportOf(run), true)
+  assertStableLatency(reportOf(run))
+})
+
+it.each<[string, Run]>([
+  ["a field of their own", { fields: { value: 7 } }],
+  ["a list in `message`", { fields: { message: [7] } }],
+  ["an object in `message`", { fields: { message: { 7: true } } }],
+  ["an empty batch beside the values", { fields: { messages: [7], message: [] } }]
+])("a run is not traced, but has its stable latency, if nodes send %s", (_, run) => {
+  const report = reportOf(run)
+  assertTraced(report, false)
+  assertStableLatency(report)
+  assert.isTrue(report.verdict.valid === true && report.verdict.complete)
+})
+
+it("in a run that is not traced, `explain` still traces a value whose messages account for the reads", () => {
+  assertMentions(explain(reportOf({ fields: { messages: [7], message: [] } }), 7).join("\n"), "n1,n2", "700 ms")
+  assertMentions(explain(reportOf({ fields: { value: 7 } }), 7).join("\n"), "7", "message", "messages")
+})
+
+it("a run that is not traced still lists its missing, lost and unanswered values", () => {
+  const report = reportOf({
+    fields: { message: [] },
+    shown: [],
+    play: (script) => script.ask("n0", eight, undefined, [20, 800])
+  })
+  assertTraced(report, false)
+  const text = account(report, { flags: true }).join("\n")
+  assertMentions(text, "missing", "7", "lost", "7", "unanswered", "8")
+  assert.notInclude(text, "--explain")
+  assertMentions(page(report), "Values with problems", "7", "Values never acknowledged", "8")
+})
+
+it("traced and untraced runs have the same columns, with a dash for the coverage that a run lacks", () => {
+  const traced = outline(reportOf({ fields: { message: 7 } }))
+  const untraced = outline(reportOf({ fields: { value: 7 } }))
+  assert.deepStrictEqual(RunTable.header(untraced), RunTable.header(traced))
+  assert.strictEqual(RunTable.row(untraced), RunTable.row(traced).replace("100.0 %", "      —"))
+  assertMentions(RunTable.footer([untraced, traced], 2).join("\n"), "min", "100.0 %", "max", "dash", "messages")
+  assert.notInclude(RunTable.legend([traced]), "dash")
+})
+
+const gSetRun = new Script()
+  .ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [9, 10])
+  .ask("n1", { type: "read" }, { type: "read_ok", value: [] }, [685, 686])
+  .ask("n1", { type: "read" }, { type: "read_ok", value: [7] }, [900, 901])
+
+it("a g-set run has its stable latency in the text, on the page and in the table of runs", () => {
+  const report = gSetRun.report(gSet)
+  assertStableLatency(report)
+  assertMentions(RunTable.row(outline(report)), "675 ms", "675 ms")
+})
+
+it("a user's checker may have a field `set` and a figure `stable` of its own", () => {
+  const check = () => ({ valid: true, complete: true, problems: [], figures: { stable: 3 }, set: [7] })
+  assert.match(account(gSetRun.report({ name: "own", check })).join("\n"), /^stable +3 /m)
+})
