@@ -37,7 +37,7 @@ const withoutOutputs: ReadonlyArray<{ name: string; work: Effect.Effect<void> }>
   { name: "null", work: Effect.succeed(null) },
   { name: "a bare body", work: Effect.succeed({ type: "ok" }) },
   { name: "a list of bare bodies", work: Effect.succeed([{ type: "ok" }]) },
-  { name: "data with the tag of an output", work: Effect.succeed([{ _tag: "Count", total: 3 }]) }
+  { name: "data with the tag of an output", work: Effect.succeed([{ _tag: "Count", metric: "visits" }]) }
 ]
 
 it.effect.each(withoutOutputs)("a handler without `sends` that returns $name sends and logs nothing", ({ work }) =>
@@ -66,6 +66,7 @@ const mistakes = [
   { name: "an output outside a list", result: ok, facts: ["list"] },
   { name: "false before an output", result: [false, ok], facts: ["false", "index 0"] },
   { name: "undefined after an output", result: [ok, undefined], facts: ["undefined", "index 1"] },
+  { name: "lists of outputs in a list", result: [[ok], [ok]], facts: ["index 0"] },
   { name: "a nested list after an output", result: [ok, [ok]], facts: ["index 1"] }
 ]
 

@@ -58,8 +58,9 @@ export type { Ended, Env, Kept, Persistence, Tick } from "./Registry.ts"
  * A reply does not keep its order among the callee's messages. If the reply and a later message arrive together, the
  * component gets that message first.
  *
- * When its input ends, a node waits for all pending calls. So a component that retries at each failed `Returned`,
- * without a limit, keeps the node from ending.
+ * When its input ends, a node waits for its handlers, stops its timer, and waits for all pending calls. So a component
+ * that retries forever keeps the node from ending. No `Tick` comes to end the retries: count the attempts, or compare
+ * `env.now` with a deadline at each `Returned`.
  *
  * @category models
  * @since 0.1.0

@@ -3,7 +3,8 @@
  *
  * A handler may need services; its layer then needs them too. It runs in its own fiber while the node keeps reading. If
  * a handler fails, the sender of the message gets an error with the failure's code. If it dies, the sender gets error
- * 13 and the stack is logged. The same holds if a handler fails, and one of its finalizers then throws.
+ * 13 and the stack is logged. The same holds if a handler fails, and one of its finalizers then throws anything but
+ * a `RequestError`.
  *
  * @module
  * @since 0.1.0

@@ -17,13 +17,16 @@ const isOutput = (value: unknown): boolean => {
     case "Call":
       return "to" in value && "body" in value
     case "Count":
-      return "metric" in value
+      return Predicate.hasProperty(value["metric"], "updateUnsafe")
     case "Note":
       return "text" in value
     default:
       return false
   }
 }
+
+/** Whether a value is an output or a list with one, as in the result of an `Effect.forEach` that returns lists. */
+const hasOutput = (value: unknown): boolean => (Array.isArray(value) ? value.some(isOutput) : isOutput(value))
 
 /** Describes a value without its content, which may be large or secret: the client gets the text of a defect. */
 const describe = (value: unknown): string => {
@@ -44,20 +47,21 @@ export const assertList = (outputs: unknown): void => {
   if (index === -1) return
   throw new TypeError(
     `the list of outputs has ${describe(outputs[index])} at index ${index}, which is not an output: ` +
-      "remove it, or make an output with `reply` or `send`"
+      "return a flat list of outputs, as `reply` and `send` make them"
   )
 }
 
 /**
  * The outputs in a handler's result. Returns undefined for a result that has no output, other than `undefined` and
- * `[]`. Throws on an output outside a list, on a list that mixes outputs with other values, and on a call.
+ * `[]`. Throws on an output outside a list or in a nested list, on a list that mixes outputs with other values, and on
+ * a call.
  */
 export const fromHandler = <Body>(
   result: ReadonlyArray<Output<Body>> | void
 ): ReadonlyArray<Output<Body>> | undefined => {
   if (result === undefined) return []
   const values: ReadonlyArray<unknown> = Array.isArray(result) ? result : [result]
-  if (values.length > 0 && !values.some(isOutput)) return undefined
+  if (values.length > 0 && !values.some(hasOutput)) return undefined
   assertList(result)
   if (values.some((output) => Predicate.isTagged(output, "Call"))) {
     throw new TypeError("only a component can return the output `call`: in a handler, use `Rpc.call`")

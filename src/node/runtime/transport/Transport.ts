@@ -79,7 +79,8 @@ export class Transport extends Context.Service<
      * behind (backpressure).
      *
      * It must not interrupt itself: after a tick, that would stop the node's timer without a log line. A fiber that it
-     * starts with `forkChild` may be interrupted as soon as `send` has returned, so fork into a scope instead.
+     * starts with `forkChild` may be interrupted as soon as `send` has returned. Run such a fiber in a `FiberSet`, and
+     * wait for that set in a finalizer of the transport's layer.
      */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
