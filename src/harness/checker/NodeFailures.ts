@@ -50,7 +50,8 @@ export const formatSilence = (operations: History["operations"], silence: Silenc
         ? `to ${dest}, which does not exist`
         : `to ${dest}, who had left at ${number(unanswered.completed)} ms without an answer`
   const where = line === undefined ? "" : `, in line ${number(line)} of its output`
-  return `${node} wrote ${MessageType.describe(type)} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
+  const what = MessageType.describe(type)
+  return `${node} wrote ${what} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
 }
 
 /** Reports the first node whose output was no longer read. */

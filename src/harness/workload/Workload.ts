@@ -407,8 +407,8 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    */
   readonly requests: ((random: Random.Random) => Iterator<Ops[number]["request"], never>) | Learning<State, Ops[number]>
   /**
-   * The final request of every client. If `requests` is a stateful generator, its `last` replaces this request, and a
-   * scenario's `convergence_timeout` does not repeat it. Default: none.
+   * The final request of every client. A stateful generator with `last` does not send it. One without `last` sends it
+   * once, even if the scenario has a `convergence_timeout`. Default: none.
    */
   readonly final?: Ops[number]["request"]
   /** Whether clients send every node a `topology` message before they start. Default: false. */

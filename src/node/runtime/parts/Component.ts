@@ -154,7 +154,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    *
    * `awake` is the time at which the node woke; there are no ticks before that. A node wakes when it handles its first
    * message other than `init`, or its first membership update. A restarted process wakes with the `init` itself only if
-   * its journal has a record. In a `TestCluster` or a simulation, a node that was awake before a crash always does.
+   * its journal has a record. In a `TestCluster` or a simulation, a node that was awake before a crash wakes with its
+   * `init` even without a journal.
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**

@@ -53,8 +53,8 @@ export const assertList = (outputs: unknown): void => {
 
 /**
  * The outputs in a handler's result. Returns undefined for a result that has no output, other than `undefined` and
- * `[]`. Throws on an output outside a list or in a nested list, on a list that mixes outputs with other values, and on
- * a call.
+ * `[]`. Throws on an output outside a list or in a list of lists, on a list that mixes outputs with other values, and
+ * on a call.
  */
 export const fromHandler = <Body>(
   result: ReadonlyArray<Output<Body>> | void

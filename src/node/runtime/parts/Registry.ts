@@ -181,8 +181,9 @@ export interface Persistence<State> {
    * **Only a single record is atomic.** A crash may keep the first records of a call, and lose the rest. So put changes
    * that belong together, such as a debit and its credit, into one record.
    *
-   * If `added` throws, none of the messages that arrived together has any effect, and the node fails with the
-   * exception. If the step came from `tell` or `ask`, the caller gets the exception instead, and the node keeps running.
+   * If `added` throws, the node's whole step has no effect, with all its messages, and the node fails with the
+   * exception. If that step came from `tell` or `ask`, the caller gets the exception instead, and the node keeps
+   * running.
    */
   readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
   /**

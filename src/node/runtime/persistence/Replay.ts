@@ -49,7 +49,7 @@ export const recordsOf = (
   const records = parts.flatMap((part) => {
     const { kept, name } = part
     if (kept === undefined) return []
-    const added = kept.perStep === true ? (perStepRecords?.get(part) ?? []) : kept.added(before.slices, after.slices)
+    const added = perStepRecords?.get(part) ?? kept.added(before.slices, after.slices)
     return added.map((record) => ({ set: name, ...validate(name, record) }))
   })
   const { initialSync: earlier = InitialSync.begun } = before

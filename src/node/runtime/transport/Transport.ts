@@ -78,9 +78,9 @@ export class Transport extends Context.Service<
      * Serializes and sends a batch of messages, in order. Each message is plain data. Suspends while the reader lags
      * behind (backpressure).
      *
-     * It must not interrupt itself: after a tick, that would stop the node's timer without a log line. A fiber that it
-     * starts with `forkChild` may be interrupted as soon as `send` has returned. Run such a fiber in a `FiberSet`, and
-     * wait for that set in a finalizer of the transport's layer.
+     * `send` must not interrupt itself: after a tick, that would stop the node's timer without a log line. A fiber that
+     * `send` starts with `forkChild` may be interrupted as soon as `send` has returned. Run such a fiber in a
+     * `FiberSet`, and wait for that set in a finalizer of the transport's layer.
      */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
