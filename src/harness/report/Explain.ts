@@ -13,8 +13,8 @@ import * as Traceability from "./Traceability.ts"
 
 /**
  * Traces a value through the cluster, in sentences: first the nodes that learned it, in the order in which they did;
- * then the nodes that did not. If the value was lost to amnesia, the last sentence says so. If the messages
- * do not show how a node got the value, the only sentence says that it cannot be traced.
+ * then the nodes that did not. If the value was lost to amnesia, the last sentence says so. If the value may
+ * have travelled in a field other than `message` or `messages`, the only sentence says that it cannot be traced.
  *
  * @category formatting
  * @since 0.1.0
@@ -23,7 +23,7 @@ export const explain = (report: BroadcastReport, value: Value): ReadonlyArray<st
   const id = key(value)
   const reason = Traceability.whyValueUntraceable(report, id)
   if (reason !== undefined) return [`${id} cannot be traced: ${reason}`]
-  const recording = record(report, [], { traced: report })
+  const recording = record(report, [], { withValues: true })
   const index = recording.values.findIndex(({ text }) => text === id)
   return index === -1 ? [`${id} was never broadcast in this run`] : formatTrace(recording, index)
 }

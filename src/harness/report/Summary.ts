@@ -29,8 +29,8 @@ export type Outline = ReturnType<typeof generalOutline>
 
 /** The JSON output of a run: its report without the history, and without the figures of a trace that failed. */
 export const outline = (report: Report.Report): Outline => {
-  const traced = Traceability.ifTraceable(report)
-  return traced === undefined ? generalOutline(report) : broadcastOutline(traced)
+  const tracedReport = Traceability.ifTraceable(report)
+  return tracedReport === undefined ? generalOutline(report) : broadcastOutline(tracedReport)
 }
 
 /** The dotted paths of all numbers and booleans in `A`, skipping arrays. */

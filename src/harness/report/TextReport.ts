@@ -75,8 +75,8 @@ interface Wording {
 }
 
 /** A delivered value counts as learned, unless the final reads contradict that. */
-const chooseWording = (traced: Report.BroadcastReport | undefined): Wording =>
-  traced !== undefined && LastReads.contradictCoverage(traced)
+const chooseWording = (tracedReport: Report.BroadcastReport | undefined): Wording =>
+  tracedReport !== undefined && LastReads.contradictCoverage(tracedReport)
     ? {
         had: "received",
         learned: "received",
@@ -354,8 +354,8 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { history, verdict, workload } = report
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
-  const traced = Traceability.ifTraceable(report)
-  const wording = chooseWording(traced)
+  const tracedReport = Traceability.ifTraceable(report)
+  const wording = chooseWording(tracedReport)
   const figures = [
     ...requestLines(report),
     ...latencyLines(verdict),
@@ -374,7 +374,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const lines = [
     ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",
-    ...(traced === undefined ? [] : propagationTable(traced, options, wording)),
+    ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options, wording)),
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),

@@ -6,56 +6,75 @@
  * page and the JSON output all ask this module, and then leave those figures out.
  */
 import { memoize } from "effect/Function"
-import { key } from "../../node/protocol/Value.ts"
-import type { Course } from "../checker/propagation/Propagation.ts"
+import { key, type Value } from "../../node/protocol/Value.ts"
+import { shorten } from "../../node/text/Untrusted.ts"
+import { carriages } from "../checker/propagation/Propagation.ts"
 import * as Report from "../checker/Report.ts"
+import type { History } from "../history/History.ts"
 import * as LastReads from "./LastReads.ts"
-
-/** Whether messages between nodes carry a value that no client broadcast and no read shows, such as a batch. */
-const carriesUnknownValue = ({ courses, history, verdict }: Report.BroadcastReport): boolean => {
-  // Hop 0 is a delivery by a client. The operations are not enough, because an aborted run lacks its open requests.
-  const suspects = [...courses.byKey].filter(
-    ([, { carried, lessons }]) => carried > 0 && ![...lessons.values()].some(({ hop }) => hop === 0)
-  )
-  if (suspects.length === 0) return false
-  const broadcast = history.operations.flatMap((one) => (one.f === "broadcast" ? [one.request.message] : []))
-  const known = new Set([...broadcast, ...verdict.set.unexpected].map(key))
-  return suspects.some(([id]) => !known.has(id))
-}
-
-/** Whether a node's last read shows one of these values, although no message has delivered it to that node. */
-const showsUndeliveredValue = (
-  report: Report.BroadcastReport,
-  values: Iterable<readonly [id: string, Course]>
-): boolean => {
-  const { nodes } = report.history
-  const partial = [...values].filter(([, { lessons }]) => lessons.size < nodes.length)
-  // A single node has no gossip that the trace could miss.
-  if (nodes.length === 1 || partial.length === 0) return false
-  return LastReads.find(report).some(({ node, shown }) =>
-    partial.some(([id, { lessons }]) => shown.has(id) && !lessons.has(nodes[node] ?? ""))
-  )
-}
 
 /** What a node must do so that its values can be traced. */
 export const advice = 'to trace values, send one value in "message", or a list in "messages"'
 
-const unknownValue = `messages carry a value that no client broadcast, such as a batch; ${advice}`
-const undeliveredValue = `the messages do not show how nodes got values; ${advice}`
+const maxValueChars = 40
 
-// The reason is wrapped, because `memoize` cannot cache undefined.
-const decide = memoize((report: Report.BroadcastReport): { readonly reason?: string } => {
-  if (carriesUnknownValue(report)) return { reason: unknownValue }
-  return showsUndeliveredValue(report, report.courses.byKey) ? { reason: undeliveredValue } : {}
-})
+const describe = (value: Value): string => {
+  if (value === null || typeof value !== "object") return `the value ${shorten(key(value), maxValueChars)}`
+  return Array.isArray(value) ? "a list" : "an object"
+}
+
+/** The reason if messages between nodes carry a value that no client broadcast and no read shows, such as a batch. */
+const checkMessages = ({ courses, history, verdict }: Report.BroadcastReport): string | undefined => {
+  // Hop 0 is a delivery by a client. The operations are not enough, because an aborted run lacks its open requests.
+  const suspects = [...courses.byKey].filter(
+    ([, { carried, lessons }]) => carried > 0 && ![...lessons.values()].some(({ hop }) => hop === 0)
+  )
+  if (suspects.length === 0) return undefined
+  const broadcast = history.operations.flatMap((one) => (one.f === "broadcast" ? [one.request.message] : []))
+  const known = new Set([...broadcast, ...verdict.set.unexpected].map(key))
+  const [, unknown] = suspects.find(([id]) => !known.has(id)) ?? []
+  return unknown && `nodes sent ${describe(unknown.value)} that no client broadcast; ${advice}`
+}
+
+/** Whether a node answered a message with this value with an error. For the trace, such a message delivers nothing. */
+const hasRefused = (history: History, node: string, id: string): boolean =>
+  history.transmissions.some(({ src, type }) => src === node && type === "error") &&
+  carriages(history).some(
+    ({ transmission: { dest, fate }, values }) =>
+      dest === node && fate._tag === "Delivered" && values.some((value) => value.id === id)
+  )
+
+/** The reason if a node's last read shows a value that no message has delivered to that node. */
+const checkReads = (report: Report.BroadcastReport): string | undefined => {
+  const { courses, history } = report
+  const partial = [...courses.byKey].filter(([, { lessons }]) => lessons.size < history.nodes.length)
+  // A single node has no gossip that the trace could miss.
+  if (history.nodes.length === 1 || partial.length === 0) return undefined
+  for (const { node: index, shown } of LastReads.find(report)) {
+    const node = history.nodes[index] ?? ""
+    const undelivered = partial.find(([id, { lessons }]) => shown.has(id) && !lessons.has(node))
+    if (undelivered === undefined) continue
+    const [id, { value }] = undelivered
+    return hasRefused(history, node, id)
+      ? `${node} has ${describe(value)}, although it refused each message that carried it with an error`
+      : `the messages do not show how ${node} got ${describe(value)}; ${advice}`
+  }
+  return undefined
+}
+
+// null, because `memoize` cannot cache undefined.
+const check = memoize((report: Report.BroadcastReport) => checkMessages(report) ?? checkReads(report) ?? null)
 
 /** Why the values of a run cannot be traced, and what to change; undefined if they can be traced. */
-export const whyUntraceable = (report: Report.BroadcastReport): string | undefined => decide(report).reason
+export const whyUntraceable = (report: Report.BroadcastReport): string | undefined => check(report) ?? undefined
 
-/** Like {@link whyUntraceable}, for the one value with this key. Its trace may be right although others are not. */
+/**
+ * Like {@link whyUntraceable}, for the one value with this key. Its trace is right if it reaches every node. Otherwise
+ * the trace says why nodes never learned the value, which holds only if no value has travelled unseen.
+ */
 export const whyValueUntraceable = (report: Report.BroadcastReport, id: string): string | undefined => {
   const course = report.courses.byKey.get(id)
-  return course !== undefined && showsUndeliveredValue(report, [[id, course]]) ? undeliveredValue : undefined
+  return course === undefined || course.lessons.size === report.history.nodes.length ? undefined : checkReads(report)
 }
 
 /** The same report, if it is that of a broadcast run whose values can be traced. Otherwise undefined. */

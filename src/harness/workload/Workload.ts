@@ -29,6 +29,7 @@ import * as Issue from "../../node/protocol/Issue.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { recordSchema } from "../history/JsonBodies.ts"
+import * as MessageType from "../history/MessageType.ts"
 import { reasonOfError, timedOut } from "../history/OperationCause.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
@@ -230,7 +231,9 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   const outcome = (raw: RawBody | undefined): Outcome<Reply> => {
     if (raw === undefined) return failed("timeout", timedOut)
     if (raw["type"] === "error") return failed("error", reasonOfError(raw), raw["code"])
-    if (raw["type"] !== replyType) return malformed(`answered with ${String(raw["type"])} instead of ${replyType}`)
+    if (raw["type"] !== replyType) {
+      return malformed(`answered with ${MessageType.describe(String(raw["type"] ?? ""))} instead of ${replyType}`)
+    }
     const { in_reply_to: _, msg_id = 0, ...fields } = raw
     if (!Number.isInteger(msg_id)) return malformed(`${replyType}: msg_id: must be an integer`)
     const reply = decode(fields)

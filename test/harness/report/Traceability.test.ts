@@ -4,16 +4,18 @@ import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { Fault, type History } from "../../../src/harness/history/History.ts"
 import { explain } from "../../../src/harness/report/Explain.ts"
+import { overview } from "../../../src/harness/report/page/Overview.ts"
 import { pageData } from "../../../src/harness/report/page/PageData.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { outline } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
+import { whyUntraceable } from "../../../src/harness/report/Traceability.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 import { assertMentions } from "../../Mentions.ts"
-import { Script } from "./evidence/Script.ts"
+import { lost, Script } from "./evidence/Script.ts"
 
 interface Run {
   /** The fields of the gossip from n0 to its peers. */
@@ -47,7 +49,7 @@ const assertTraced = (report: ReturnType<typeof reportOf>, isTraced: boolean) =>
     assert.strictEqual(text.includes(`\n${start}`), isTraced, start)
   }
   for (const part of ["<dt>Coverage", 'id="coverage"']) assert.strictEqual(html.includes(part), isTraced, part)
-  for (const one of [text, html]) assert.strictEqual(/not traced.*message.*messages/is.test(one), !isTraced)
+  for (const one of [text, html]) assert.strictEqual(/not traced/i.test(one), !isTraced)
   assert.strictEqual(pageData(report, "").diagrams?.columns.isReadable, isTraced)
   assert.strictEqual("spread" in outline(report), isTraced)
 }
@@ -84,13 +86,23 @@ it.each<[string, Run]>([
   assertStableLatency(reportOf(run))
 })
 
-it.each<[string, Run]>([
-  ["a field of their own", { fields: { value: 7 } }],
-  ["a list in `message`", { fields: { message: [7] } }],
-  ["an object in `message`", { fields: { message: { 7: true } } }],
-  ["an empty batch beside the values", { fields: { messages: [7], message: [] } }]
-])("a run is not traced, but has its stable latency, if nodes send %s", (_, run) => {
+it.each<[string, Run, Array<string>]>([
+  ["send a field of their own", { fields: { value: 7 } }, ["n1", "7", '"message"', '"messages"']],
+  ["send a list in `message`", { fields: { message: [7] } }, ["list", '"message"', '"messages"']],
+  ["send an object in `message`", { fields: { message: { 7: true } } }, ["object"]],
+  ["send a text beside the values", { fields: { messages: [7], message: "ok" } }, ['"ok"']],
+  [
+    "keep a value that they refused",
+    {
+      fields: { messages: [7, 8] },
+      shown: [7, 8],
+      play: (script) => script.ask("n0", eight, { type: "error", code: 0 }, [20, 21])
+    },
+    ["n0", "8", "error"]
+  ]
+])("a run is not traced, but has its stable latency, if nodes %s", (_, run, facts) => {
   const report = reportOf(run)
+  assertMentions(whyUntraceable(report), ...facts)
   assertTraced(report, false)
   assertStableLatency(report)
   assert.isTrue(report.verdict.valid === true && report.verdict.complete)
@@ -99,6 +111,29 @@ it.each<[string, Run]>([
 it("in a run that is not traced, `explain` still traces a value whose messages account for the reads", () => {
   assertMentions(explain(reportOf({ fields: { messages: [7], message: [] } }), 7).join("\n"), "n1,n2", "700 ms")
   assertMentions(explain(reportOf({ fields: { value: 7 } }), 7).join("\n"), "7", "message", "messages")
+})
+
+it("`explain` does not blame the sender for a value that was dropped in a field of the nodes' own", () => {
+  const report = reportOf({
+    fields: { value: 7 },
+    play: (script) =>
+      script
+        .ask("n0", eight, { type: "broadcast_ok" }, [20, 21])
+        .send("n0", "n1", { type: "share", value: 8 }, 22, lost(22))
+  })
+  assertMentions(explain(report, 8).join(), "8", '"message"', '"messages"')
+})
+
+it("the overview page does not credit a figure to runs that lack it", () => {
+  const rows = [1, undefined].map((figure, seed) => ({
+    seed,
+    page: "",
+    isValid: true,
+    isComplete: true,
+    numbers: [figure]
+  }))
+  const columns = [{ name: "coverage", text: String }]
+  assertMentions(overview({ scenario: "", command: "", legend: "", columns, rows }), "coverage", "1 of 2 runs")
 })
 
 it("a run that is not traced still lists its missing, lost and unanswered values", () => {
@@ -111,7 +146,7 @@ it("a run that is not traced still lists its missing, lost and unanswered values
   const text = account(report, { flags: true }).join("\n")
   assertMentions(text, "missing", "7", "lost", "7", "unanswered", "8")
   assert.notInclude(text, "--explain")
-  assertMentions(page(report), "Values with problems", "7", "Values never acknowledged", "8")
+  assertMentions(page(report), "<dt>Lost", "Values with problems", "7", "Values never acknowledged", "8")
 })
 
 it("traced and untraced runs have the same columns, with a dash for the coverage that a run lacks", () => {

@@ -54,7 +54,7 @@ export const histogram = (numbers: ReadonlyArray<number>): ReadonlyArray<number>
   return counts
 }
 
-const distribution = (column: Column, numbers: ReadonlyArray<number>): string => {
+const distribution = (column: Column, numbers: ReadonlyArray<number>, runCount: number): string => {
   const heading = `<dt>${escape(column.name)}</dt>`
   const sorted = numbers.toSorted((a, b) => a - b)
   const [least] = sorted
@@ -68,7 +68,9 @@ const distribution = (column: Column, numbers: ReadonlyArray<number>): string =>
     return `<rect x="${bar * barWidth}" y="${height - size}" width="${barWidth - 1}" height="${size}"/>`
   })
   const label = `${column.name}: from ${column.text(least)} to ${column.text(most)}`
-  const hint = least === most ? "in every run" : `the median; ${column.text(least)} to ${column.text(most)}`
+  const everyRun =
+    numbers.length === runCount ? "in every run" : `in ${number(numbers.length)} of ${number(runCount)} runs`
+  const hint = least === most ? everyRun : `the median; ${column.text(least)} to ${column.text(most)}`
   return `<div>${heading}<dd>${column.text(median)}</dd><small>${sentence(hint)}</small>
 <svg class="histogram" viewBox="0 0 ${bars * barWidth} ${height}" role="img" aria-label="${escape(label)}">${drawn.join("")}</svg></div>`
 }
@@ -103,7 +105,8 @@ ${columns
   .map((column, index) =>
     distribution(
       column,
-      rows.flatMap(({ numbers }) => numbers[index] ?? [])
+      rows.flatMap(({ numbers }) => numbers[index] ?? []),
+      rows.length
     )
   )
   .join("\n")}

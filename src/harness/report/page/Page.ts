@@ -63,7 +63,7 @@ const spreadFigures = (spread: Spread, { isCoverageContradicted = false }: Chart
   figure("LDH", number(spread.ldh, 2), "hops to the last node")
 ]
 
-/** The checker's figures, for workloads other than broadcast. */
+/** The checker's figures, for a run without traced values. */
 const checkerFigures = (verdict: PageData["verdict"]): ReadonlyArray<string> =>
   Object.entries(Figures.proven(verdict)).map(([name, value]) =>
     figure(
@@ -97,8 +97,7 @@ const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData):
     ),
     ...latencyFigure(verdict),
     ...stableLatencyFigure(verdict),
-    ...(values === undefined ? checkerFigures(verdict) : []),
-    ...(values?.spread === undefined ? [] : spreadFigures(values.spread, charts)),
+    ...(values?.spread === undefined ? checkerFigures(verdict) : spreadFigures(values.spread, charts)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])

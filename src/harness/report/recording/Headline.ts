@@ -140,9 +140,9 @@ export const introduce = (text: string): string =>
 const describeFailure = (report: Report.Report, recording: Recording): string | undefined => {
   const finding = report.verdict.findings?.find(({ fails, kind }) => fails && kind !== "unknown")
   if (finding === undefined) return undefined
-  const traced = Traceability.ifTraceable(report)
-  const isAboutValues = traced !== undefined && (finding.kind === "lost" || finding.kind === "missing")
-  return (isAboutValues ? missing(traced, recording) : undefined) ?? `What is wrong: ${introduce(finding.text)}.`
+  const tracedReport = Traceability.ifTraceable(report)
+  const isAboutValues = tracedReport !== undefined && (finding.kind === "lost" || finding.kind === "missing")
+  return (isAboutValues ? missing(tracedReport, recording) : undefined) ?? `What is wrong: ${introduce(finding.text)}.`
 }
 
 /** Summarizes a run in a sentence or two: its worst fault and its outcome. */

@@ -14,7 +14,7 @@ import type { Evidence } from "../evidence/Evidence.ts"
 import * as LastReads from "../LastReads.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
-import type * as Report from "../../checker/Report.ts"
+import * as Report from "../../checker/Report.ts"
 import * as MessageType from "../../history/MessageType.ts"
 import * as Traceability from "../Traceability.ts"
 
@@ -78,13 +78,13 @@ const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cite
 }
 
 /**
- * Builds the recording of a run. The viewer will at first select the first failure in the evidence. By default, the
- * recording has the run's values only if they can be traced. To record them in any case, pass the report as `traced`.
+ * Builds the recording of a run. The viewer will at first select the first failure in the evidence. `withValues` says
+ * whether it records the values of a broadcast run instead of the operations. Default: true if they can be traced.
  */
 export const record = (
   report: Report.Report,
   evidence: ReadonlyArray<Evidence> = [],
-  { traced = Traceability.ifTraceable(report) } = {}
+  { withValues = Traceability.ifTraceable(report) !== undefined } = {}
 ): Recording => {
   const { history, verdict } = report
   const { lastRequestsAt, nodes, transmissions } = history
@@ -92,7 +92,7 @@ export const record = (
   // Omit the operations in which a client crashes on purpose. They would be drawn like requests that failed.
   const operations = history.operations.filter((one) => isRequest(one) || cited.has(one))
   const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
-  const isReadable = traced !== undefined
+  const isReadable = withValues && Report.isBroadcast(report)
   const [names, types, keys, reasons] = [
     stringTable([...nodes, ...services]),
     stringTable(),
@@ -120,8 +120,8 @@ export const record = (
       }
     })
 
-  const reads = isReadable ? LastReads.find(traced) : []
-  const reasonsForgotten = new Map((traced?.forgotten ?? []).map((one) => [key(one.value), reason(one)]))
+  const reads = isReadable ? LastReads.find(report) : []
+  const reasonsForgotten = new Map((isReadable ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
     const why = reasonsForgotten.get(text)
     return {
