@@ -13,8 +13,10 @@ import * as Traceability from "./Traceability.ts"
 
 /**
  * Traces a value through the cluster, in sentences: first the nodes that learned it, in the order in which they did;
- * then the nodes that did not. If the value was lost to amnesia, the last sentence says so. If the value may
- * have travelled in a field other than `message` or `messages`, the only sentence says that it cannot be traced.
+ * then the nodes that did not. If the value was lost to amnesia, the last sentence says so.
+ *
+ * If nodes send batches in `message`, or have values that no message delivered, the trace cannot tell why a value did
+ * not reach a node. The only sentence then says that the value cannot be traced.
  *
  * @category formatting
  * @since 0.1.0

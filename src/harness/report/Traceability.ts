@@ -5,7 +5,7 @@
  * that rest on the trace are wrong: a correct cluster of five nodes may have a coverage of 20 %. The text report, the
  * page and the JSON output all ask this module, and then leave those figures out.
  */
-import { memoize } from "effect/Function"
+import { constTrue, memoize } from "effect/Function"
 import { key, type Value } from "../../node/protocol/Value.ts"
 import { shorten } from "../../node/text/Untrusted.ts"
 import { carriages } from "../checker/propagation/Propagation.ts"
@@ -18,13 +18,21 @@ export const advice = 'to trace values, send one value in "message", or a list i
 
 const maxValueChars = 40
 
+const mayBeBatch = (value: Value): boolean => value !== null && typeof value === "object"
+
 const describe = (value: Value): string => {
-  if (value === null || typeof value !== "object") return `the value ${shorten(key(value), maxValueChars)}`
+  if (!mayBeBatch(value)) return `the value ${shorten(key(value), maxValueChars)}`
   return Array.isArray(value) ? "a list" : "an object"
 }
 
-/** The reason if messages between nodes carry a value that no client broadcast and no read shows, such as a batch. */
-const checkMessages = ({ courses, history, verdict }: Report.BroadcastReport): string | undefined => {
+/**
+ * The reason if messages between nodes carry a value that no client broadcast and no read shows, such as a batch.
+ * `isRelevant` selects the values to check. Default: all.
+ */
+const checkMessages = (
+  { courses, history, verdict }: Report.BroadcastReport,
+  isRelevant: (value: Value) => boolean = constTrue
+): string | undefined => {
   // Hop 0 is a delivery by a client. The operations are not enough, because an aborted run lacks its open requests.
   const suspects = [...courses.byKey].filter(
     ([, { carried, lessons }]) => carried > 0 && ![...lessons.values()].some(({ hop }) => hop === 0)
@@ -32,7 +40,7 @@ const checkMessages = ({ courses, history, verdict }: Report.BroadcastReport): s
   if (suspects.length === 0) return undefined
   const broadcast = history.operations.flatMap((one) => (one.f === "broadcast" ? [one.request.message] : []))
   const known = new Set([...broadcast, ...verdict.set.unexpected].map(key))
-  const [, unknown] = suspects.find(([id]) => !known.has(id)) ?? []
+  const [, unknown] = suspects.find(([id, { value }]) => isRelevant(value) && !known.has(id)) ?? []
   return unknown && `nodes sent ${describe(unknown.value)} that no client broadcast; ${advice}`
 }
 
@@ -56,7 +64,8 @@ const checkReads = (report: Report.BroadcastReport): string | undefined => {
     if (undelivered === undefined) continue
     const [id, { value }] = undelivered
     return hasRefused(history, node, id)
-      ? `${node} has ${describe(value)}, although it refused each message that carried it with an error`
+      ? `${node} has ${describe(value)}, although it answered the message with an error; ` +
+          "to trace values, keep only those that the node accepts"
       : `the messages do not show how ${node} got ${describe(value)}; ${advice}`
   }
   return undefined
@@ -70,11 +79,13 @@ export const whyUntraceable = (report: Report.BroadcastReport): string | undefin
 
 /**
  * Like {@link whyUntraceable}, for the one value with this key. Its trace is right if it reaches every node. Otherwise
- * the trace says why nodes never learned the value, which holds only if no value has travelled unseen.
+ * the trace says why nodes never learned the value, which holds only if the trace fits the reads, and no batch can
+ * have hidden the value.
  */
 export const whyValueUntraceable = (report: Report.BroadcastReport, id: string): string | undefined => {
   const course = report.courses.byKey.get(id)
-  return course === undefined || course.lessons.size === report.history.nodes.length ? undefined : checkReads(report)
+  if (course === undefined || course.lessons.size === report.history.nodes.length) return undefined
+  return checkMessages(report, mayBeBatch) ?? checkReads(report)
 }
 
 /** The same report, if it is that of a broadcast run whose values can be traced. Otherwise undefined. */

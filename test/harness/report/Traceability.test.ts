@@ -124,6 +124,10 @@ it("`explain` does not blame the sender for a value that was dropped in a field 
   assertMentions(explain(report, 8).join(), "8", '"message"', '"messages"')
 })
 
+it("`explain` does not blame the sender for a value in a batch that its peers ignore", () => {
+  assertMentions(explain(reportOf({ fields: { message: [7] }, shown: [] }), 7).join(), "7", "list", '"messages"')
+})
+
 it("the overview page does not credit a figure to runs that lack it", () => {
   const rows = [1, undefined].map((figure, seed) => ({
     seed,
