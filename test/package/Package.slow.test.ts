@@ -383,6 +383,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "echo.ts",
             "forget.ts",
             "counter.ts",
+            "additions.ts",
             "get.ts",
             "visits.ts",
             "successors.ts",
