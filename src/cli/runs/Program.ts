@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { constVoid } from "effect/Function"
 import * as Path from "effect/Path"
+import * as Struct from "effect/Struct"
 import * as Report from "../../harness/checker/Report.ts"
 import type * as Driver from "../../harness/drivers/Driver.ts"
 import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
@@ -14,6 +15,7 @@ import * as Machine from "../../harness/drivers/process/Machine.ts"
 import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
 import { clientCount } from "../../harness/drivers/Requests.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as RealTimeStorm from "../../harness/drivers/storm/RealTimeStorm.ts"
 import type { History, Operation } from "../../harness/history/History.ts"
 import { type Script, toScenario } from "../../harness/search/Script.ts"
 import { broadcast } from "../../harness/workload/Broadcast.ts"
@@ -113,6 +115,21 @@ const historyOf = Effect.fnUntraced(
   Effect.orDie
 )
 
+/**
+ * Checks a history. If a run in real time has failed and has a message storm, the report names that storm instead of
+ * an overloaded machine: it is the storm that overloads any machine.
+ */
+const assessWith = <Op extends Operation, Assessed extends Report.Report<Driver.Scenario>>(
+  { launch }: Program,
+  history: History<Op>,
+  assess: (history: History<Op>) => Assessed
+): Assessed => {
+  const report = assess(history)
+  const hasPassed = report.verdict.valid === true && report.verdict.complete
+  const storm = launch !== undefined || hasPassed ? undefined : RealTimeStorm.find(history)
+  return storm === undefined ? report : assess({ ...Struct.omit(history, ["overload"]), storm })
+}
+
 /** The report of a run. */
 export interface Result extends Report.Report<Driver.Scenario> {
   readonly history: LockstepRun.Result<Operation>
@@ -123,7 +140,7 @@ export const run = (program: Program, spec: Run, observers: Observers = {}) =>
   Workloads.workloads[spec.workload]((make) => {
     const workload = make(spec.options)
     return Effect.map(historyOf(program, spec, workload, observers), (history): Result =>
-      Report.assess(spec.scenario, workload, history)
+      assessWith(program, history, (one) => Report.assess(spec.scenario, workload, one))
     )
   })
 
@@ -141,13 +158,13 @@ export const runUnchecked = (program: Program, spec: Run, observers: Observers) 
   spec.workload === "broadcast"
     ? Effect.map(historyOf(program, spec, broadcast, observers), (history): Unchecked => ({
         history,
-        assess: () => Report.assessBroadcast(spec.scenario, broadcast, history)
+        assess: () => assessWith(program, history, (one) => Report.assessBroadcast(spec.scenario, broadcast, one))
       }))
     : Workloads.workloads[spec.workload]((make) => {
         const workload = make(spec.options)
         return Effect.map(historyOf(program, spec, workload, observers), (history): Unchecked => ({
           history,
-          assess: () => Report.assess(spec.scenario, workload, history)
+          assess: () => assessWith(program, history, (one) => Report.assess(spec.scenario, workload, one))
         }))
       })
 

@@ -68,17 +68,19 @@ export const ofRun = (
   unmetAvailability: number | undefined
 ): ReadonlyArray<Finding.Finding> => {
   const { operations } = history
-  const causes = [
-    ...NodeFailures.findFailures(history),
-    ...Defects.find(history),
-    ...Failures.findNeverSucceeded(history)
-  ]
+  const failures = [...NodeFailures.findFailures(history), ...Defects.find(history)]
+  // The storm has left the nodes no time to converge or to answer, so only a wrong answer still says something.
+  if (NodeFailures.isAbortedByStorm(history)) {
+    return [...failures, ...ofChecker(history, result).filter(({ category }) => category === "safety")]
+  }
+  const causes = [...failures, ...Failures.findNeverSucceeded(history)]
   const checked = ofChecker(history, result).filter(({ kind }) => causes.length === 0 || !symptomKinds.has(kind))
   const warnings = [
     ...NodeFailures.findSilences(history),
     ...Failures.findMalformedReplies(operations),
     ...Failures.findUnresponsiveNodes(operations),
-    ...Failures.findLateReply(history)
+    ...Failures.findLateReply(history),
+    ...NodeFailures.findSecondInitOk(history)
   ]
   return [
     ...causes,

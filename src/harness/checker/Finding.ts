@@ -24,7 +24,7 @@ export type OperationRef = Pick<Operation, "client" | "node" | "f" | "invoked" |
  * - `liveness`: a node does not answer at the end of the run, although the faults are over.
  * - `availability`: too many requests failed, or a process did not start in time or was killed.
  * - `crash`: a process exited.
- * - `message-limit`: the nodes exceeded the scenario's `max_messages`.
+ * - `message-limit`: the nodes exceeded the scenario's `max_messages`, or flooded the network with a message storm.
  * - `inconclusive`: too few requests succeeded for the run to be judged.
  *
  * @category models

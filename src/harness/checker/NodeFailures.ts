@@ -1,6 +1,8 @@
 /**
- * Nodes that dropped out of a run: they failed and aborted it, or their output was no longer read.
+ * Nodes that dropped out of a run: they failed and aborted it, or their output was no longer read. Also nodes that
+ * Maelstrom might have stopped reading.
  */
+import * as Arr from "effect/Array"
 import type { Failure, History, Operation, Silence } from "../history/History.ts"
 import { number } from "../../node/text/Words.ts"
 import * as Finding from "./Finding.ts"
@@ -18,6 +20,10 @@ const categoryOf = ({ cause, hasRun }: Failure): Finding.Category => {
   if (cause === undefined) return "message-limit"
   return cause === "protocol" ? "safety" : "crash"
 }
+
+/** Whether a message storm has ended a run. In real time, such a run usually goes on to its final reads. */
+export const isAbortedByStorm = ({ failures = [], storm }: History): boolean =>
+  storm !== undefined && failures.some((failure) => categoryOf(failure) === "message-limit")
 
 /** Reports the first node failure of each kind. */
 export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<Finding.Finding> => {
@@ -69,3 +75,23 @@ export const findSilences = ({ operations, silences = [] }: History): ReadonlyAr
     },
     1
   )
+
+/** Reports the first node that answered one `init` twice. Under Maelstrom, such a node may drop out of the run. */
+export const findSecondInitOk = ({ nodes, transmissions }: History): ReadonlyArray<Finding.Finding> => {
+  // Each `init` comes from a client of its own, also after a restart.
+  const replies = Arr.groupBy(
+    transmissions.filter(({ dest, type }) => type === "init_ok" && !nodes.includes(dest)),
+    ({ dest }) => dest
+  )
+  return Finding.report(
+    "second-init-ok",
+    Object.values(replies).flatMap((same) => same.slice(1, 2)),
+    ({ by, dest, sent, src }) => ({
+      text:
+        `${by ?? src} sent a second init_ok to ${dest} at ${number(sent)} ms. Maelstrom may have closed that client, ` +
+        "and then stops reading the node. Answer init once: Maelstrom's Go library answers it itself",
+      event: { node: by ?? src, at: sent }
+    }),
+    1
+  )
+}

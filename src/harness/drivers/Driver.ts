@@ -139,13 +139,20 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   let begunAt: number | undefined
   let isEnding = false
   const requests = yield* Requests.make(workload, scenario, nodes, clients)
-  const limit = MessageLimit.make(scenario.max_messages, nodes, onEnd)
+  const limit = yield* MessageLimit.make({
+    maxMessages: scenario.max_messages,
+    nodes,
+    services: services.map(({ name }) => name),
+    time,
+    tap: options.tap,
+    abort: onEnd
+  })
   const finalPhases = FinalPhases.make({
     scenario,
     workload,
     time,
     session: requests.session,
-    tap: limit.watch(options.tap),
+    tap: limit.tap,
     random: yield* rng("probes")
   })
 

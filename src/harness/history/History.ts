@@ -384,6 +384,13 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.6.0
    */
   readonly overload?: string
+  /**
+   * For a run that failed with a message storm: which message went round, how many copies were sent, and the usual
+   * remedy. In virtual time the storm has aborted the run, so it is among the `failures` too.
+   *
+   * @since 0.8.11
+   */
+  readonly storm?: string
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

@@ -30,6 +30,13 @@ export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => 
   ...(history.overload === undefined ? [] : [history.overload])
 ]
 
+/** The {@link caveats}, after a message storm that no finding names. For reports that do not begin with the storm. */
+export const stormAndCaveats = (report: Report): ReadonlyArray<string> => {
+  const { storm } = report.history
+  const isUnnamed = storm !== undefined && report.verdict.findings?.some(({ text }) => text.includes(storm)) !== true
+  return [...(isUnnamed ? [`message storm: ${storm}`] : []), ...caveats(report)]
+}
+
 const maxLogs = 2
 
 /**

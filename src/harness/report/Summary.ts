@@ -6,12 +6,18 @@ import type * as Report from "../checker/Report.ts"
 import { mean } from "../checker/propagation/Spread.ts"
 import * as Traceability from "./Traceability.ts"
 
-const generalOutline = ({ history: { crashes = {}, overload }, scenario, verdict, workload }: Report.Report) => ({
+const generalOutline = ({
+  history: { crashes = {}, overload, storm },
+  scenario,
+  verdict,
+  workload
+}: Report.Report) => ({
   seed: scenario.seed,
   workload,
   ...verdict,
   ...(Object.keys(crashes).length === 0 ? {} : { crashes }),
-  ...(overload === undefined ? {} : { overload })
+  ...(overload === undefined ? {} : { overload }),
+  ...(storm === undefined ? {} : { storm })
 })
 
 const broadcastOutline = (report: Report.BroadcastReport) => {

@@ -13,6 +13,7 @@ import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
 import * as SetFindings from "../checker/set/SetFindings.ts"
 import * as Report from "../checker/Report.ts"
+import { isAbortedByStorm } from "../checker/NodeFailures.ts"
 import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
@@ -133,7 +134,7 @@ const missing = ({ history, verdict }: Report.BroadcastReport, suggestsExplain: 
   return entry(
     "missing       ",
     `${plural(incomplete.length, "value is", "values are")} missing at some nodes` +
-      `${duplicated_count === 0 ? "" : `, or shown twice (${formatValues(duplicated)})`}; the first is ` +
+      `${duplicated_count === 0 ? "" : `, or listed more than once (${duplicated_count === 1 ? "the value" : "the values"} ${formatValues(duplicated)})`}; the first is ` +
       `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
       (suggestsExplain ? ` (--explain ${key(first.value)} shows why)` : "")
   )
@@ -280,6 +281,10 @@ const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
   ...ProblemText.format(ProblemText.withoutAnomalies(verdict))
 ]
 
+/** How a run with a message storm ended. If the storm aborted it, what the checker found in half a run says nothing. */
+const stormOutcome = ({ history, verdict }: Report.Report): ReadonlyArray<string> =>
+  isAbortedByStorm(history) ? ["aborted       by the message storm"] : ProblemText.format(verdict.problems)
+
 /** How many requests of each kind clients made. */
 const requests = (report: Report.Report): string => {
   const { history, verdict } = report
@@ -354,7 +359,9 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { history, verdict, workload } = report
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
-  const tracedReport = Traceability.ifTraceable(report)
+  // After a storm, the figures on values would only show how far the nodes happened to get.
+  const { storm } = history
+  const tracedReport = storm === undefined ? Traceability.ifTraceable(report) : undefined
   const wording = chooseWording(tracedReport)
   const figures = [
     ...requestLines(report),
@@ -367,18 +374,23 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
           ? ""
           : `, ${number(verdict.quiet.server_messages)} of them in the quiet time at the end`)
     ),
-    ...ErrorSummary.format(history),
-    ...(isBroadcast ? broadcastLines(report, options, wording) : checkerLines(report))
+    ...(storm === undefined
+      ? [
+          ...ErrorSummary.format(history),
+          ...(isBroadcast ? broadcastLines(report, options, wording) : checkerLines(report))
+        ]
+      : stormOutcome(report))
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined
   const lines = [
     ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",
+    ...(storm === undefined ? [] : [...entry("message storm ", storm), ""]),
     ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options, wording)),
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),
-    ...evidence(report, options),
+    ...(storm === undefined ? evidence(report, options) : []),
     ...ProblemText.logs(report, options.flags === true ? " (--json lists them all)" : ""),
     "",
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),

@@ -17,7 +17,7 @@ import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as ErrorSummary from "../report/ErrorSummary.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
-import { caveats, isWorthShowing, logs } from "../report/ProblemText.ts"
+import { isWorthShowing, logs, stormAndCaveats } from "../report/ProblemText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import { durationOf, truncate } from "./Edits.ts"
 import * as Script from "./Script.ts"
@@ -168,7 +168,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
       ...EvidenceText.format(further, { isBrief: true }),
       ...ErrorSummary.summarize(history).flatMap((text) => ["", ...Terminal.paragraph(`errors: ${text}`)]),
       ...logs(report),
-      ...caveats(report).flatMap((text) => ["", ...Terminal.paragraph(`warning: ${text}`)])
+      ...stormAndCaveats(report).flatMap((text) => ["", ...Terminal.paragraph(`warning: ${text}`)])
     ],
     hasSilence: (history.silences ?? []).length > 0,
     begunAt,
@@ -234,8 +234,8 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
   const { faults, nodes, operations, recovery } = history
   const { findings = [] } = verdict
   // Correct nodes may retry for as long as a fault lasts. So exceeding the limit on messages is a failure only in a run
-  // without faults.
-  const isCutShort = faults.length > 0 && findings[0]?.category === "message-limit"
+  // without faults. A message storm consists of no retries, so it is always a failure.
+  const isCutShort = faults.length > 0 && history.storm === undefined && findings[0]?.category === "message-limit"
   const finalReads = operations.filter(({ invoked }) => invoked >= (recovery?.since ?? Infinity))
   const counted: ReadonlyArray<Category | undefined> | undefined = isCutShort
     ? ["safety", "liveness", ...(finalReads.length === 0 ? [] : (["convergence"] as const))]

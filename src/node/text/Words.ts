@@ -14,6 +14,10 @@ export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase
 export const plural = (count: number, one: string, many: string): string =>
   `${number(count)} ${count === 1 ? one : many}`
 
+/** Formats how often something happened: "once", "twice", "3 times". */
+export const times = (count: number): string =>
+  count === 1 ? "once" : count === 2 ? "twice" : `${number(count)} times`
+
 /** Formats a fraction as a percentage with one decimal. A fraction below 1 is never rounded up to 100 %. */
 export const percent = (fraction: number): string =>
   `${number(fraction < 1 ? Math.min(100 * fraction, 99.9) : 100 * fraction, 1)} %`

@@ -1,6 +1,7 @@
 /**
  * The findings of the set checker: for each wrong value, the addition and the reads that prove it.
  */
+import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import * as Words from "../../../node/text/Words.ts"
@@ -17,10 +18,10 @@ interface Observed {
 }
 
 /** The wrong values of a set. */
-interface Violations {
+interface Violations<Op = Operation> {
   readonly lost: ReadonlyArray<Observed>
   readonly missing: ReadonlyArray<{ readonly value: Value; readonly nodes: ReadonlyArray<NodeId> }>
-  readonly duplicated: ReadonlyArray<{ readonly value: Value; readonly read: Operation }>
+  readonly duplicated: ReadonlyArray<{ readonly value: Value; readonly read: Op }>
   readonly unexpected: ReadonlyArray<Observed>
   /** A duplicate makes a run incomplete only if it is in a final read. */
   readonly isFinalReadDuplicated: boolean
@@ -77,7 +78,7 @@ const narrate = (
 export const find = <Op extends Operation>(
   operations: ReadonlyArray<Op>,
   { added, shown }: Accessors<Op>,
-  { duplicated, isFinalReadDuplicated, lost, missing, unexpected }: Violations
+  { duplicated, isFinalReadDuplicated, lost, missing, unexpected }: Violations<Op>
 ): ReadonlyArray<Finding.Finding> => {
   const additionOf = (value: Value): Op | undefined => {
     const id = key(value)
@@ -86,22 +87,28 @@ export const find = <Op extends Operation>(
       return element !== undefined && key(element) === id
     })
   }
-  /** Whether an operation shows the value; undefined unless it is a successful read. */
-  const shows = (operation: Op, value: Value): boolean | undefined => {
+  /** How often an operation lists the value; undefined unless it is a successful read. */
+  const countIn = (operation: Op, value: Value): number | undefined => {
     const [id, list] = [key(value), shown(operation)]
-    return list && ("source" in list ? list.get() : list).some((element) => key(element) === id)
+    return list && Arr.countBy("source" in list ? list.get() : list, (element) => key(element) === id)
+  }
+  const shows = (operation: Op, value: Value): boolean | undefined => {
+    const count = countIn(operation, value)
+    return count === undefined ? undefined : count > 0
   }
   const readAt = (invoked: number, value: Value, isShown: boolean): Op | undefined =>
     operations.find((operation) => operation.invoked === invoked && shows(operation, value) === isShown)
   const finalReadOf = (value: Value, node: NodeId | undefined): Op | undefined =>
     operations.findLast((operation) => operation.final && operation.node === node && shows(operation, value) === false)
 
-  const duplicates = Finding.report("duplicated", duplicated, ({ read, value }) =>
-    narrate("safety", value, "is shown twice", [
+  const duplicates = Finding.report("duplicated", duplicated, ({ read: earlierRead, value }) => {
+    // Prefer a final read, because only a final read makes the run incomplete.
+    const read = operations.find((one) => one.final && (countIn(one, value) ?? 0) > 1) ?? earlierRead
+    return narrate("safety", value, `is shown ${Words.times(countIn(read, value) ?? 0)}`, [
       [additionOf(value), "added it"],
       [read, "lists it more than once"]
     ])
-  )
+  })
   return [
     ...Finding.report("lost", lost, ({ missed, shown: lastShown, value }) =>
       narrate("convergence", value, "is lost", [

@@ -116,19 +116,19 @@ interface Element {
 const mapKey = (value: Value): number | string => (typeof value === "number" ? value : key(value))
 
 /** A successful read. */
-interface Read extends Pick<Operation, "node" | "invoked" | "completed"> {
-  readonly operation: Operation
+interface Read<Op extends Operation = Operation> extends Pick<Operation, "node" | "invoked" | "completed"> {
+  readonly operation: Op
   readonly shown: ListView<Value>
 }
 
-interface Scan {
+interface Scan<Op = Operation> {
   readonly attempts: number
   /** The values that were added. */
   readonly added: ReadonlyArray<Element>
   /** The values that reads show although no client added them. */
   readonly unexpected: ReadonlyArray<Element>
   /** The values that some read lists more than once, each with such a read. */
-  readonly duplicated: ReadonlyMap<Element, Operation>
+  readonly duplicated: ReadonlyMap<Element, Op>
   /** The contents of each node's final read. */
   readonly finalReads: ReadonlyMap<NodeId, ReadonlyArray<Element>>
 }
@@ -153,7 +153,7 @@ const suffixBounds = (reads: ReadonlyArray<Read>) => {
 const scanHistory = <Op extends Operation>(
   operations: ReadonlyArray<Op>,
   { added: addedBy, shown: shownBy }: SetOperations<Op>
-): Scan => {
+): Scan<Op> => {
   const elements = new Map<number | string, Element>()
   const elementOf = (value: Value, isAdded: boolean): Element => {
     const id = mapKey(value)
@@ -181,7 +181,7 @@ const scanHistory = <Op extends Operation>(
     const values = shownBy(operation) ?? []
     return "source" in values ? values.get() : values
   }
-  const lists = new Map<object, Array<Read>>()
+  const lists = new Map<object, Array<Read<Op>>>()
   const finals = new Map<NodeId, Read>()
   for (const operation of operations.toSorted((a, b) => a.invoked - b.invoked)) {
     const values = shownBy(operation)
@@ -197,7 +197,7 @@ const scanHistory = <Op extends Operation>(
   // A long run has many reads, and each may list every value. So only one list is held at a time, and reads that show
   // prefixes of the same list are scanned together.
   const finalReads = new Map<NodeId, ReadonlyArray<Element>>()
-  const duplicated = new Map<Element, Operation>()
+  const duplicated = new Map<Element, Op>()
   let listIndex = -1
   let previousInvoked = -Infinity
   for (const reads of [...lists.values()].toSorted((a, b) => lastInvoked(a) - lastInvoked(b))) {
@@ -276,7 +276,7 @@ const formatProblems = (set: SetFigures, unread: ReadonlyArray<string>): Readonl
     values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
   return [
     ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
-    ...about(set.duplicated, "is shown twice by a read", "are shown twice by a read"),
+    ...about(set.duplicated, "is shown more than once by a read", "are shown more than once by a read"),
     ...about(
       set.unexpected,
       "is shown by a read, but no client added it",

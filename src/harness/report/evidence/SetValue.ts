@@ -10,7 +10,7 @@ import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
 import { formatErrorReply } from "../../../node/text/Untrusted.ts"
-import { abbreviate, number, plural } from "../../../node/text/Words.ts"
+import { abbreviate, number, plural, times } from "../../../node/text/Words.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
 import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
@@ -263,30 +263,40 @@ const noteReceiver = (found: Case, id: string, addition: Operation, [node, first
   )
 }
 
-/** Whether a reply lists a value. */
-const lists = (reply: object, id: string): boolean =>
-  Object.values(reply).some((field) => Array.isArray(field) && field.some((element) => key(element) === id))
+/** How often a reply lists a value. */
+const countIn = (reply: object, id: string): number =>
+  Arr.countBy(Object.values(reply).filter(Array.isArray).flat(), (element) => key(element) === id)
 
-/** Notes the second delivery of a value to a node that lists it twice. */
-const noteSecondDelivery = (
+const lists = (reply: object, id: string): boolean => countIn(reply, id) > 0
+
+/**
+ * Notes the repeated deliveries of a value to a node, if its read lists the value once for each delivery. Otherwise
+ * they explain nothing: gossip delivers most values more than once.
+ */
+const noteRepeatedDelivery = (
   found: Case,
   id: string,
-  node: NodeId,
+  read: Operation,
   carries: (message: Transmission) => boolean
 ): void => {
-  const { transmissions } = found.run.history
   const since = found.operations[0]?.invoked ?? 0
-  const until = found.operations.at(-1)?.completed ?? Infinity
-  const isDelivery = (one: Transmission) =>
-    one.dest === node && one.sent >= since && (readAt(one) ?? Infinity) <= until && carries(one)
-  const first = transmissions.find(isDelivery)
-  const second = transmissions.find((one) => one !== first && isDelivery(one))
+  const deliveries = found.run.history.transmissions
+    .filter(
+      (one) =>
+        one.dest === read.node && one.sent >= since && (readAt(one) ?? Infinity) <= read.completed && carries(one)
+    )
+    .toSorted((a, b) => endedAt(a) - endedAt(b))
+  const [first, second] = deliveries
+  const listedCount = countIn(read.reply ?? {}, id)
+  // A message that arrives while the read is in progress may or may not show in its reply.
+  const earlierCount = Arr.countBy(deliveries, (one) => endedAt(one) < read.invoked)
   if (first === undefined || second === undefined) return
-  const [early, late] = endedAt(first) <= endedAt(second) ? [first, second] : [second, first]
-  found.highlight(early)
-  found.highlight(late, `${id} again`)
+  if (listedCount < earlierCount || listedCount > deliveries.length) return
+  found.highlight(first)
+  found.highlight(second, `${id} again`)
   found.notes.push(
-    `${node} received ${id} twice: from ${early.src} at ${ms(endedAt(early))}, and from ${late.src} at ${ms(endedAt(late))}`
+    `${read.node} received ${id} ${times(listedCount)}: ${listedCount > 2 ? "first " : ""}` +
+      `from ${first.src} at ${ms(endedAt(first))}, and from ${second.src} at ${ms(endedAt(second))}`
   )
 }
 
@@ -304,7 +314,7 @@ export const analyze = (found: Case, value: Value): void => {
   if (addition === undefined || history.transmissions.length === 0) return
   found.show(found.clientMessagesOf(addition))
   const carries = carrying(value, findOtherFields(history))
-  if (found.finding.kind === "duplicated") return noteSecondDelivery(found, id, reads[0]?.node ?? "", carries)
+  if (found.finding.kind === "duplicated") return reads[0] && noteRepeatedDelivery(found, id, reads[0], carries)
 
   const [request] = found.clientMessagesOf(addition)
   const start = (request && readAt(request)) ?? addition.invoked

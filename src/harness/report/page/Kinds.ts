@@ -14,6 +14,7 @@ const meanings = new Map([
   ["misaddressed", "a node used a name that nobody has, and was no longer read"],
   ["unresponsive-node", "a node answered no request"],
   ["late-reply", "a reply came after its client had given up"],
+  ["second-init-ok", "a node answered init twice, after which Maelstrom may stop reading it"],
   ["lost", "a value was known, but the newest read no longer shows it"],
   ["missing", "a value has not reached every node in the end"],
   ["duplicated", "a read lists a value more than once"],

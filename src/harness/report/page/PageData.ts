@@ -20,7 +20,7 @@ import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
 import * as LastReads from "../LastReads.ts"
-import { caveats } from "../ProblemText.ts"
+import { stormAndCaveats } from "../ProblemText.ts"
 import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
@@ -241,7 +241,7 @@ const problems = (set: SetFigures): ReadonlyArray<Problem> => {
     ["lost", set.lost],
     ["not exactly once at the end", set.incomplete.map(({ value }) => value)],
     ["never read", set.never_read.filter((value) => !unacknowledged.has(key(value)))],
-    ["shown twice by a read", set.duplicated],
+    ["shown more than once by a read", set.duplicated],
     ["read, but never broadcast", set.unexpected]
   ]
   const descriptions = new Map<string, ReadonlyArray<string>>()
@@ -279,7 +279,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     verdict,
     requests: Figures.countRequests(history),
     errorSummary: ErrorSummary.summarize(history),
-    caveats: caveats(report),
+    caveats: stormAndCaveats(report),
     headline: headline(report, recording),
     evidence,
     servers: [...history.nodes, ...history.services],

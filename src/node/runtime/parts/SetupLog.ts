@@ -24,7 +24,7 @@ export const muteOtherLogs = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.E
     Effect.provideServiceEffect(Unmuted, Effect.context<never>())
   )
 
-/** The warnings that a log has had. A test with a console or loggers of its own starts with none. */
+/** The topics of the warnings that a log has had. A test with a console or loggers of its own starts with none. */
 const loggedTo = memoize((_console: Console.Console) => memoize((_loggers: object) => new Set<string>()))
 
 /** The texts that have been emitted as process warnings. */
@@ -49,10 +49,10 @@ const tapTestConsole = (output: Console.Console, onCapture: () => void): Console
   return { ...output, error: tap("error"), log: tap("log"), warn: tap("warn") }
 }
 
-const logOnce = Effect.fnUntraced(function* (text: string) {
+const logOnce = Effect.fnUntraced(function* (text: string, topic: string) {
   const logged = loggedTo(yield* Console.Console)(yield* Logger.CurrentLoggers)
-  if (logged.has(text) || !(yield* LogLevel.isEnabled("Warn"))) return
-  logged.add(text)
+  if (logged.has(topic) || !(yield* LogLevel.isEnabled("Warn"))) return
+  logged.add(topic)
   yield* Effect.logWarning(text).pipe(
     // Effect's default logger would use standard output, which is for messages.
     Effect.provideService(References.LogToStderr, true),
@@ -61,10 +61,10 @@ const logOnce = Effect.fnUntraced(function* (text: string) {
 })
 
 /**
- * Logs a warning, unless the same log has had it already. It takes the calling fiber the same steps in both cases, so
- * a replay of a simulation is scheduled exactly as the first run was.
+ * Logs a warning, unless the same log has already had a warning on this topic. It takes the calling fiber the same steps
+ * in both cases, so a replay of a simulation is scheduled exactly as the first run was.
  */
-export const warn = (text: string): Effect.Effect<void> =>
+export const warn = (text: string, topic: string = text): Effect.Effect<void> =>
   Effect.flatMap(Effect.context<never>(), (context) =>
-    Effect.runSyncExitWith(Context.get(context, Unmuted) ?? context)(logOnce(text))
+    Effect.runSyncExitWith(Context.get(context, Unmuted) ?? context)(logOnce(text, topic))
   )

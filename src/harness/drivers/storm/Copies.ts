@@ -1,0 +1,61 @@
+/**
+ * Counts the copies of one message body. In a **message storm**, nodes keep sending one body to each other, for example
+ * because they forward a value that they have seen before.
+ *
+ * The number of messages alone does not show a storm: a correct node may send thousands of different rows for one
+ * request, or the same heartbeat forever.
+ */
+import * as Hash from "effect/Hash"
+import { print } from "../../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { areValues, key } from "../../../node/protocol/Value.ts"
+import type { RawBody } from "../../../node/protocol/Wire.ts"
+import { oneLine } from "../../../node/text/Untrusted.ts"
+import { number } from "../../../node/text/Words.ts"
+import type { Transmission } from "../../history/History.ts"
+import { bodyOf } from "../../history/Transmissions.ts"
+
+/** How many copies of one body are a flood. It grows with the number of links, as the traffic of correct nodes does. */
+export const floodCopies = (nodeCount: number): number => Math.max(10_000, 16 * nodeCount ** 2)
+
+const withoutIds = ({ in_reply_to: _inReplyTo, msg_id: _id, ...rest }: RawBody): RawBody => rest
+
+/**
+ * A hash that is equal for the copies of one body, whatever their ids. It is a hash because a body may hold a node's
+ * whole set. Undefined for a reply other than an error: replies only follow the messages that a storm consists of.
+ */
+export const hashBody = (message: Transmission): number | undefined => {
+  const body = bodyOf(message)
+  // Many JSON libraries print an `in_reply_to` that is not set as null or 0.
+  if (Boolean(body["in_reply_to"]) && message.type !== "error") return undefined
+  const values: ReadonlyArray<unknown> = [withoutIds(body)]
+  return areValues(values) ? Hash.string(key(values)) : undefined
+}
+
+/** The copies of one body. */
+export class Copies {
+  count = 0
+  /** Whether a copy went to a node that had sent the body before. */
+  hasComeBack = false
+  readonly first: Transmission
+  readonly #senders = new Set<NodeId>()
+
+  constructor(first: Transmission) {
+    this.first = first
+  }
+
+  add({ dest, fate, src }: Transmission): void {
+    this.count++
+    this.#senders.add(src)
+    this.hasComeBack ||= fate._tag !== "Dropped" && this.#senders.has(dest)
+  }
+
+  /** Says how many copies of which body were sent, as the object of a sentence. */
+  describe(): string {
+    const body = oneLine(print(withoutIds(bodyOf(this.first))))
+    return `${number(this.count)} copies of ${body}, which came back to nodes that had sent it`
+  }
+}
+
+/** The last sentence of every text about a storm. */
+export const remedy = "The usual remedy: forward a value only if it is new, and never answer an error with an error"

@@ -1,0 +1,141 @@
+/**
+ * Detects a message storm while a run in virtual time is in progress. Without latency, a storm stops that time, so the
+ * run would never end.
+ *
+ * The messages that one client request causes, directly or through other messages, form a **cascade**. What a timer
+ * sends belongs to no cascade. A cascade is a storm if it has many copies of one body, and that body goes round. Only a
+ * storm that floods the network ends the run, because a token may circle forever in a correct protocol.
+ */
+import * as Effect from "effect/Effect"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
+import { number } from "../../../node/text/Words.ts"
+import type { Transmission } from "../../history/History.ts"
+import * as MessageType from "../../history/MessageType.ts"
+import { Copies, floodCopies, hashBody, remedy } from "./Copies.ts"
+
+/** A storm that has flooded the network. */
+export interface Flood {
+  /** The node that got the request which started the storm. */
+  readonly node: NodeId
+  /** The facts and the remedy. */
+  readonly text: string
+}
+
+/** Options for a watch. */
+export interface Options {
+  readonly nodeCount: number
+  /** Whether a name is that of a node or a service, and not of a client. */
+  readonly isServer: (name: NodeId) => boolean
+  /** Called at most once. It must end the run. */
+  readonly onFlood: (flood: Flood) => void
+}
+
+/**
+ * Observes the messages of a network. A message is caused by the last message that was delivered to its sender, if
+ * both calls have the same `moment`. In a simulation, the moment is the virtual time.
+ */
+export interface StormWatch {
+  readonly onSend: (message: Transmission, moment: number) => void
+  readonly onDeliver: (message: Transmission, moment: number) => void
+}
+
+/** The copies of one body in one cascade. */
+interface Tally {
+  readonly copies: Copies
+  /** The `hop` of the first copy. */
+  readonly firstHop: number
+  /** Whether copies were sent at different hops. A body with a hop limit (TTL) is not: its flood ends by itself. */
+  isSentAgain: boolean
+  /** The copies that were in flight at the last check, and all later copies. */
+  recent: Array<Transmission>
+}
+
+interface Cascade {
+  readonly request: Transmission
+  messageCount: number
+  /** The messages whose bodies have not been compared. Most cascades stay too small for that to be worth its time. */
+  readonly uncompared: Array<Caused>
+  readonly tallies: Map<number, Tally>
+}
+
+/** A message of a cascade. The request has hop 0, the messages that it causes have hop 1, and so on. */
+interface Caused {
+  readonly message: Transmission
+  readonly cascade: Cascade
+  readonly hop: number
+}
+
+/** The copies in flight are counted whenever this many further copies have been sent. */
+const copiesPerCheck = 1000
+
+const beginCascade = (request: Transmission): Caused => ({
+  message: request,
+  cascade: { request, messageCount: 0, uncompared: [], tallies: new Map() },
+  hop: 0
+})
+
+/** Counts a message as a copy of its body. Returns the tally of that body; undefined if the message does not count. */
+const countCopy = ({ cascade: { tallies }, hop, message }: Caused): Tally | undefined => {
+  const hash = hashBody(message)
+  if (hash === undefined) return undefined
+  const tally = tallies.get(hash) ?? { copies: new Copies(message), firstHop: hop, isSentAgain: false, recent: [] }
+  tallies.set(hash, tally)
+  tally.copies.add(message)
+  tally.isSentAgain ||= hop !== tally.firstHop
+  tally.recent.push(message)
+  return tally
+}
+
+const describe = ({ dest, type }: Transmission, { copies }: Tally): string =>
+  `one ${MessageType.noun(type)} to ${dest} has caused ${copies.describe()}`
+
+/** Makes a watch. It logs a warning at the first storm, unless the same log has had one from an earlier run. */
+export const make = Effect.fnUntraced(function* ({
+  isServer,
+  nodeCount,
+  onFlood
+}: Options): Effect.fn.Return<StormWatch> {
+  const runSync = Effect.runSyncWith(yield* Effect.context<never>())
+  // Flooding with a set of seen values sends n² copies. The rest is room for retries and other waste.
+  const maxCopies = 500 + 4 * nodeCount ** 2
+  /** The messages of cascades that have not been delivered, by their id. */
+  const undelivered = new Map<number, Caused>()
+  const lastDelivered = new Map<NodeId, { readonly moment: number; readonly cause: Caused | undefined }>()
+  let [hasWarned, hasFlooded] = [false, false]
+
+  const check = (request: Transmission, tally: Tally): void => {
+    const { count, hasComeBack } = tally.copies
+    if (count <= maxCopies || !hasComeBack || !tally.isSentAgain || hasFlooded) return
+    if (!hasWarned) runSync(SetupLog.warn(`message storm: ${describe(request, tally)}. ${remedy}`, "message storm"))
+    hasWarned = true
+    if (count % copiesPerCheck !== 0) return
+    tally.recent = tally.recent.filter(({ fate }) => fate._tag === "InFlight")
+    if (tally.recent.length < floodCopies(nodeCount)) return
+    hasFlooded = true
+    const text = `${describe(request, tally)}; ${number(tally.recent.length)} copies are still in flight. ${remedy}`
+    onFlood({ node: request.dest, text })
+  }
+
+  return {
+    onDeliver: (message, moment) => {
+      const { dest, id, src } = message
+      if (!isServer(dest)) return
+      lastDelivered.set(dest, { moment, cause: isServer(src) ? undelivered.get(id) : beginCascade(message) })
+      undelivered.delete(id)
+    },
+    onSend: (message, moment) => {
+      const last = lastDelivered.get(message.by ?? message.src)
+      if (last?.cause === undefined || last.moment !== moment || !isServer(message.dest)) return
+      const { cascade, hop } = last.cause
+      const caused: Caused = { message, cascade, hop: hop + 1 }
+      undelivered.set(message.id, caused)
+      cascade.uncompared.push(caused)
+      if (++cascade.messageCount <= maxCopies) return
+      for (const one of cascade.uncompared.splice(0)) {
+        const tally = countCopy(one)
+        if (tally !== undefined) check(cascade.request, tally)
+      }
+    }
+  }
+})
