@@ -24,6 +24,12 @@ const routesOf = (messages: ReadonlyArray<Envelope>): string => {
   return messages.length > 10 ? `${first} and ${messages.length - 10} more` : first
 }
 
+const timeAdvice =
+  "If a handler waits for time, let it pass with askWithin, or start with request and use TestClock.adjust."
+
+const returnAdvice =
+  "No handler is still running. A reply is sent only if it is returned, as in `return [reply(body)]`."
+
 /**
  * The options of a cluster are invalid. The message names the option, the problem and the accepted values.
  *
@@ -50,9 +56,16 @@ export class NoReply extends Data.TaggedError("NoReply")<{
   readonly unknown: ReadonlyArray<NodeId>
   /** The available services. */
   readonly services: ReadonlyArray<NodeId>
+  /**
+   * Whether a handler is still running, or the request went to a component that may answer at a later input. Default:
+   * true.
+   *
+   * @since 0.8.11
+   */
+  readonly mayAnswerLater?: boolean
 }> {
   override get message(): string {
-    const { down, inFlight, node, request, services, unknown } = this
+    const { down, inFlight, mayAnswerLater = true, node, request, services, unknown } = this
     return [
       `${node} has not answered ${request["type"]}.`,
       ...(down.length > 0 ? [`Down: ${down.join(", ")}.`] : []),
@@ -61,9 +74,9 @@ export class NoReply extends Data.TaggedError("NoReply")<{
             `Lost, because the destination is unknown: messages to ${unknown.join(", ")}. The services are ${services.join(", ")}.`
           ]
         : []),
-      inFlight.length > 0
-        ? `In flight: ${routesOf(inFlight)}. Deliver them, or let time pass with askWithin or TestClock.adjust.`
-        : "Nothing is in flight. If a handler waits for time, let it pass with askWithin, or start with request and use TestClock.adjust."
+      ...(inFlight.length > 0
+        ? [`In flight: ${routesOf(inFlight)}. Deliver them, or let time pass with askWithin or TestClock.adjust.`]
+        : ["Nothing is in flight.", ...(mayAnswerLater ? [timeAdvice] : down.includes(node) ? [] : [returnAdvice])])
     ].join(" ")
   }
 }

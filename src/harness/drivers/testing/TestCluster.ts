@@ -12,6 +12,9 @@
  * Maelstrom's services `seq-kv`, `lin-kv`, `lww-kv` and `lin-tso` are available, shared by all nodes as in a
  * simulation.
  *
+ * If one request starts a message storm, in which nodes forward the same message without end, the cluster logs a
+ * warning. If the storm floods the network, the cluster stops delivering messages, and fails the test.
+ *
  * @module
  * @since 0.1.0
  */
@@ -21,6 +24,7 @@ import * as Deferred from "effect/Deferred"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as FiberSet from "effect/FiberSet"
+import * as HashMap from "effect/HashMap"
 import * as Layer from "effect/Layer"
 import type * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
@@ -43,15 +47,20 @@ import { ClockTime } from "../../world/time/ClockTime.ts"
 import { Ideal } from "../../world/network/Ideal.ts"
 import { type Frame, Network } from "../../world/network/Network.ts"
 import * as Partition from "../../faults/Partition.ts"
+import type { Transmission } from "../../history/History.ts"
 import * as NodeNames from "../../world/nodes/NodeNames.ts"
 import { Nodes } from "../../world/nodes/Nodes.ts"
 import * as LayerNodes from "../../world/nodes/LayerNodes.ts"
 import * as Defects from "./Defects.ts"
 import * as JsonRequest from "./JsonRequest.ts"
+import * as LostPersistence from "./LostPersistence.ts"
+import { OnHandler } from "../../../node/runtime/loop/Observer.ts"
+import type { State } from "../../../node/runtime/step/State.ts"
 import type { Resolved } from "../../../node/runtime/parts/Registry.ts"
 import * as Quiescence from "./Quiescence.ts"
 import type { RequestError } from "../../../node/runtime/parts/RequestError.ts"
 import { type ActiveRule, between, Rules } from "./Rules.ts"
+import * as Storms from "./Storms.ts"
 import { replyTo } from "./TestNode.ts"
 
 /** The client name of the test. */
@@ -217,6 +226,7 @@ export class TestCluster extends Context.Service<
     readonly crash: (node: NodeId) => Effect.Effect<void>
     /**
      * Restarts a node with the state that its components recover, and sends `init`. A running node is crashed first.
+     * The nodes have no disks, so `recover` alone decides what survives, and `persistence` restores nothing.
      */
     readonly restart: (node: NodeId) => Effect.Effect<void>
   }
@@ -298,22 +308,36 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     }
   }
 
-  const partsOf = new Map<NodeId, Resolved>()
+  /** The parts of each node, and its state after its latest step. */
+  const latest = new Map<NodeId, { readonly parts: Resolved; readonly state: State }>()
+  let runningHandlers = 0
   const programs = yield* LayerNodes.make({
     nodes: names,
     parts,
     seed: options.seed,
     time,
     observe: (node) => (before, turn, after, resolved) => {
-      partsOf.set(node, resolved)
+      const last = latest.get(node)
+      // Only the first step after a restart has new parts.
+      if (last !== undefined && last.parts !== resolved) {
+        inBackground(LostPersistence.warn(resolved, last.state.slices, before.slices))
+      }
+      latest.set(node, { parts: resolved, state: after })
       defects.observe(before, turn, after, resolved)
     }
-  })
+  }).pipe(
+    Effect.provideService(OnHandler, (handler) => {
+      runningHandlers++
+      handler.addObserver(() => runningHandlers--)
+    })
+  )
   const nodes = new Nodes(names, time, programs.start, send)
+  const storms = yield* Storms.make(names.length, (name) => name !== client)
   const network = new Network<Ideal>({
     time,
     servers: new Map([...names, ...others.keys()].map((name) => [name, name])),
     queue: (router) => new Ideal(router),
+    tap: storms.tap,
     transits: (frame) => [{ latencyMs: latency + rules.delayOf(messageOf(frame)) }],
     receive: (transmission) => {
       const answer = others.get(transmission.dest)
@@ -342,11 +366,12 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
           )
         )
 
-  /** Runs due events one at a time, until the cluster is quiescent. */
+  /** Runs due events one at a time, until the cluster is quiescent. A message storm stops the network for good. */
   const settle: Effect.Effect<void> = Effect.gen(function* () {
     for (;;) {
       yield* quiescence.await
-      const event = time.take()
+      storms.onIdle()
+      const event = storms.hasFlooded() ? undefined : time.take()
       if (event === undefined) return
       event.run()
     }
@@ -361,6 +386,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   /** Runs an action, and waits until the cluster is quiescent. */
   const act = <B, E2>(action: Effect.Effect<B, E2>): Effect.Effect<B, E2> =>
     Effect.tap(action, settle).pipe(
+      Effect.tap(storms.assertNone),
       lock.withPermits(1),
       Effect.raceFirst(failure),
       Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
@@ -370,14 +396,17 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   const sendRequest = Effect.fnUntraced(function* (node: NodeId, request: RawBody) {
     yield* assertKnown(node)
     const reply = yield* Deferred.make<RawBody>()
-    const body = { ...JsonRequest.toJson(request, partsOf.get(node)), msg_id: requests.push(reply) - 1 }
+    const body = { ...JsonRequest.toJson(request, latest.get(node)?.parts), msg_id: requests.push(reply) - 1 }
     const frame = {
       src: client,
       dest: node,
       type: String(request["type"]),
       text: print({ src: client, dest: node, body })
     }
-    nodes.receive({ ...frame, id: -1, bytes: 0, sent: time.now, fate: { _tag: "Delivered", at: time.now } })
+    const { now } = time
+    const transmission: Transmission = { ...frame, id: -1, bytes: 0, sent: now, fate: { _tag: "Delivered", at: now } }
+    storms.tap.onDeliver(transmission)
+    nodes.receive(transmission)
     return reply
   })
 
@@ -391,6 +420,13 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
 
   const inFlight = Effect.sync(() => queue.inFlight.map(messageOf))
 
+  /** Whether a node's component for this type of request waits for a tick, or for the result of a call. */
+  const isComponentWaiting = (node: NodeId, type: string): boolean => {
+    const { parts: resolved, state } = latest.get(node) ?? {}
+    if (state === undefined || !nodes.isUp(node) || resolved?.byType.get(type)?.unasked === undefined) return false
+    return state.alarm < Infinity || !HashMap.isEmpty(state.calls)
+  }
+
   const outcome = Effect.fnUntraced(function* (node: NodeId, body: RawBody, reply: Deferred.Deferred<RawBody>) {
     yield* act(Effect.void)
     if (yield* Deferred.isDone(reply)) return yield* Deferred.await(reply)
@@ -400,7 +436,8 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       inFlight: yield* inFlight,
       down: names.filter((name) => !nodes.isUp(name)),
       unknown: [...unknown],
-      services: [...others.keys()]
+      services: [...others.keys()],
+      mayAnswerLater: runningHandlers > 0 || isComponentWaiting(node, String(body["type"]))
     })
   })
   const request = (node: NodeId, body: RawBody) =>
@@ -469,7 +506,10 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     Effect.sync(() => {
       const active = rules.add({ matches, delayMs, times })
       if (delayMs === Infinity) {
-        for (const transmission of queue.inFlight) if (active.apply(messageOf(transmission))) queue.lose(transmission)
+        for (const transmission of queue.inFlight.filter((one) => active.apply(messageOf(one)))) {
+          queue.lose(transmission)
+          transmission.fate = { _tag: "Dropped", at: time.now, why: "loss" }
+        }
       }
       return active
     })

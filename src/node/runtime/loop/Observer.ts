@@ -1,7 +1,8 @@
 /**
- * Hooks that see the components and steps of a node. The simulator checks them for mistakes; the defaults do nothing.
+ * Hooks that see the components, handlers and steps of a node. The simulator checks them for mistakes; the defaults do nothing.
  */
 import * as Context from "effect/Context"
+import type * as Fiber from "effect/Fiber"
 import { constVoid } from "effect/Function"
 import type { Resolved } from "../parts/Registry.ts"
 import type { Slot } from "../parts/Slices.ts"
@@ -18,5 +19,10 @@ export const Observer = Context.Reference<Observer>("maelstrom-gossip/node/Obser
 
 /** Called with each component when it is added to the node, before any step. It must not change anything. */
 export const OnRegister = Context.Reference<(component: Slot<unknown>) => void>("maelstrom-gossip/node/OnRegister", {
+  defaultValue: () => constVoid
+})
+
+/** Called with the fiber of each handler that has started. It must not change anything. */
+export const OnHandler = Context.Reference<(handler: Fiber.Fiber<unknown>) => void>("maelstrom-gossip/node/OnHandler", {
   defaultValue: () => constVoid
 })

@@ -7,19 +7,15 @@ import * as FiberSet from "effect/FiberSet"
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
-import * as Semaphore from "effect/Semaphore"
 import { ErrorCode } from "../../protocol/Message.ts"
 import { Defect } from "../step/Defect.ts"
 import { RequestError } from "../parts/RequestError.ts"
 import * as Rpc from "../parts/Rpc.ts"
 import type { Done } from "../step/Step.ts"
+import { OnHandler } from "./Observer.ts"
+import * as Permits from "./Permits.ts"
 import type { Stepper } from "./Stepper.ts"
 import type { Task } from "../step/Turn.ts"
-
-/**
- * While this many handlers are running, the node starts no further handler and stops reading its input (backpressure).
- */
-const maxConcurrentHandlers = 1024
 
 /** The fibers that run concurrently with a node's loop. */
 export interface Tasks {
@@ -64,25 +60,19 @@ export const make = Effect.fnUntraced(function* (
   // then fails too. `isClosed` keeps that failure from being reported as a defect.
   let isClosed = false
   yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
-  const permits = yield* Semaphore.make(maxConcurrentHandlers)
+  const permits = yield* Permits.make
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
+  const onHandler = yield* OnHandler
   const forkHandler = <A>(effect: Effect.Effect<A>) =>
-    Effect.tap(fork(effect), (fiber) => FiberSet.add(handlers, fiber))
+    Effect.tap(fork(effect), (fiber) => {
+      onHandler(fiber)
+      return FiberSet.add(handlers, fiber)
+    })
   const report = (input: Done | Defect): Effect.Effect<void> => (isClosed ? Effect.void : dispatch(input))
-
-  /**
-   * A waiting handler releases its permit, because the node must keep reading to receive what the handler waits for.
-   */
-  const withoutPermit = <A, E, R>(wait: Effect.Effect<A, E, R>) =>
-    Effect.acquireUseRelease(
-      permits.release(1),
-      () => wait,
-      () => permits.take(1)
-    )
 
   const run = (task: Task) =>
     task.effect.pipe(
-      Effect.provideService(Rpc.Waiting, withoutPermit),
+      Effect.provideService(Rpc.Waiting, permits.whileReleased),
       Effect.catchCause((cause) => Effect.fail(failureOf(task, cause))),
       Effect.result
     )
@@ -117,9 +107,9 @@ export const make = Effect.fnUntraced(function* (
     const { replyBy } = task.received
     const handled = (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
       Effect.flatMap((result) => report({ _tag: "Done", task, result })),
-      Effect.ensuring(permits.release(1))
+      Effect.ensuring(permits.release)
     )
-    return Effect.andThen(permits.take(1), forkHandler(supervise(handled)))
+    return Effect.andThen(permits.take, forkHandler(supervise(handled)))
   }
 
   return { fork, start, awaitHandlers: FiberSet.awaitEmpty(handlers), awaitEmpty: FiberSet.awaitEmpty(fibers) }

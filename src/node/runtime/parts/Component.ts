@@ -159,8 +159,11 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash, apart from what `persistence` stores. Default: the whole state
-   * survives, as if every step were synced to disk before its replies are sent.
+   * Returns the state that survives a simulated crash. Default: the whole state survives, as if every step were synced
+   * to disk before its replies are sent.
+   *
+   * In a simulation with disks, the journal then restores what `persistence` stores. The nodes of a `TestCluster` have
+   * no disks, so there `recover` decides about the whole state, its persistent part included.
    */
   readonly recover?: Callback<[state: State], State>
   /**

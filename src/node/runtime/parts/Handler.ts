@@ -45,6 +45,14 @@ const warnOfIgnoredResult = (requestType: string): Effect.Effect<void> =>
       "To answer, return `[reply(body)]`. To send nothing, wrap the handler's Effect in `Effect.asVoid`"
   )
 
+/** `reply(body)` as a statement compiles, and reads as if it sent the reply, as it does in other Maelstrom libraries. */
+const warnOfUnreturnedOutput = (requestType: string): Effect.Effect<void> =>
+  SetupLog.warn(
+    `the handler of ${requestType} has called \`reply\` or \`send\`, but has returned nothing, so nothing was sent. ` +
+      "These functions only make outputs: write `return [reply(body)]`. If the handler means to send nothing, " +
+      "write `return []`"
+  )
+
 /**
  * Adds a handler to a node.
  *
@@ -52,6 +60,7 @@ const warnOfIgnoredResult = (requestType: string): Effect.Effect<void> =>
  * - `sends` has the schemas of all bodies that it sends. Default: it sends nothing.
  * - `handle` returns a list of outputs: the replies and messages to send, in order. To send nothing, it may return any
  *   `Effect<void>`. An output outside a list is a defect, and so is a list that mixes outputs with other values.
+ *   `reply` and `send` only make outputs, and send nothing themselves.
  * - With `override`, the handler replaces the component or handler that otherwise handles this type. Default: false.
  *
  * If you provide a `Random` to this layer, the handler takes its random numbers from that `Random`. Otherwise the
@@ -105,7 +114,7 @@ export const layer = <
       const type = typeOf(request)
       yield* DuplicateSends.warn(type, sends)
       const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
-      const { reply, send } = Output.of<Sends[number]["Type"]>()
+      const constructors = Output.of<Sends[number]["Type"]>()
       const onIgnoredResult = sends.length === 0 ? Effect.void : warnOfIgnoredResult(type)
       const part: Part = {
         name: `handler of ${type}`,
@@ -114,12 +123,23 @@ export const layer = <
         receive: (_, received: Received<Request>, env) => {
           const { entropy = env.random, link, nodes, self, wall = env.now } = env
           const random = providedRandom ?? env.random
+          let hasMadeOutput = false
+          const reply: typeof constructors.reply = (body, header) => {
+            // A reply with a header may be stored for later, and a message without an id gets no reply anyway.
+            hasMadeOutput ||= header === undefined && received.id !== undefined
+            return constructors.reply(body, header)
+          }
+          const send: typeof constructors.send = (to, body) => {
+            hasMadeOutput = true
+            return constructors.send(to, body)
+          }
           const context = { self, nodes, now: wall, wall, random, entropy, link, reply, send, received }
           const work = handle(received.message, context)
           return {
             _tag: "Work",
             effect: work.pipe(
               Effect.flatMap((result) => {
+                if (result === undefined && hasMadeOutput) return Effect.as(warnOfUnreturnedOutput(type), [])
                 const outputs = OutputCheck.fromHandler(result)
                 return outputs === undefined ? Effect.as(onIgnoredResult, []) : Effect.succeed(outputs.map(encode))
               }),
