@@ -8,6 +8,7 @@ import * as Deferred from "effect/Deferred"
 import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
+import * as Option from "effect/Option"
 import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
@@ -40,6 +41,9 @@ const topicIntervalMs = 10_000
  */
 const maxUnsyncedSteps = 32
 
+/** At the end of the input, the timer first runs for this long, and then pauses for as long. */
+const firstPhaseMs = 2000
+
 /** Whether a part waits for the effects of a forked step. No part waits for the inputs that the node makes itself. */
 const hasCaller = ({ _tag }: Step.Input): boolean => _tag !== "Tick" && _tag !== "Disk" && _tag !== "Forget"
 
@@ -47,8 +51,13 @@ const hasCaller = ({ _tag }: Step.Input): boolean => _tag !== "Tick" && _tag !==
 export interface Dispatcher {
   /** Takes a step, and applies its effects. */
   readonly dispatch: (input: Step.Input) => Effect.Effect<void>
-  /** Waits for all handlers, stops the timer, waits for the components' pending calls, and takes the last step. */
-  readonly end: Effect.Effect<void>
+  /** Waits for all handlers and then for the components' pending calls, and takes the last step. */
+  readonly endOfInput: Effect.Effect<void>
+  /**
+   * Like `endOfInput`, but no tick comes during the wait for the calls. A shutdown has only a short grace period, which
+   * the calls of further ticks would outlast.
+   */
+  readonly endOfShutdown: Effect.Effect<void>
 }
 
 /** Makes the dispatcher of a node with these parts. */
@@ -209,15 +218,33 @@ export const make = Effect.fnUntraced(function* (
   })
   if (journal.stalls !== undefined) yield* Effect.forkScoped(supervise(Effect.forever(reportStall(journal.stalls))))
 
+  /** Whether the pending calls return within this time. Waits no longer than that. */
+  const awaitCallsFor = (ms: number): Effect.Effect<boolean> =>
+    Effect.map(Effect.timeoutOption(tasks.awaitEmpty, ms), Option.isSome)
+
+  /**
+   * Waits for the pending calls, and leaves the timer stopped. Some components end their calls only with ticks: they
+   * retry until a deadline. Others end them only without ticks: they call at every tick. So the timer runs and pauses in
+   * turn, for ever longer phases, until a phase is long enough.
+   */
+  const awaitCallsWithTicks = Effect.gen(function* () {
+    for (let phaseMs = firstPhaseMs; ; phaseMs *= 2) {
+      yield* awaitCallsFor(phaseMs)
+      yield* timer.stop
+      // Even if all calls had returned, a last tick may have made another.
+      if (yield* awaitCallsFor(phaseMs)) return
+      yield* timer.resume
+    }
+  })
+
+  // The timer runs at least until the handlers have ended, because a handler may be waiting for a tick. The wait for the
+  // calls is also for the messages of the last ticks, which may still be waiting for the fsync.
+  const endAfter = (awaitCalls: Effect.Effect<void>): Effect.Effect<void> =>
+    tasks.awaitHandlers.pipe(Effect.andThen(awaitCalls), Effect.andThen(dispatch({ _tag: "Ended" })))
+
   return {
     dispatch,
-    // The timer stops only after the handlers have ended, because a handler may be waiting for a tick. It stops before
-    // the wait for pending calls, because ticks could make new calls forever. That second wait is also for the messages
-    // of the last ticks, which may still be waiting for the fsync.
-    end: tasks.awaitHandlers.pipe(
-      Effect.andThen(timer.stop),
-      Effect.andThen(tasks.awaitEmpty),
-      Effect.andThen(dispatch({ _tag: "Ended" }))
-    )
+    endOfInput: endAfter(awaitCallsWithTicks),
+    endOfShutdown: endAfter(Effect.andThen(timer.stop, tasks.awaitEmpty))
   }
 })

@@ -106,7 +106,7 @@ const loop = Effect.gen(function* () {
   // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
   const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
   const serving = farewell === undefined ? reading : Shutdown.gracefully(reading, stepper, dispatcher, farewell)
-  yield* stepper.untilFailure(Effect.andThen(serving, dispatcher.end))
+  yield* stepper.untilFailure(Effect.andThen(serving, dispatcher.endOfInput))
 }).pipe(Effect.scoped)
 
 /**

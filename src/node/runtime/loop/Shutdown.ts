@@ -40,7 +40,7 @@ const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknow
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
   { hasFailed, supervise, untilFailure }: Stepper,
-  { dispatch, end }: Dispatcher,
+  { dispatch, endOfShutdown }: Dispatcher,
   grace: Duration.Input
 ) {
   const state = yield* NodeState
@@ -52,7 +52,7 @@ export const gracefully = Effect.fnUntraced(function* <E>(
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
     yield* runDetached(untilFailure(supervise(drain)), isDurable ? Effect.sleep(grace) : Fiber.await(reader))
     yield* Fiber.interrupt(reader)
-    yield* runDetached(untilFailure(supervise(end)), Effect.sleep(grace))
+    yield* runDetached(untilFailure(supervise(endOfShutdown)), Effect.sleep(grace))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)

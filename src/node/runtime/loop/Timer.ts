@@ -12,8 +12,10 @@ import type { Stepper } from "./Stepper.ts"
 export interface Timer {
   /** Rereads the time of the next tick. Call it when a step has moved that time earlier. */
   readonly restart: Effect.Effect<void>
-  /** Stops the timer permanently: a later `restart` does nothing. */
+  /** Stops the timer until `resume`. Meanwhile, `restart` does nothing. */
   readonly stop: Effect.Effect<void>
+  /** Starts a stopped timer again. A tick that fell due in the meantime comes at once. */
+  readonly resume: Effect.Effect<void>
 }
 
 /**
@@ -42,6 +44,10 @@ export const make = Effect.fnUntraced(function* (
     stop: Effect.suspend(() => {
       isStopped = true
       return FiberHandle.clear(sleeper)
+    }),
+    resume: Effect.suspend(() => {
+      isStopped = false
+      return start
     })
   }
 })

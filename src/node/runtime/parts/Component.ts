@@ -58,9 +58,12 @@ export type { Ended, Env, Kept, Persistence, Tick } from "./Registry.ts"
  * A reply does not keep its order among the callee's messages. If the reply and a later message arrive together, the
  * component gets that message first.
  *
- * When its input ends, a node waits for its handlers, stops its timer, and waits for all pending calls. So a component
- * that retries forever keeps the node from ending. No `Tick` comes to end the retries: count the attempts, or compare
- * `env.now` with a deadline at each `Returned`.
+ * When its input ends, a node waits for all pending calls before `Ended`. Meanwhile its timer runs and pauses in turn,
+ * so a `Tick` may come late, or not at all if the last call returns first. A component that retries forever keeps the
+ * node from ending.
+ *
+ * In a graceful shutdown, no `Tick` comes during that wait. If the calls outlast the grace period, no component gets
+ * `Ended`. So limit retries at `Returned`: count the attempts, or compare `env.now` with a deadline.
  *
  * @category models
  * @since 0.1.0
