@@ -16,6 +16,7 @@ import * as Inconclusive from "./Inconclusive.ts"
 import * as IneffectiveFaults from "./IneffectiveFaults.ts"
 import type * as SetFull from "./set/SetFull.ts"
 import * as Spread from "./propagation/Spread.ts"
+import * as StatusTexts from "./propagation/StatusTexts.ts"
 import * as Verdict from "./Verdict.ts"
 
 /**
@@ -90,9 +91,9 @@ export type BroadcastOperation =
  *
  * The added fields rest on a trace of the messages. They are right only if nodes send one value in the field `message`,
  * or a list of values in `messages`. The values **cannot be traced** if a node's last read shows a value that no such
- * message has delivered to it, or if these fields hold a value that no client broadcast and no read shows. The added
- * fields are then still present, but misleading, and `account` and `page` leave them out. The verdict, with its stable
- * latencies, needs only the reads.
+ * message has delivered to it, or if these fields hold a value that no client broadcast and no read shows, other than a
+ * status text such as `"ok"` in a reply. The added fields are then still present, but misleading, and `account` and
+ * `page` leave them out. The verdict, with its stable latencies, needs only the reads.
  *
  * @category models
  * @since 0.1.0
@@ -169,7 +170,10 @@ export const assessBroadcast = <Scenario extends Circumstances>(
   history: History<BroadcastOperation>
 ): BroadcastReport<Scenario> => {
   const report = assess(scenario, checker, history)
-  const courses = lazy(() => Propagation.courses(history))
+  const courses = lazy(() => {
+    const broadcast = history.operations.flatMap((one) => (one.f === "broadcast" ? [one.request.message] : []))
+    return Propagation.fromCarriages(StatusTexts.strip(history, [...broadcast, ...report.verdict.set.unexpected]))
+  })
   const spread = lazy(() => Spread.measure(courses(), history))
   const healing = lazy(() => Spread.healings(courses(), history))
   const forgotten = lazy(() => Forgotten.find(history, report.verdict.set.incomplete))

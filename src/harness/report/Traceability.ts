@@ -66,7 +66,8 @@ const checkReads = (report: Report.BroadcastReport): string | undefined => {
     return hasRefused(history, node, id)
       ? `${node} has ${describe(value)}, although it answered the message with an error; ` +
           "to trace values, keep only those that the node accepts"
-      : `the messages do not show how ${node} got ${describe(value)}; ${advice}`
+      : `${node} has ${describe(value)}, which was in neither "message" nor "messages" of any message to it ` +
+          `(case matters: "Messages" is another field); ${advice}`
   }
   return undefined
 }

@@ -6,6 +6,7 @@ import { Fault, type History } from "../../../src/harness/history/History.ts"
 import { explain } from "../../../src/harness/report/Explain.ts"
 import { overview } from "../../../src/harness/report/page/Overview.ts"
 import { pageData } from "../../../src/harness/report/page/PageData.ts"
+import { record } from "../../../src/harness/report/recording/Recorder.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { outline } from "../../../src/harness/report/Summary.ts"
@@ -90,7 +91,16 @@ it.each<[string, Run, Array<string>]>([
   ["send a field of their own", { fields: { value: 7 } }, ["n1", "7", '"message"', '"messages"']],
   ["send a list in `message`", { fields: { message: [7] } }, ["list", '"message"', '"messages"']],
   ["send an object in `message`", { fields: { message: { 7: true } } }, ["object"]],
-  ["send a text beside the values", { fields: { messages: [7], message: "ok" } }, ['"ok"']],
+  ["send the field `Messages`", { fields: { Messages: [7] } }, ["n1", "7", "neither", "case"]],
+  [
+    "send batches as strings",
+    {
+      fields: { messages: [7] },
+      play: (script) =>
+        ["[7]", "[]"].reduce((all, message) => all.send("n0", "n1", { type: "batch", message }, 20), script)
+    },
+    ['"[7]"']
+  ],
   [
     "keep a value that they refused",
     {
@@ -106,6 +116,38 @@ it.each<[string, Run, Array<string>]>([
   assertTraced(report, false)
   assertStableLatency(report)
   assert.isTrue(report.verdict.valid === true && report.verdict.complete)
+})
+
+it.each<[string, (text: (message: string) => object) => Run]>([
+  ["beside the values", (text) => ({ fields: { messages: [7], ...text("ok") } })],
+  [
+    "in every heartbeat",
+    (text) => ({
+      fields: { message: 7 },
+      play: (script) =>
+        script
+          .send("n0", "n1", { type: "beat", ...text("alive") }, 20)
+          .send("n1", "n0", { type: "beat", ...text("alive") }, 21)
+    })
+  ],
+  [
+    "that differs from reply to reply",
+    (text) => ({
+      fields: { message: 7 },
+      play: (script) =>
+        script
+          .call("n0", "n1", { type: "ping" }, { type: "pong", ...text("first") }, 20)
+          .call("n0", "n1", { type: "ping" }, { type: "pong", ...text("second") }, 30)
+          .send("n1", "n0", { type: "error", ...text("busy") }, 40)
+          .send("n1", "n0", { type: "error", ...text("full") }, 41)
+    })
+  ]
+])("a status text %s gets no row, and changes no figure of the trace", (_, runOf) => {
+  const [report, plain] = [reportOf(runOf((message) => ({ message }))), reportOf(runOf(() => ({})))]
+  assertTraced(report, true)
+  assert.deepStrictEqual([...report.courses.byKey.keys()], ["7"])
+  assert.deepStrictEqual([report.spread, report.healing], [plain.spread, plain.healing])
+  assert.lengthOf(record(report).values, 1)
 })
 
 it("in a run that is not traced, `explain` still traces a value whose messages account for the reads", () => {
@@ -151,6 +193,7 @@ it("a run that is not traced still lists its missing, lost and unanswered values
   assertMentions(text, "missing", "7", "lost", "7", "unanswered", "8")
   assert.notInclude(text, "--explain")
   assertMentions(page(report), "<dt>Lost", "Values with problems", "7", "Values never acknowledged", "8")
+  assertMentions(page(report), "<dt>Broadcasts</dt><dd>2", "<dt>Stable</dt><dd>0", "<dt>Unanswered</dt><dd>1")
 })
 
 it("traced and untraced runs have the same columns, with a dash for the coverage that a run lacks", () => {

@@ -83,7 +83,7 @@ describe("g-set", () => {
     assertEachMentions(
       problems,
       ["2", "lost"],
-      ["3", "twice"],
+      ["3", "more than once"],
       ["3", "no client"],
       // Without a final read, nothing is known of the elements of n1.
       ["2", "n0"],

@@ -155,8 +155,15 @@ const courseOf = (value: Value, carriers: ReadonlyArray<ReturnType<typeof arriva
  * @category constructors
  * @since 0.1.0
  */
-export const courses = (history: History): Courses => {
-  const messages = carriages(history)
+export const courses = (history: History): Courses => fromCarriages(carriages(history))
+
+/**
+ * Like {@link courses}, for a selection of a run's {@link carriages}.
+ *
+ * @category constructors
+ * @since 0.8.11
+ */
+export const fromCarriages = (messages: ReadonlyArray<Carriage>): Courses => {
   const byValue = new Map<string, { readonly value: Value; readonly carriers: Array<ReturnType<typeof arrivalOf>> }>()
   for (const message of messages) {
     const arrival = arrivalOf(message)

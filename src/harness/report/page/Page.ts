@@ -8,6 +8,7 @@ import * as Figures from "../Figures.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
 import type { Spread } from "../../checker/propagation/Spread.ts"
+import type { SetFigures } from "../../checker/set/SetFull.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
@@ -63,7 +64,19 @@ const spreadFigures = (spread: Spread, { isCoverageContradicted = false }: Chart
   figure("LDH", number(spread.ldh, 2), "hops to the last node")
 ]
 
-/** The checker's figures, for a run without traced values. */
+/** The counts of a broadcast run whose values cannot be traced, in the words of the text report. */
+const valueFigures = (set: SetFigures, verdict: PageData["verdict"]): ReadonlyArray<string> => {
+  const { attempt_count, stable_count, unacknowledged_count } = set
+  const { lost } = Figures.proven(verdict)
+  return [
+    figure("Broadcasts", number(attempt_count), "values that clients broadcast"),
+    figure("Stable", number(stable_count), `values ${Figures.meaning("stable")}`),
+    ...(lost === undefined ? [] : [figure("Lost", number(lost), `values that were ${Figures.meaning("lost")}`)]),
+    figure("Unanswered", number(unacknowledged_count), "values that were never acknowledged, and that no read shows")
+  ]
+}
+
+/** The checker's figures, for workloads other than broadcast. */
 const checkerFigures = (verdict: PageData["verdict"]): ReadonlyArray<string> =>
   Object.entries(Figures.proven(verdict)).map(([name, value]) =>
     figure(
@@ -97,7 +110,11 @@ const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData):
     ),
     ...latencyFigure(verdict),
     ...stableLatencyFigure(verdict),
-    ...(values?.spread === undefined ? checkerFigures(verdict) : spreadFigures(values.spread, charts)),
+    ...(values === undefined
+      ? checkerFigures(verdict)
+      : values.spread === undefined
+        ? valueFigures(values.set, verdict)
+        : spreadFigures(values.spread, charts)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])

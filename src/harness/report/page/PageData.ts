@@ -293,10 +293,11 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const whyUntraceable = Traceability.whyUntraceable(report)
   if (whyUntraceable !== undefined) return { ...general, charts, values, whyUntraceable }
   const { courses, spread } = report
+  const valueCurves = curves(courses, history)
   return {
     ...general,
     charts: {
-      curves: curves(courses, history),
+      ...(valueCurves && { curves: valueCurves }),
       ...(LastReads.contradictCoverage(report) && { isCoverageContradicted: true }),
       ...charts
     },

@@ -116,7 +116,8 @@ export const record = (
         sent: micros(one.sent),
         ended: micros(one.fate._tag === "InFlight" ? Math.max(one.sent, lastRequestsAt) : endedAt(one)),
         fate: fateOf(one, arrived === Infinity),
-        carried: values.map(({ id }) => keys.intern(id))
+        // The trace has left out status texts, such as "ok".
+        carried: values.flatMap(({ id }) => (isReadable && report.courses.byKey.has(id) ? [keys.intern(id)] : []))
       }
     })
 
