@@ -65,6 +65,8 @@ const tlsFirstProxy = Effect.fnUntraced(function* (path: (name: string) => strin
     for (const socket of [near, far]) sockets.push(socket.on("error", () => socket.destroy()))
     near.pipe(far)
     far.pipe(near)
+    // Hang up as the server does, so that a later write of the client fails.
+    far.on("end", () => near.end(() => near.destroy()))
   })
   proxy.on("tlsClientError", (_, socket) => socket.destroy()).listen(port, "127.0.0.1")
   yield* Effect.addFinalizer(() =>
@@ -159,6 +161,65 @@ describe("TLS and logins", () => {
           Effect.repeat(run("", { args: ["status"], env }), { while: ({ stderr }) => stderr.includes("no node") })
         )
         assert.match(stdout, /^a /m)
+      })
+    )
+  )
+})
+
+describe("a refusal by a real NATS server", () => {
+  /** The greeting of a server. */
+  const greetingOf = (url: string) =>
+    Effect.callback<string>((resume) => {
+      const socket = connect(Number(new URL(url).port), "127.0.0.1").once("data", (data) => {
+        socket.destroy()
+        resume(Effect.succeed(String(data)))
+      })
+    })
+
+  it.live("a wrong password is named although the server advertises an unreachable one, also with TLS first", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const [route, unreachable] = [`127.0.0.1:${yield* freePort}`, `127.0.0.1:${yield* freePort}`]
+        const login = "authorization { user: ann, password: right, timeout: 60 }"
+        const url = yield* configured(
+          `${tlsBlock(path)}allow_non_tls: true\n${login}\ncluster { name: test, listen: "${route}" }`
+        )
+        const cluster = `cluster { name: test, listen: "127.0.0.1:${yield* freePort}", routes: ["nats://${route}"] }`
+        const plain = yield* configured(`${login}\nclient_advertise: "${unreachable}"\n${cluster}`)
+        for (const one of [url, plain]) {
+          const isFormed = (greeting: string) => greeting.includes(unreachable) && greeting.includes(new URL(url).host)
+          yield* Effect.retry(Effect.filterOrFail(greetingOf(one), isFormed), pollSchedule)
+        }
+        const tls = { ca: path("ca.pem") }
+        const proxied = { servers: yield* tlsFirstProxy(path, url), tls, tlsFirst: true }
+        for (const way of [{ servers: plain }, { servers: url, tls }, proxied]) {
+          yield* assertFails({ ...way, user: "ann", password: "wrong" }, "Authorization Violation")
+          yield* assertConnects({ ...way, user: "ann", password: "right" })
+        }
+      })
+    )
+  )
+
+  it.live("a full server or account is named, with and without TLS, and behind a proxy that ends TLS", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const [limit, tls] = ["max_connections: 1\n", { ca: path("ca.pem") }]
+        const account = `accounts { a { users: [{ user: ann, password: secret }], limits { ${limit} } } }`
+        const secure = { servers: yield* configured(`${limit}${tlsBlock(path)}allow_non_tls: true`), tls }
+        const direct = [
+          { servers: yield* configured(limit) },
+          { servers: yield* configured(account), user: "ann", password: "secret" },
+          secure
+        ]
+        // The connection that has waited for a server's start may still hold the only slot.
+        for (const way of direct) yield* Effect.retry(Connection.open(way), pollSchedule)
+        const proxied = { servers: yield* tlsFirstProxy(path, secure.servers), tls, tlsFirst: true }
+        for (const way of [...direct, proxied]) {
+          // What the client itself reports depends on a race.
+          yield* Effect.replicateEffect(assertFails(way, "maximum", "connections exceeded"), 5)
+        }
       })
     )
   )

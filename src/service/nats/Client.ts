@@ -4,7 +4,7 @@
  */
 import { createConnection, isIP, type Socket } from "node:net"
 import { hostname } from "node:os"
-import { checkServerIdentity, type PeerCertificate } from "node:tls"
+import { checkServerIdentity, connect as connectTls, type PeerCertificate } from "node:tls"
 import type { Authenticator, ConnectionOptions, Msg, NatsConnection } from "@nats-io/transport-node"
 import * as ClientPackage from "./ClientPackage.ts"
 import { readCredentials, readTlsFiles } from "./Credentials.ts"
@@ -12,6 +12,7 @@ import * as Diagnosis from "./Diagnosis.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
 import * as Greeting from "./Greeting.ts"
 import type { Options } from "./Options.ts"
+import * as Refusal from "./Refusal.ts"
 import type { Session, Trust } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
 import * as TlsCheck from "./TlsCheck.ts"
@@ -187,13 +188,75 @@ const openTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): Connectio
   return { ...options, resolve: false, tls }
 }
 
-const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+/** The server that an attempt has asked: the first address of the endpoint that accepted the connection. */
+interface Asked {
+  readonly endpoint: Endpoint
+  /** Its refusal, if that was read from the socket. */
+  refusal: Refusal.Refusal | undefined
+}
+
+const watchAsked = (endpoint: Endpoint, socket: Socket): Asked => {
+  const { remoteAddress: ip } = socket
+  const { port } = hostAndPortOf(endpoint)
+  const address = ip === undefined ? endpoint.address : `${isIP(ip) === 6 ? `[${ip}]` : ip}:${port}`
+  const asked: Asked = { endpoint: { ...endpoint, address }, refusal: undefined }
+  Refusal.listen(socket, (refusal) => (asked.refusal = refusal))
+  return asked
+}
+
+/** Probes whether the server is full, if that could be behind the client's error. */
+const probeIfUnclear = async (
+  error: unknown,
+  attempt: Diagnosis.Attempt,
+  { endpoint }: Asked,
+  signal: AbortSignal
+): Promise<Refusal.Refusal | undefined> => {
+  if (!Diagnosis.mayHideRefusal(error, attempt)) return undefined
+  const { tls = {}, tlsFirst } = attempt.options
+  // A full server with `handshake_first` refuses before TLS. Behind a proxy that ends TLS, it refuses through TLS.
+  const socket =
+    tlsFirst === true && !Diagnosis.isNotTls(error)
+      ? connectTls({ ...hostAndPortOf(endpoint), ...(await readTlsFiles(tls)), ...identityOptions(endpoint) })
+      : createConnection(hostAndPortOf(endpoint))
+  return Refusal.probe(socket, handshakeTimeoutMs, signal)
+}
+
+/**
+ * Makes the client stop at its first error. Version 3.4 would take the function for `true` and never stop, so this
+ * option is given only to a client that has turned to another server, which 3.4 does not do.
+ */
+const stopAtFirstError: object = { waitOnFirstConnect: () => false }
+
+/**
+ * Connects, or fails with the error of the endpoint's own server. After a failed handshake, the client from version 3.5
+ * dials the servers that the greeting has advertised, and reports only the last error.
+ */
+const handshake = async (
+  endpoint: Endpoint,
+  options: Options,
+  signal: AbortSignal,
+  overrides?: object
+): Promise<Session> => {
   const { connect } = await ClientPackage.load()
-  const settings = await clientOptions(endpoint, options)
   let socket: Socket | undefined
   let isAccepted = false
   let greeting: Greeting.Greeting | undefined
+  let asked: Asked | undefined
+  let serversDialled = 0
   const isTlsFirst = options.tlsFirst === true
+  const explainRefusal = () => Diagnosis.explain(asked?.refusal, { endpoint, options, bytesRead: undefined })
+  const settings: ConnectionOptions = {
+    ...(await clientOptions(endpoint, options)),
+    ...overrides,
+    // The client calls this before it dials a server, and gives up if it throws. Another server may have room if this
+    // one is full. But a refused login must be reported without delay, and `openTlsFirst` has only one socket.
+    reconnectToServer: () => {
+      if (++serversDialled > 1 && (isTlsFirst || Diagnosis.isMisconfiguration(explainRefusal()))) {
+        throw new Error("no other server is dialled")
+      }
+      return null
+    }
+  }
   const abort = () => socket?.destroy()
   signal.addEventListener("abort", abort)
   try {
@@ -206,6 +269,7 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
         greeting = undefined
         socket = next.once("connect", () => {
           isAccepted = true
+          asked ??= watchAsked(endpoint, next)
           if (!isTlsFirst) Greeting.listen(next, (read) => (greeting = read))
         })
         if (signal.aborted) abort()
@@ -216,9 +280,15 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
     const isEncrypted = endpoint.requiresTls || Boolean(tls_required) || tls_available === true
     return toSession(connection, socket, options, { greeting, isEncrypted, isTlsFirst })
   } catch (error) {
-    const bytesRead = isAccepted ? socket?.bytesRead : undefined
+    const attempt = { endpoint, options, bytesRead: isAccepted ? socket?.bytesRead : undefined }
     abort()
-    throw Diagnosis.explain(error, { endpoint, options, bytesRead })
+    if (asked === undefined || signal.aborted) throw Diagnosis.explain(error, attempt)
+    if (asked.refusal !== undefined) throw explainRefusal()
+    // The client has dropped the server's error, and the socket has not shown it either. So ask that server again.
+    if (serversDialled > 1 && overrides === undefined) {
+      return await handshake(asked.endpoint, options, signal, stopAtFirstError)
+    }
+    throw (await probeIfUnclear(error, attempt, asked, signal)) ?? Diagnosis.explain(error, attempt)
   } finally {
     signal.removeEventListener("abort", abort)
   }
@@ -233,7 +303,7 @@ export const open = async (endpoint: Endpoint, options: Options, signal: AbortSi
     if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedInSilence) {
       // The server may have waited for the TLS handshake to come first.
       return handshake(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
-        throw Diagnosis.isMisconfiguration(second) ? second : error
+        throw Diagnosis.isMisconfiguration(second) || Diagnosis.isRefusal(second) ? second : error
       })
     }
     // If TLS was not required but the server switched to it, the client has checked the certificate against a name of

@@ -5,6 +5,7 @@
 import * as Stray from "../../node/text/Stray.ts"
 import type { Endpoint } from "./Endpoints.ts"
 import type { Options } from "./Options.ts"
+import { Refusal } from "./Refusal.ts"
 
 /** The cause is a file, a password or a certificate rather than the network, so waiting is unlikely to help. */
 export class Misconfiguration extends Error {}
@@ -18,6 +19,9 @@ export class ClosedInSilence extends Error {}
 /** Whether an attempt failed because of the configuration. */
 export const isMisconfiguration = (error: unknown): boolean => error instanceof Misconfiguration
 
+/** Whether the server refused an attempt for a reason that may pass, such as its connection limit. */
+export const isRefusal = (error: unknown): boolean => error instanceof Refusal
+
 /** An attempt that has failed. */
 export interface Attempt {
   readonly endpoint: Endpoint
@@ -30,6 +34,9 @@ const codeOf = (error: unknown): string => {
   if (!(error instanceof Error)) return ""
   return "code" in error ? String(error.code) : codeOf(error.cause)
 }
+
+/** Whether the server answered a TLS handshake with unencrypted text. */
+export const isNotTls = (error: unknown): boolean => codeOf(error) === "ERR_SSL_WRONG_VERSION_NUMBER"
 
 /**
  * The readable text of an error. OpenSSL's `message` begins with memory addresses and ends with source locations, so
@@ -59,11 +66,7 @@ const explainTls = (code: string, text: string, { endpoint, options: { tls } }: 
   }
   if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code))
     return new Misconfiguration(`${text}: the server ${clientCertificateProblem(tls)}`)
-  return new Misconfiguration(
-    code === "ERR_SSL_WRONG_VERSION_NUMBER"
-      ? "the server does not begin with a TLS handshake; leave out --tlsfirst and NATS_TLSFIRST"
-      : `the TLS handshake has failed: ${text}`
-  )
+  return new Misconfiguration(`the TLS handshake has failed: ${text}`)
 }
 
 const explainSilence = (error: Error, { options }: Attempt): Error => {
@@ -90,6 +93,12 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (!(error instanceof Error)) return error
   const { bytesRead, endpoint, options } = attempt
   const [code, text] = [codeOf(error), textOf(error)]
+  if (isNotTls(error)) {
+    // Without `tlsFirst`, the greeting has offered TLS. The text was then an `-ERR`, whose cause may pass.
+    return options.tlsFirst === true
+      ? new Misconfiguration("the server does not begin with a TLS handshake; leave out --tlsfirst and NATS_TLSFIRST")
+      : new Error(`the TLS handshake has failed: ${text}`)
+  }
   if (/CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(code))
     return explainTls(code, text, attempt)
   if (bytesRead === 0) return explainSilence(error, attempt)
@@ -111,10 +120,19 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
     const advice = `; ${missing}${mapping}`
     return new Misconfiguration(text + (isAnonymous ? advice : explainLogin(attempt)))
   }
+  if (error.name === "ProtocolError") return new Refusal(text)
   // A server that refuses a client certificate closes the connection at once. The TCP reset often arrives before the
   // TLS alert that gives the reason.
   const isBrokenOff = endpoint.requiresTls && bytesRead !== undefined && /^(ECONNRESET|EPIPE)$/.test(code)
   return isBrokenOff
     ? new Error(`${text}: the server has broken off the handshake; perhaps it ${clientCertificateProblem(options.tls)}`)
     : error
+}
+
+/** Whether an error of the NATS client may be only a symptom of a refusal that the client has not read. */
+export const mayHideRefusal = (error: unknown, attempt: Attempt): boolean => {
+  if (isNotTls(error)) return true
+  const cause = explain(error, attempt)
+  const isTimeout = error instanceof Error && error.name === "TimeoutError"
+  return !isTimeout && attempt.bytesRead !== 0 && !isMisconfiguration(cause) && !isRefusal(cause)
 }
