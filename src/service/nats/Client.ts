@@ -18,7 +18,7 @@ import * as Sockets from "./Sockets.ts"
 import * as TlsCheck from "./TlsCheck.ts"
 
 export { load } from "./ClientPackage.ts"
-export { isMisconfiguration } from "./Diagnosis.ts"
+export { isMisconfiguration, isRefusal } from "./Diagnosis.ts"
 
 /** The name of this machine. */
 export const host = hostname

@@ -26,10 +26,10 @@ export type { Connection, Message } from "./ConnectionShape.ts"
 /** Loads NATS's client. */
 export const client = Effect.tryPromise({
   try: async () => {
-    const { host, isMisconfiguration, load, open } = await import("./Client.ts")
+    const { host, isMisconfiguration, isRefusal, load, open } = await import("./Client.ts")
     // A missing package must fail here. In an attempt to connect, it would be retried like an outage.
     await load()
-    return { host, isMisconfiguration, open }
+    return { host, isMisconfiguration, isRefusal, open }
   },
   catch: (error) =>
     new NatsError({
@@ -187,7 +187,12 @@ export const open = Effect.fnUntraced(function* (
     }
     const opened = Effect.tryPromise({
       try: (signal) => Client.open(endpoint, options, signal),
-      catch: (error) => ({ endpoint, reason: reasonOf(error), isMisconfiguration: Client.isMisconfiguration(error) })
+      catch: (error) => ({
+        endpoint,
+        reason: reasonOf(error),
+        isMisconfiguration: Client.isMisconfiguration(error),
+        isRefusal: Client.isRefusal(error)
+      })
     })
     return yield* Effect.tapError(
       Effect.acquireRelease(opened, (session) => Effect.promise(session.close), { interruptible: true }),
@@ -207,13 +212,15 @@ export const open = Effect.fnUntraced(function* (
   ])
   if (state.connects > 0) return fromState(state)
   const all = [...failures.values()]
-  const failure = all.find(({ isMisconfiguration }) => isMisconfiguration) ?? all[0]
+  const failure =
+    all.find(({ isMisconfiguration }) => isMisconfiguration) ?? all.find(({ isRefusal }) => isRefusal) ?? all[0]
   const message = `cannot connect to NATS at ${Endpoints.describe(options.servers)} (${failure?.reason ?? "timed out"})`
   if (waitForServer || failure?.isMisconfiguration) {
     yield* Fiber.interrupt(loop)
     return yield* new NatsError({ message })
   }
   state.hasLoggedOutage = true
+  if (failure !== undefined) state.loggedFailures.add(Reconnect.describe(failure))
   yield* Effect.logWarning(`${message}; retrying in the background`)
   return fromState(state)
 })

@@ -39,6 +39,8 @@ export interface State {
   connects: number
   /** Whether an outage was logged yet. Until then, failed attempts are reported by `open` rather than logged. */
   hasLoggedOutage: boolean
+  /** The failures that were logged since the last session, as `describe` gives them. */
+  readonly loggedFailures: Set<string>
   /** Each subscription, with the function that cancels it in the current session. */
   readonly subscriptions: Map<Subscription, () => void>
   /** Open while there is a session. */
@@ -54,6 +56,7 @@ export const makeState: Effect.Effect<State> = Effect.gen(function* () {
     maxBytes: defaultMaxBytes,
     connects: 0,
     hasLoggedOutage: false,
+    loggedFailures: new Set<string>(),
     subscriptions: new Map(),
     connected: yield* Latch.make(),
     changes: yield* PubSub.sliding<void>({ capacity: 1, replay: 1 }),
@@ -67,7 +70,13 @@ export interface Failure {
   readonly reason: string
   /** Whether the cause is a file, a password or a certificate. Waiting is unlikely to help. */
   readonly isMisconfiguration: boolean
+  /** Whether the server has given a reason that may pass, such as its connection limit. */
+  readonly isRefusal: boolean
 }
+
+/** A failure as a line of the log. */
+export const describe = ({ endpoint, reason }: Failure): string =>
+  `cannot connect to NATS at ${endpoint.address} (${reason})`
 
 /** Makes a session the active one, and runs it until it ends or the keepalive finds its link dead. */
 const runSession = Effect.fnUntraced(function* (
@@ -117,12 +126,12 @@ export const run = Effect.fnUntraced(function* (
   checksFailover: boolean
 ) {
   let endpoints = yield* Random.shuffle(configured)
-  /** The misconfigurations that were logged since the last session. */
-  const logged = new Set<string>()
-  const logOnce = ({ endpoint, isMisconfiguration, reason }: Failure) => {
-    const text = `cannot connect to NATS at ${endpoint.address} (${reason})`
-    if (!state.hasLoggedOutage || !isMisconfiguration || logged.has(text)) return Effect.void
-    logged.add(text)
+  const logOnce = (failure: Failure) => {
+    const text = describe(failure)
+    // An unreachable server is not logged, because the warning about the outage says as much.
+    const hasKnownCause = failure.isMisconfiguration || failure.isRefusal
+    if (!state.hasLoggedOutage || !hasKnownCause || state.loggedFailures.has(text)) return Effect.void
+    state.loggedFailures.add(text)
     return Effect.logWarning(text)
   }
   const connectOnce = Effect.gen(function* () {
@@ -131,7 +140,7 @@ export const run = Effect.fnUntraced(function* (
     )
     const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
     if (state.hasLoggedOutage) yield* Effect.logInfo(`connected to NATS at ${endpoint.address}`)
-    logged.clear()
+    state.loggedFailures.clear()
     const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised, endpoints)
     const infos = yield* Queue.sliding<void>(1)
     if (checksFailover && configured.length === 1) {
