@@ -17,7 +17,7 @@ import * as Stream from "effect/Stream"
 import { parts } from "../../node/api/Parts.ts"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import * as Node from "../../node/runtime/loop/Node.ts"
-import * as Self from "../../node/runtime/parts/Self.ts"
+import * as Self from "../../node/runtime/loop/Self.ts"
 import { Transport } from "../../node/runtime/transport/Transport.ts"
 import { printer } from "../../node/protocol/Wire.ts"
 

@@ -8,7 +8,7 @@
 import * as Effect from "effect/Effect"
 import type * as Settings from "../../node/gossip/Settings.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
-import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
+import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import { number, size } from "../../node/text/Words.ts"
 import { UsageError } from "../Process.ts"
 

@@ -3,7 +3,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import { textOf } from "../../node/runtime/step/Defect.ts"
+import { textOf } from "../../node/runtime/diagnostics/Defect.ts"
 import type { NodeId, Tagged } from "../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../node/kv/Services.ts"
 import { number, shortList } from "../../node/text/Words.ts"

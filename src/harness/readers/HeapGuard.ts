@@ -5,7 +5,7 @@
  * generation can fill up unnoticed. `cli/judge/Thread.ts` handles that case.
  */
 import { getHeapStatistics } from "node:v8"
-import * as HeapLimit from "../../node/runtime/HeapLimit.ts"
+import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import * as Words from "../../node/text/Words.ts"
 
 /** The fraction of the heap that reading may fill. The rest is needed to check the history. */

@@ -7,7 +7,7 @@ import * as Context from "effect/Context"
 import * as Layer from "effect/Layer"
 import { Peers } from "../gossip/Peers.ts"
 import { Configurable, MaxMemoryMb, Publish, Settings } from "../gossip/Settings.ts"
-import { type Check, withChecks } from "../runtime/parts/SetupWarnings.ts"
+import { type Check, withChecks } from "../runtime/diagnostics/SetupWarnings.ts"
 
 const configurationIn = (context: Context.Context<never>): ReadonlyArray<unknown> => [
   Context.getOrUndefined(context, Peers),

@@ -6,7 +6,7 @@ import { name as setName } from "../gossip/Component.ts"
 import type { State } from "../gossip/State.ts"
 import * as LastCopy from "../gossip/transitions/LastCopy.ts"
 import * as Protocol from "../gossip/transitions/Protocol.ts"
-import * as Slices from "../runtime/parts/Slices.ts"
+import * as Slices from "../runtime/contract/Slices.ts"
 import type { State as Node } from "../runtime/step/State.ts"
 
 /** The name under which the service registers the map's component. */

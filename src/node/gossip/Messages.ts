@@ -8,7 +8,7 @@
 import * as Schema from "effect/Schema"
 import * as SchemaTransformation from "effect/SchemaTransformation"
 import * as Struct from "effect/Struct"
-import * as Output from "../runtime/parts/Output.ts"
+import * as Output from "../runtime/contract/Output.ts"
 import { BroadcastOk, Broadcast, Topology, TopologyOk } from "../protocol/Broadcast.ts"
 import { Printed } from "../protocol/JsonText.ts"
 import * as Message from "../protocol/Message.ts"

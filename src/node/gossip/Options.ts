@@ -4,7 +4,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
-import * as HeapLimit from "../runtime/HeapLimit.ts"
+import * as HeapLimit from "../runtime/environment/HeapLimit.ts"
 import * as Journal from "../runtime/persistence/Journal.ts"
 import { Transport } from "../runtime/transport/Transport.ts"
 import * as Settings from "./Settings.ts"

@@ -13,7 +13,7 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
-import { warn } from "../runtime/parts/SetupLog.ts"
+import { warn } from "../runtime/diagnostics/SetupLog.ts"
 
 /**
  * The names of the profiles: presets that trade message count against latency. docs/MEASUREMENTS.md has the figures for

@@ -11,8 +11,13 @@ import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import { BadReply, type CallError, type KeyDoesNotExist, type PreconditionFailed } from "../runtime/parts/CallError.ts"
-import * as Rpc from "../runtime/parts/Rpc.ts"
+import {
+  BadReply,
+  type CallError,
+  type KeyDoesNotExist,
+  type PreconditionFailed
+} from "../runtime/contract/CallError.ts"
+import * as Rpc from "../runtime/loop/Rpc.ts"
 import * as Issue from "../protocol/Issue.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"

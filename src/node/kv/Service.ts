@@ -9,7 +9,7 @@ import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import * as Rpc from "../runtime/parts/Rpc.ts"
+import * as Rpc from "../runtime/loop/Rpc.ts"
 import type { Bodies, NodeId, Tagged, WireBody } from "../protocol/Message.ts"
 import type { RawBody } from "../protocol/Wire.ts"
 

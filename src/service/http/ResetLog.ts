@@ -4,7 +4,7 @@
  * The first few resets of a second get a line each. The others are counted, and get one line for each reason.
  */
 import * as Effect from "effect/Effect"
-import { maxPerSecond } from "../../node/runtime/loop/LogRateLimit.ts"
+import { maxPerSecond } from "../../node/runtime/diagnostics/LogRateLimit.ts"
 import type { ListenError } from "../ListenError.ts"
 import { limits } from "./Limits.ts"
 

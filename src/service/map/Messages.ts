@@ -5,7 +5,7 @@
 import * as Schema from "effect/Schema"
 import { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Gossip from "../../node/gossip/Messages.ts"
-import * as Output from "../../node/runtime/parts/Output.ts"
+import * as Output from "../../node/runtime/contract/Output.ts"
 import { nestsWithin } from "../../node/protocol/Depth.ts"
 import { byteLength, Printed } from "../../node/protocol/JsonText.ts"
 import * as Message from "../../node/protocol/Message.ts"

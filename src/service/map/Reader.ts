@@ -9,14 +9,14 @@ import * as Stream from "effect/Stream"
 import { mapName } from "../../node/api/Replicas.ts"
 import { Journal } from "../../node/runtime/persistence/Journal.ts"
 import { isCurrent } from "../../node/runtime/transport/Readiness.ts"
-import { changesOf, running, Self } from "../../node/runtime/parts/Self.ts"
-import * as Slices from "../../node/runtime/parts/Slices.ts"
+import { changesOf, running, Self } from "../../node/runtime/loop/Self.ts"
+import * as Slices from "../../node/runtime/contract/Slices.ts"
 import { NodeState, readiness } from "../../node/runtime/step/State.ts"
 import { emptyTable } from "./data/Table.ts"
 import * as Views from "./data/Views.ts"
 import { type State, tableOf, timeOf } from "./State.ts"
 import * as Watchers from "./Watchers.ts"
-import { awaitSyncedOrStalled } from "../../node/runtime/transport/AvailabilityNow.ts"
+import { awaitSyncedOrStalled } from "../../node/runtime/loop/AvailabilityNow.ts"
 
 /** Reads of the local map. `snapshot` and `follow` both wait until the node has started. */
 export interface Reader {

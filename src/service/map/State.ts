@@ -5,7 +5,7 @@
 import type { MapState } from "../../node/api/Replicas.ts"
 import * as Gossip from "../../node/gossip/State.ts"
 import type * as Component from "../../node/runtime/parts/Component.ts"
-import type { Output } from "../../node/runtime/parts/Output.ts"
+import type { Output } from "../../node/runtime/contract/Output.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as IdlePolls from "./data/IdlePolls.ts"
 import { asTable, type Table } from "./data/Table.ts"

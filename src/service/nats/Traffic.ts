@@ -1,7 +1,7 @@
 /** Traffic metrics: counts messages and their bytes by direction and type. */
 import type * as Context from "effect/Context"
 import * as Metric from "effect/Metric"
-import * as Metrics from "../../node/runtime/loop/Metrics.ts"
+import * as Metrics from "../../node/runtime/diagnostics/Metrics.ts"
 
 const directions = {
   in: [Metrics.messagesIn, Metrics.bytesIn],

@@ -6,7 +6,7 @@ import * as References from "effect/References"
 import * as TestClock from "effect/testing/TestClock"
 import * as MeetingWarmUp from "../../../src/cli/node/MeetingWarmUp.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
-import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
+import * as Metrics from "../../../src/node/runtime/diagnostics/Metrics.ts"
 
 it.effect(
   "the warm-up sends a forward, an arrival, a list and replies to clients without an error, whichever node is the host",

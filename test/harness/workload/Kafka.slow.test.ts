@@ -8,7 +8,7 @@ import type * as Random from "effect/Random"
 import * as Record from "effect/Record"
 import { parts as example } from "../../../docs/examples/kafka.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
-import { RequestError } from "../../../src/node/runtime/parts/RequestError.ts"
+import { RequestError } from "../../../src/node/runtime/contract/RequestError.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import {
   CommitOffsets,

@@ -12,7 +12,7 @@ import { startEpochMs } from "../../../src/harness/world/time/NodeClock.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import type { Link } from "../../../src/node/runtime/transport/Link.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const Count = Message.body("count", { n: Schema.Int, padding: Schema.String })

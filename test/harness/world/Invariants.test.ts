@@ -2,7 +2,7 @@
  * The invariants of every node, on handwritten steps.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Part, Resolved } from "../../../src/node/runtime/parts/Registry.ts"
+import type { Part, Resolved } from "../../../src/node/runtime/contract/Registry.ts"
 import * as State from "../../../src/node/runtime/step/State.ts"
 import type { Turn } from "../../../src/node/runtime/step/Turn.ts"
 import { minCallId } from "../../../src/node/protocol/CallIds.ts"

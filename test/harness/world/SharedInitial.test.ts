@@ -7,7 +7,7 @@ import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.
 import * as Broadcast from "../../../src/node/protocol/Broadcast.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"

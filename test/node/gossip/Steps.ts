@@ -15,7 +15,7 @@ import { digestAsOf, initial, type State } from "../../../src/node/gossip/State.
 import * as Iblt from "../../../src/node/gossip/data/Iblt.ts"
 import { asGSet, GSet } from "../../../src/node/gossip/data/GSet.ts"
 import type { Env, Input } from "../../../src/node/runtime/parts/Component.ts"
-import type { Output } from "../../../src/node/runtime/parts/Output.ts"
+import type { Output } from "../../../src/node/runtime/contract/Output.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 import { names } from "../runtime/Cluster.ts"

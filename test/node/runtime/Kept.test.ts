@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
-import { persistenceOf } from "../../../src/node/runtime/persistence/Kept.ts"
+import { persistenceOf } from "../../../src/node/runtime/parts/Kept.ts"
 
 it.effect("a program may read, replace or drop gossip's persistence as either `persistence` or `kept`", () =>
   Effect.gen(function* () {

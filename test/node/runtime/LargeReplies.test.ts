@@ -7,7 +7,7 @@ import * as Message from "../../../src/node/protocol/Message.ts"
 import type { Outgoing } from "../../../src/node/protocol/Wire.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 import { init, lines, message } from "./Cluster.ts"
 

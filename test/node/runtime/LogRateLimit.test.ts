@@ -1,7 +1,7 @@
 /** The log rate limit: a few warnings are logged individually, a flood is summarized, and the count loses none. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
-import { add, maxPerSecond, initial, summary } from "../../../src/node/runtime/loop/LogRateLimit.ts"
+import { add, maxPerSecond, initial, summary } from "../../../src/node/runtime/diagnostics/LogRateLimit.ts"
 
 /** The lines that are logged for one warning at each of these times. */
 const loggedAt = (times: ReadonlyArray<number>) => {

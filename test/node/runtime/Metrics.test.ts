@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
-import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
+import * as Metrics from "../../../src/node/runtime/diagnostics/Metrics.ts"
 
 describe("Metrics", () => {
   it.effect("a counter with a series per message type is reported as the sum", () =>

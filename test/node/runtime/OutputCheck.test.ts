@@ -7,7 +7,7 @@ import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { init, layerLog, message, type Parts } from "./Cluster.ts"
 

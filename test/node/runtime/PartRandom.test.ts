@@ -13,7 +13,7 @@ import type { Envelope, Outgoing } from "../../../src/node/protocol/Wire.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 
 const always = (double: number) =>

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import { withParticipants } from "../../../src/node/runtime/parts/Participants.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 

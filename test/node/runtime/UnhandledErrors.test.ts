@@ -11,9 +11,9 @@ import { replyTo, TestNode } from "../../../src/harness/drivers/testing/TestNode
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import type { RawBody } from "../../../src/node/protocol/Wire.ts"
-import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
+import * as Metrics from "../../../src/node/runtime/diagnostics/Metrics.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
-import * as Rpc from "../../../src/node/runtime/parts/Rpc.ts"
+import * as Rpc from "../../../src/node/runtime/loop/Rpc.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { init, layerLog, message, type Parts } from "./Cluster.ts"
 

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
-import { Self } from "../../../src/node/runtime/parts/Self.ts"
+import { Self } from "../../../src/node/runtime/loop/Self.ts"
 import * as Availability from "../../../src/node/runtime/step/Availability.ts"
 import * as State from "../../../src/node/runtime/step/State.ts"
 import * as Readiness from "../../../src/node/runtime/transport/Readiness.ts"

@@ -5,7 +5,7 @@ import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
-import * as Output from "../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 
 type Rows = HashMap.HashMap<string, string>

@@ -5,7 +5,7 @@
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Result from "effect/Result"
-import { stackOf, textOf } from "../../../node/runtime/step/Defect.ts"
+import { stackOf, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
 import * as Readiness from "../../../node/runtime/transport/Readiness.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"

@@ -8,7 +8,7 @@
  */
 import * as Effect from "effect/Effect"
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
+import * as SetupLog from "../../../node/runtime/diagnostics/SetupLog.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
 import * as MessageType from "../../history/MessageType.ts"

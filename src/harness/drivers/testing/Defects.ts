@@ -3,7 +3,7 @@
  * read. So a defect fails the test, unless the test expects it and fetches it with `take`.
  */
 import * as Effect from "effect/Effect"
-import { textOf } from "../../../node/runtime/step/Defect.ts"
+import { textOf } from "../../../node/runtime/diagnostics/Defect.ts"
 import type { Observer } from "../../../node/runtime/loop/Observer.ts"
 
 /**

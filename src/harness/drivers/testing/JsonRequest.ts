@@ -4,7 +4,7 @@ import * as Schema from "effect/Schema"
 import * as JsonCodec from "../../../node/protocol/JsonCodec.ts"
 import { areValues } from "../../../node/protocol/Value.ts"
 import type { RawBody } from "../../../node/protocol/Wire.ts"
-import type { Resolved } from "../../../node/runtime/parts/Registry.ts"
+import type { Resolved } from "../../../node/runtime/contract/Registry.ts"
 
 /**
  * Converts a request to its JSON form, with the schema of the part that handles it. A request stays as it is if it is

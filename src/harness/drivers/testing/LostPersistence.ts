@@ -5,9 +5,9 @@
 import * as Effect from "effect/Effect"
 import * as Equal from "effect/Equal"
 import * as Result from "effect/Result"
-import type { Part, Resolved } from "../../../node/runtime/parts/Registry.ts"
-import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
-import * as Slices from "../../../node/runtime/parts/Slices.ts"
+import type { Part, Resolved } from "../../../node/runtime/contract/Registry.ts"
+import * as SetupLog from "../../../node/runtime/diagnostics/SetupLog.ts"
+import * as Slices from "../../../node/runtime/contract/Slices.ts"
 
 /** Whether the persistent state of a part is blank after the restart, and was not blank at the crash. */
 const isReset = ({ kept, name }: Part, crashed: Slices.Slices, restarted: Slices.Slices): boolean => {

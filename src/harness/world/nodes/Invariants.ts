@@ -3,7 +3,7 @@
  *
  * Components define invariants for their own state, which are checked here as well.
  */
-import type { Resolved } from "../../../node/runtime/parts/Registry.ts"
+import type { Resolved } from "../../../node/runtime/contract/Registry.ts"
 import type { State } from "../../../node/runtime/step/State.ts"
 import type { Turn } from "../../../node/runtime/step/Turn.ts"
 import { minCallId } from "../../../node/protocol/CallIds.ts"

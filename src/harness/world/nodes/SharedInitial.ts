@@ -9,8 +9,8 @@
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
 import type * as Scope from "effect/Scope"
-import * as SetupLog from "../../../node/runtime/parts/SetupLog.ts"
-import type { Slot } from "../../../node/runtime/parts/Slices.ts"
+import * as SetupLog from "../../../node/runtime/diagnostics/SetupLog.ts"
+import type { Slot } from "../../../node/runtime/contract/Slices.ts"
 
 /**
  * The keys and values of a plain object, array, Set or Map. Other class instances and getters are skipped, because an

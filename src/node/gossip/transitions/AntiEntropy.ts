@@ -11,7 +11,7 @@
  * A node does not answer a digest that equals its own.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
-import * as Output from "../../runtime/parts/Output.ts"
+import * as Output from "../../runtime/contract/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Digest from "../data/Digest.ts"

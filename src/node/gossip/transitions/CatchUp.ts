@@ -16,7 +16,7 @@
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import type { Note } from "../../runtime/parts/Output.ts"
+import type { Note } from "../../runtime/contract/Output.ts"
 import * as InitialSync from "../../runtime/persistence/InitialSync.ts"
 import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
 import { shortList } from "../../text/Words.ts"

@@ -11,7 +11,7 @@
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
-import type { Output } from "../../runtime/parts/Output.ts"
+import type { Output } from "../../runtime/contract/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"

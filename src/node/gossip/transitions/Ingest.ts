@@ -7,7 +7,7 @@
  */
 import * as Metric from "effect/Metric"
 import type { Env } from "../../runtime/parts/Component.ts"
-import * as Output from "../../runtime/parts/Output.ts"
+import * as Output from "../../runtime/contract/Output.ts"
 import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"
 import * as Backoff from "../data/Backoff.ts"

@@ -8,7 +8,7 @@
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import type { Output } from "../../runtime/parts/Output.ts"
+import type { Output } from "../../runtime/contract/Output.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"
 import { unpack } from "../data/Packed.ts"

@@ -14,7 +14,7 @@
  * and messages, but never lose a value.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
-import * as Output from "../../runtime/parts/Output.ts"
+import * as Output from "../../runtime/contract/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Listed from "../data/Listed.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"

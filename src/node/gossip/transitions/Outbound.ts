@@ -3,7 +3,7 @@
  * acknowledgement.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
-import type { Output } from "../../runtime/parts/Output.ts"
+import type { Output } from "../../runtime/contract/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Batches from "../data/Batches.ts"

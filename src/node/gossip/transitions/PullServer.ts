@@ -10,7 +10,7 @@
 import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import * as Output from "../../runtime/parts/Output.ts"
+import * as Output from "../../runtime/contract/Output.ts"
 import { isCurrent } from "../../runtime/transport/Readiness.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"

@@ -7,7 +7,7 @@
  * as the first. It sends the values that it gets from the first to all nodes outside the group, as a list.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
-import type { Output } from "../../runtime/parts/Output.ts"
+import type { Output } from "../../runtime/contract/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"

@@ -4,8 +4,8 @@
 import * as Context from "effect/Context"
 import type * as Fiber from "effect/Fiber"
 import { constVoid } from "effect/Function"
-import type { Resolved } from "../parts/Registry.ts"
-import type { Slot } from "../parts/Slices.ts"
+import type { Resolved } from "../contract/Registry.ts"
+import type { Slot } from "../contract/Slices.ts"
 import type { State } from "../step/State.ts"
 import type { Turn } from "../step/Turn.ts"
 

@@ -3,7 +3,7 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Semaphore from "effect/Semaphore"
 import { number } from "../../text/Words.ts"
-import * as SetupLog from "../parts/SetupLog.ts"
+import * as SetupLog from "../diagnostics/SetupLog.ts"
 
 /**
  * While this many handlers are running, the node starts no further handler and stops reading its input (backpressure).

@@ -23,12 +23,12 @@ import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
 import { SharesSteps } from "../loop/Batcher.ts"
 import { OnRegister } from "../loop/Observer.ts"
-import * as CallError from "./CallError.ts"
+import * as CallError from "../contract/CallError.ts"
 import { Journal, none } from "../persistence/Journal.ts"
-import { journalCheck } from "../persistence/JournalCheck.ts"
+import { journalCheck } from "./JournalCheck.ts"
 import type { Health } from "../transport/Link.ts"
-import { persistenceOf } from "../persistence/Kept.ts"
-import * as Output from "./Output.ts"
+import { persistenceOf } from "./Kept.ts"
+import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
 import {
   type Calling,
@@ -39,17 +39,17 @@ import {
   Registry,
   type Stepped,
   type Tick
-} from "./Registry.ts"
-import * as Rpc from "./Rpc.ts"
-import { changesOf, running, Self } from "./Self.ts"
-import * as SetupWarnings from "./SetupWarnings.ts"
-import * as Slices from "./Slices.ts"
+} from "../contract/Registry.ts"
+import * as Rpc from "../loop/Rpc.ts"
+import { changesOf, running, Self } from "../loop/Self.ts"
+import * as SetupWarnings from "../diagnostics/SetupWarnings.ts"
+import * as Slices from "../contract/Slices.ts"
 import type { LocalEvent } from "../step/Step.ts"
 import { NodeState, update } from "../step/State.ts"
 
 export type { Received } from "../../protocol/Wire.ts"
 export type { Fact, JournalRecord } from "../persistence/Journal.ts"
-export type { Ended, Env, Kept, Persistence, Tick } from "./Registry.ts"
+export type { Ended, Env, Kept, Persistence, Tick } from "../contract/Registry.ts"
 
 /**
  * The result of a call that the component made: a reply or a failure. Calls that are pending when the node crashes are

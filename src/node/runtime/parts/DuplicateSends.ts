@@ -6,7 +6,7 @@
 import * as Effect from "effect/Effect"
 import type * as SchemaAST from "effect/SchemaAST"
 import { type MessageSchema, typeOf } from "../../protocol/Message.ts"
-import * as SetupLog from "./SetupLog.ts"
+import * as SetupLog from "../diagnostics/SetupLog.ts"
 
 /** A field of a struct. The index signature of a record has no name, and matches every field. */
 interface Field {

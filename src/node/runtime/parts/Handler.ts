@@ -16,11 +16,11 @@ import { type BodySchema, type MessageSchema, type Tagged, typeOf } from "../../
 import { encoder, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
 import * as DuplicateSends from "./DuplicateSends.ts"
-import * as Output from "./Output.ts"
+import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
-import { type Env, type Part, Registry } from "./Registry.ts"
-import { type Refusal, RequestError } from "./RequestError.ts"
-import * as SetupLog from "./SetupLog.ts"
+import { type Env, type Part, Registry } from "../contract/Registry.ts"
+import { type Refusal, RequestError } from "../contract/RequestError.ts"
+import * as SetupLog from "../diagnostics/SetupLog.ts"
 
 /**
  * The context of a handler: the node's environment, the message's header, and the constructors of its outputs.

@@ -5,7 +5,7 @@
  * example, succeeds with an object. And a part may be written in plain JavaScript.
  */
 import * as Predicate from "effect/Predicate"
-import type { Output } from "./Output.ts"
+import type { Output } from "../contract/Output.ts"
 
 /** Whether a value is an output or a call. The tag is not enough, because a user's own data may have the same tag. */
 const isOutput = (value: unknown): boolean => {

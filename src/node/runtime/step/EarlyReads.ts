@@ -8,7 +8,7 @@
 import * as HeapSize from "../../protocol/HeapSize.ts"
 import { ErrorCode, type Tagged } from "../../protocol/Message.ts"
 import type { Received } from "../../protocol/Wire.ts"
-import type { Part, Stepped } from "../parts/Registry.ts"
+import type { Part, Stepped } from "../contract/Registry.ts"
 import type { State } from "./State.ts"
 import type { Draft } from "./Turn.ts"
 

@@ -2,12 +2,12 @@
  * After a step, combines the health that the node's parts report, and passes it to `Availability`, which decides
  * whether the node is readable, ready and current.
  */
-import type { Resolved } from "../parts/Registry.ts"
+import type { Resolved } from "../contract/Registry.ts"
 import * as InitialSync from "../persistence/InitialSync.ts"
 import { type Health, readinessOf } from "../transport/Link.ts"
 import * as Readiness from "../transport/Readiness.ts"
 import * as Availability from "./Availability.ts"
-import { Defect } from "./Defect.ts"
+import { Defect } from "../diagnostics/Defect.ts"
 import type { Draft } from "./Turn.ts"
 
 const logChange = (next: Draft, before: Readiness.Readiness, after: Readiness.Readiness): void => {

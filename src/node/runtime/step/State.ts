@@ -15,33 +15,16 @@ import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import type { MessageId, NodeId, Tagged } from "../../protocol/Message.ts"
 import type { Answer, Received } from "../../protocol/Wire.ts"
-import type { CallError } from "../parts/CallError.ts"
-import * as LogRateLimit from "../loop/LogRateLimit.ts"
+import type { CallError } from "../contract/CallError.ts"
+import * as LogRateLimit from "../diagnostics/LogRateLimit.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
-import { type Health, type Link, readinessOf } from "../transport/Link.ts"
+import { type Health, readinessOf } from "../transport/Link.ts"
 import * as Readiness from "../transport/Readiness.ts"
-import * as Slices from "../parts/Slices.ts"
+import * as Slices from "../contract/Slices.ts"
+import type { Identity } from "../transport/Identity.ts"
 import * as Availability from "./Availability.ts"
 
-/**
- * The node's name and the cluster's members. Either they come once, from `init`, or the transport reports them, and
- * reports them again after each change.
- *
- * @category models
- * @since 0.1.0
- */
-export interface Identity {
-  readonly self: NodeId
-  /** All nodes of the cluster, this one included, in the order given. */
-  readonly nodes: ReadonlyArray<NodeId>
-  /**
-   * The state of the connection to the other nodes. It is present only if the transport tracks the cluster's membership
-   * itself, as the NATS transport does.
-   *
-   * @since 0.3.0
-   */
-  readonly link?: Link | undefined
-}
+export type { Identity } from "../transport/Identity.ts"
 
 /** A pending call. */
 interface PendingCall {

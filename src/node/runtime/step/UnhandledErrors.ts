@@ -8,7 +8,7 @@
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { RawBody } from "../../protocol/Wire.ts"
 import { formatErrorReply, oneLine } from "../../text/Untrusted.ts"
-import type { Resolved } from "../parts/Registry.ts"
+import type { Resolved } from "../contract/Registry.ts"
 import type { State } from "./State.ts"
 import { type Draft, errorType } from "./Turn.ts"
 

@@ -15,7 +15,7 @@ import type * as Stream from "effect/Stream"
 import type { Line } from "../../protocol/Lines.ts"
 import type { Outgoing } from "../../protocol/Wire.ts"
 import type { Health } from "./Link.ts"
-import type { Identity } from "../step/State.ts"
+import type { Identity } from "./Identity.ts"
 
 export type { InitialSync } from "../persistence/InitialSync.ts"
 export type { Health, Link } from "./Link.ts"

@@ -3,7 +3,7 @@
  */
 import * as Schema from "effect/Schema"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
-import * as Output from "../../../../src/node/runtime/parts/Output.ts"
+import * as Output from "../../../../src/node/runtime/contract/Output.ts"
 import * as Message from "../../../../src/node/protocol/Message.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Workload from "../../../../src/harness/workload/Workload.ts"

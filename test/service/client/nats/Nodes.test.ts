@@ -3,7 +3,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { NotSupported } from "../../../../src/node/runtime/parts/CallError.ts"
+import { NotSupported } from "../../../../src/node/runtime/contract/CallError.ts"
 import * as NatsClient from "../../../../src/service/client/nats/NatsClient.ts"
 import * as Nodes from "../../../../src/service/client/nats/Nodes.ts"
 import type { Answers, Requests } from "../../../../src/service/nats/Requests.ts"

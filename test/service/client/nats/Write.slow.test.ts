@@ -1,7 +1,7 @@
 /** `remove --prefix` with thousands of keys. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { NotSupported } from "../../../../src/node/runtime/parts/CallError.ts"
+import { NotSupported } from "../../../../src/node/runtime/contract/CallError.ts"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
 import { StubCluster } from "./Stub.ts"
 import { begin, finish } from "./Writing.ts"

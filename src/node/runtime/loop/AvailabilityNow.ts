@@ -11,7 +11,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import { Journal, type Keeper } from "../persistence/Journal.ts"
 import type { Availability } from "../step/Availability.ts"
-import { changesOf, type Running, Self } from "../parts/Self.ts"
+import { changesOf, type Running, Self } from "./Self.ts"
 import { availability, NodeState, type State } from "../step/State.ts"
 
 /** Makes the function that returns the node's availability at the time of the call. */

@@ -19,7 +19,7 @@ import * as Layer from "effect/Layer"
 import * as Compiled from "../../protocol/Compiled.ts"
 import type { BodySchema, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import type { Answer, RawBody } from "../../protocol/Wire.ts"
-import * as CallError from "./CallError.ts"
+import * as CallError from "../contract/CallError.ts"
 import { type Running, running, Self } from "./Self.ts"
 
 /**

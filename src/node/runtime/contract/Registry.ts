@@ -25,7 +25,7 @@ import type { InitialSync } from "../persistence/InitialSync.ts"
 import type { JournalRecord } from "../persistence/Journal.ts"
 import type { Health, Link } from "../transport/Link.ts"
 import type { Output } from "./Output.ts"
-import { ReaderFactory } from "../loop/ReaderFactory.ts"
+import { ReaderFactory } from "./ReaderFactory.ts"
 import type { RequestError } from "./RequestError.ts"
 import type { Slices } from "./Slices.ts"
 

@@ -1,7 +1,7 @@
 /** Warns of a journal that a component sees, but the node's loop does not. Only the loop writes records. */
 import * as Context from "effect/Context"
-import type { Check } from "../parts/SetupWarnings.ts"
-import { Journal, none } from "./Journal.ts"
+import type { Check } from "../diagnostics/SetupWarnings.ts"
+import { Journal, none } from "../persistence/Journal.ts"
 
 /** Every component with persistence declares this check. */
 export const journalCheck: Check = {

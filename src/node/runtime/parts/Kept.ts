@@ -4,7 +4,7 @@
  * The gossip component has both fields. A user's program may copy that component with a spread and replace either
  * field, and the replacement must take effect.
  */
-import type { Persistence } from "../parts/Registry.ts"
+import type { Persistence } from "../contract/Registry.ts"
 
 /**
  * The key under which a component remembers its original persistence. A spread copies this field too, so comparing with
