@@ -12,7 +12,7 @@ import * as NatsClient from "../../service/client/nats/NatsClient.ts"
 import { givenOrVariable } from "../../service/nats/Options.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
-import { readToken } from "../node/Sidecar.ts"
+import { readToken } from "../flags/Sidecar.ts"
 import * as Process from "../Process.ts"
 import { checkEncoding } from "./Input.ts"
 

@@ -21,7 +21,7 @@ import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as ServeFlags from "../flags/ServeFlags.ts"
 import * as JsonParseProbe from "../node/JsonParseProbe.ts"
 import * as Node from "../node/Node.ts"
-import * as Sidecar from "../node/Sidecar.ts"
+import * as Sidecar from "../flags/Sidecar.ts"
 import * as Storage from "../node/Storage.ts"
 import * as Process from "../Process.ts"
 

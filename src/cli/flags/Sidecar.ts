@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Redacted from "effect/Redacted"
 import { isLoopback } from "../../service/http/Access.ts"
 import type { Options } from "../../service/http/Server.ts"
-import { defaultHost, variableOf } from "../flags/ServeFlags.ts"
+import { defaultHost, variableOf } from "./ServeFlags.ts"
 import * as Process from "../Process.ts"
 
 /** The parsed flags. */
