@@ -71,6 +71,11 @@ const layers = {
   ]
 }
 
+/**
+ * The folders of `src/node/runtime`, from the lowest layer to the highest. Each may import only from those before it.
+ */
+const runtimeLayers = ["environment", "diagnostics", "persistence", "transport", "contract", "step", "loop", "parts"]
+
 /** @param {string} folder */
 const nameOf = (folder) => folder.slice(folder.indexOf("/") + 1)
 
@@ -84,17 +89,41 @@ const rooms = [
 
 const outsideSrc = { regex: "^(\\.\\./)+(docs|test)/", message: "src/ imports nothing from docs/ or test/." }
 
-/** @param {[string, ReadonlyArray<string>]} layer */
-const restrictImports = ([folder, allowed]) => {
+/**
+ * Refuses the imports from rooms that a room may not use.
+ *
+ * @param {string} folder
+ */
+const otherRooms = (folder) => {
+  const allowed = layers[folder] ?? []
   const forbidden = rooms.filter((room) => room !== nameOf(folder) && !allowed.includes(room))
   // Only modules count: the pages also import texts from the folder build/ beside src/.
   const regex = `^(\\.\\./)+(\\w+/)?(${forbidden.join("|")})/.*\\.ts$`
   const message = `${folder}/ may import from: ${allowed.join(", ") || "no other room"}. The table is in .oxlintrc.mjs.`
-  return {
-    files: [`src/${folder}/**`],
-    rules: { "no-restricted-imports": ["error", { patterns: [{ regex, message }, outsideSrc] }] }
-  }
+  return { regex, message }
 }
+
+/**
+ * Refuses the imports from these folders beside `folder`.
+ *
+ * @param {string} folder
+ * @param {ReadonlyArray<string>} higher
+ */
+const higherLayers = (folder, higher) => ({
+  regex: `^(\\.\\./)+(${higher.join("|")})/`,
+  message: `${folder}/ is a lower layer than: ${higher.join(", ")}. The table is in .oxlintrc.mjs.`
+})
+
+/**
+ * The last override that matches a file replaces the earlier ones, so it must have all patterns of that file.
+ *
+ * @param {string} folder
+ * @param {ReadonlyArray<{ regex: string; message: string }>} patterns
+ */
+const restrictImports = (folder, ...patterns) => ({
+  files: [`src/${folder}/**`],
+  rules: { "no-restricted-imports": ["error", { patterns: [...patterns, outsideSrc] }] }
+})
 
 export default {
   options: { reportUnusedDisableDirectives: "error" },
@@ -135,6 +164,16 @@ export default {
       files: ["src/harness/drivers/lockstep/shims/**"],
       rules: { "no-restricted-globals": "off", "no-restricted-properties": "off" }
     },
-    ...Object.entries(layers).map(restrictImports)
+    ...Object.keys(layers).map((folder) => restrictImports(folder, otherRooms(folder))),
+    ...runtimeLayers
+      .slice(0, -1)
+      .map((name, index) =>
+        restrictImports(
+          `node/runtime/${name}`,
+          otherRooms("node/runtime"),
+          higherLayers(name, runtimeLayers.slice(index + 1))
+        )
+      ),
+    restrictImports("cli/node", higherLayers("node", ["flags"]))
   ]
 }
