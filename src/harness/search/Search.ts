@@ -11,6 +11,7 @@ import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Scenario from "../drivers/Scenario.ts"
+import type { NodeError, Requirements } from "../drivers/Signatures.ts"
 import * as Simulation from "../drivers/simulation/Simulation.ts"
 import type { Operation } from "../history/History.ts"
 import type { Workload } from "../workload/Workload.ts"
@@ -117,7 +118,9 @@ const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, 
  * @category running
  * @since 0.3.0
  */
-export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(options: Options<A, E, R, Op>) {
+export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
+  options: Options<A, E, R, Op>
+): Effect.fn.Return<Exploration.FullTally, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> {
   const { fixed = {}, nemesis = [], runs = 100, seed = Scenario.defaults.seed, workload } = options
   if (!(Number.isInteger(runs) && runs > 0)) {
     return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
@@ -155,7 +158,7 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
  */
 export const replay = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
   options: Subject<A, E, R, Op> & { readonly script: Script.Script }
-) {
+): Effect.fn.Return<undefined, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> {
   yield* Validation.validate(options.script, options.workload)
   const trial = trialOf(options)
   const first = yield* trial(options.script)

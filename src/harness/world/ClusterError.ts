@@ -14,6 +14,7 @@ import type { Envelope, RawBody } from "../../node/protocol/Wire.ts"
 /**
  * Formats the source, destination and type of a message.
  *
+ * @param message A message in flight, or one that a node has sent.
  * @category formatting
  * @since 0.1.0
  */

@@ -38,8 +38,26 @@ const services = (app) => {
   })
 }
 
+/** The name of a type, also inside `Pick<…>` or an intersection; undefined for an anonymous type. */
+const nameOf = (type) =>
+  type.name === "Pick" ? nameOf(type.typeArguments[0]) : type.types ? nameOf(type.types[0]) : type.name
+
+/**
+ * Names the parameters that the source destructures, which typedoc calls `__namedParameters`. A `@param` in the doc
+ * comment gives the name. Otherwise the type does: a `History` is `history`, and `KafkaOptions` are `options`.
+ */
+const parameterNames = (app) => {
+  app.converter.on("resolveEnd", ({ project }) => {
+    for (const parameter of Object.values(project.reflections).filter(({ name }) => name === "__namedParameters")) {
+      const name = nameOf(parameter.type)?.replace(/^\w+Options$/, "Options")
+      if (name === undefined) app.logger.warn(`${parameter.getFriendlyFullName()} needs a @param, or a name`)
+      else parameter.name = name[0].toLowerCase() + name.slice(1)
+    }
+  })
+}
+
 export default {
-  plugin: ["typedoc-plugin-markdown", publicPaths, services],
+  plugin: ["typedoc-plugin-markdown", publicPaths, services, parameterNames],
   entryPoints: [...paths.keys()].map((module) => `../../../src/${module}.ts`),
   tsconfig: "../../../src/build/tsconfig.lib.json",
   out: "../../../docs/reference",

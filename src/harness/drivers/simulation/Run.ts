@@ -10,6 +10,7 @@
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
+import type * as Scope from "effect/Scope"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
@@ -21,11 +22,13 @@ import * as NodeNames from "../../world/nodes/NodeNames.ts"
 import type { Progress } from "../Driver.ts"
 import { clientCount } from "../Requests.ts"
 import * as Scenario from "../Scenario.ts"
+import type { NodeError, Requirements } from "../Signatures.ts"
 import * as Validation from "../Validation.ts"
 import * as VirtualRun from "../VirtualRun.ts"
 import * as LayerBackend from "./LayerBackend.ts"
 
 export type { Progress } from "../Driver.ts"
+export type { NodeError, Requirements } from "../Signatures.ts"
 export type { Run } from "../VirtualRun.ts"
 
 /**
@@ -86,7 +89,7 @@ const noBackups = "restore takes a backup of a disk, and the nodes have none; st
 export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
   options: Options<A, E, R, Op>,
   progress: (progress: Progress) => Effect.Effect<void> = () => Effect.void
-) {
+): Effect.fn.Return<VirtualRun.Run<Op, NodeError<E>>, NodeError<E> | InvalidOptions, Requirements<R> | Scope.Scope> {
   const { parts, scenario, topology = "whole", workload } = options
   const disks = options.disks ?? scenario.disks
   const nodes = yield* validate(scenario, options.nodes)

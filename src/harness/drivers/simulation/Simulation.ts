@@ -14,7 +14,8 @@ import type { Judgement } from "../../checker/Verdict.ts"
 import type * as Message from "../../../node/protocol/Message.ts"
 import { broadcast } from "../../workload/Broadcast.ts"
 import type * as Workload from "../../workload/Workload.ts"
-import type { Operation } from "../../history/History.ts"
+import type { History, Operation } from "../../history/History.ts"
+import type { InvalidOptions } from "../../world/ClusterError.ts"
 import * as Run from "./Run.ts"
 import type * as Scenario from "../Scenario.ts"
 import * as Script from "../Script.ts"
@@ -76,7 +77,13 @@ const play = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
   return yield* Script.play(run, options.scenario)
 }, Effect.scoped)
 
-type Played<A, E, R, Op extends Operation> = ReturnType<typeof play<A, E, R, Op>>
+/**
+ * A simulation that gives an `Out`, for parts that may fail with `E` and need `R`.
+ *
+ * @category models
+ * @since 0.8.11
+ */
+export type Simulated<Out, E, R> = Effect.Effect<Out, Run.NodeError<E> | InvalidOptions, Run.Requirements<R>>
 
 /**
  * Runs a scenario with the broadcast workload, and returns the history. Fails only if the nodes cannot start, or if an
@@ -87,7 +94,7 @@ type Played<A, E, R, Op extends Operation> = ReturnType<typeof play<A, E, R, Op>
  */
 export function run<A, E, R>(
   options: Options<A, E, R> & { readonly workload?: never }
-): Played<A, E, R, Report.BroadcastOperation>
+): Simulated<History<Report.BroadcastOperation>, E, R>
 /**
  * Runs a scenario with the given workload, and returns the history. Fails only if the nodes cannot start, or if an
  * option is invalid.
@@ -97,7 +104,7 @@ export function run<A, E, R>(
  */
 export function run<A, E, R, Op extends Operation>(
   options: WorkloadOptions<A, E, R, Op, Judgement>
-): Played<A, E, R, Op>
+): Simulated<History<Op>, E, R>
 export function run<A, E, R, Op extends Operation>(
   options: Options<A, E, R> & { readonly workload?: Workload.Workload<Op> }
 ) {
@@ -155,9 +162,7 @@ const assessedBroadcast = Effect.fnUntraced(function* <A, E, R>(options: Options
  * @category running
  * @since 0.1.0
  */
-export function simulate<A, E, R>(
-  options: Options<A, E, R> & { readonly workload?: never }
-): ReturnType<typeof assessedBroadcast<A, E, R>>
+export function simulate<A, E, R>(options: Options<A, E, R> & { readonly workload?: never }): Simulated<Result, E, R>
 /**
  * Runs a scenario with the given workload as {@link run} does, and checks the history with the workload's checker.
  *
@@ -186,7 +191,7 @@ export function simulate<A, E, R>(
  */
 export function simulate<A, E, R, Op extends Operation, Judged extends Judgement>(
   options: WorkloadOptions<A, E, R, Op, Judged>
-): ReturnType<typeof assessed<A, E, R, Op, Judged>>
+): Simulated<Report.Report<Scenario.Scenario, Judged, Op>, E, R>
 export function simulate<A, E, R, Op extends Operation, Judged extends Judgement>(
   options: Options<A, E, R> & { readonly workload?: Workload.Workload<Op, Judged> }
 ) {

@@ -12,7 +12,9 @@ import { Copies, floodCopies, hashBody, remedy } from "./Copies.ts"
 /** Two copies on one link are back to back if they are less than this far apart. Timers are not that fast. */
 const maxGapMs = 1
 
-/** The share of a storm's copies that are back to back. Some heartbeats are too, because the tester reads in batches. */
+/**
+ * The share of a storm's copies that are back to back. Some heartbeats are too, because the tester reads in batches.
+ */
 const minBackToBackShare = 1 / 4
 
 interface Tally {

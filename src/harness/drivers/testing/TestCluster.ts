@@ -33,6 +33,7 @@ import * as Queue from "effect/Queue"
 import * as Result from "effect/Result"
 import * as Scheduler from "effect/Scheduler"
 import * as Schema from "effect/Schema"
+import type * as Scope from "effect/Scope"
 import * as Semaphore from "effect/Semaphore"
 import * as TestClock from "effect/testing/TestClock"
 import * as JsonCodec from "../../../node/protocol/JsonCodec.ts"
@@ -51,6 +52,7 @@ import type { Transmission } from "../../history/History.ts"
 import * as NodeNames from "../../world/nodes/NodeNames.ts"
 import { Nodes } from "../../world/nodes/Nodes.ts"
 import * as LayerNodes from "../../world/nodes/LayerNodes.ts"
+import type { NodeError, Requirements } from "../Signatures.ts"
 import * as Defects from "./Defects.ts"
 import * as JsonRequest from "./JsonRequest.ts"
 import * as LostPersistence from "./LostPersistence.ts"
@@ -235,7 +237,10 @@ export class TestCluster extends Context.Service<
    * A cluster of initialized nodes made of these parts. Fails if the parts conflict, as `Node.run` does, or if an
    * option is invalid.
    */
-  static readonly layer = <A, E, R, R2 = never>(parts: Layer.Layer<A, E, R>, options: Options<R2>) =>
+  static readonly layer = <A, E, R, R2 = never>(
+    parts: Layer.Layer<A, E, R>,
+    options: Options<R2>
+  ): Layer.Layer<TestCluster, NodeError<E> | InvalidOptions, Requirements<R> | Exclude<R2, Scope.Scope>> =>
     Layer.effect(
       TestCluster,
       Effect.flatMap(Quiescence.make, (quiescence) =>

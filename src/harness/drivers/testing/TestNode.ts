@@ -22,6 +22,7 @@ import { print } from "../../../node/protocol/JsonText.ts"
 import { type Envelope, envelope, type Outgoing, printer, type RawBody } from "../../../node/protocol/Wire.ts"
 import * as Node from "../../../node/runtime/loop/Node.ts"
 import { Observer } from "../../../node/runtime/loop/Observer.ts"
+import type { NodeError, Requirements } from "../Signatures.ts"
 import * as Defects from "./Defects.ts"
 import * as Quiescence from "./Quiescence.ts"
 import { Transport } from "../../../node/runtime/transport/Transport.ts"
@@ -43,6 +44,8 @@ export type Message = Envelope | string
 /**
  * Builds the reply to a message that a node has sent, such as a call, as its receiver would.
  *
+ * @param request The message to answer.
+ * @param body The body of the reply, without `in_reply_to`.
  * @category constructors
  * @since 0.1.0
  */
@@ -114,7 +117,10 @@ export class TestNode extends Context.Service<
   }
 >()("maelstrom-gossip/testing/TestNode") {
   /** A node made of these parts. It has not received `init` yet. */
-  static readonly layer = <A, E, R>(parts: Layer.Layer<A, E, R>, options: { readonly seed: string | number }) =>
+  static readonly layer = <A, E, R>(
+    parts: Layer.Layer<A, E, R>,
+    options: { readonly seed: string | number }
+  ): Layer.Layer<TestNode, NodeError<E>, Requirements<R>> =>
     Layer.effect(TestNode, make(parts)).pipe(Layer.provide(layerRandom(options.seed)))
 }
 

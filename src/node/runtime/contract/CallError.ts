@@ -203,6 +203,8 @@ const defined = [
 /**
  * Converts an error reply to the error class of its code.
  *
+ * @param called The destination and the type of the call.
+ * @param error The body of the error reply.
  * @category constructors
  * @since 0.1.0
  */
