@@ -1,6 +1,6 @@
 /**
- * A counter on one node that survives crashes, because its component has `persistence`. The node syncs a step's records
- * before it sends that step's replies, so a crash loses no acknowledged addition.
+ * A counter on one node that survives crashes, because its component has `persistence`. The node syncs the records of a
+ * node step before it sends that step's replies, so a crash loses no acknowledged addition.
  *
  * A simulation gives the node a journal on a simulated disk. A process needs `FileJournal.keepIn`: see JOURNAL.md.
  */

@@ -4,7 +4,7 @@
  * The handlers below are pure, because `Node.run(parts)` does the rest (paths are under src/node/runtime):
  *
  * - The stdio loop is a Stream of lines (loop/Node.ts). Schema decodes each line into the tagged union `Request`.
- * - `State` lives in the node's `Ref` (step/State.ts), and `step` runs inside `Ref.modify`.
+ * - `State` lives in the node's `Ref` (step/State.ts), and its `step` runs inside `Ref.modify`.
  * - Randomness and output are injected services: `env.random` is Effect's `Random`, and `Transport` sends what a step
  *   returns. serve.ts provides stdio. fanout.test.ts provides a seed and an in-memory network.
  *

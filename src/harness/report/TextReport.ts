@@ -131,10 +131,11 @@ const missing = ({ history, verdict }: Report.BroadcastReport, suggestsExplain: 
   const { incomplete } = SetFindings.proven(history, verdict.set)
   const [first] = incomplete
   if (first === undefined) return []
+  const repeated = `the ${duplicated_count === 1 ? "value" : "values"} ${formatValues(duplicated)}`
   return entry(
     "missing       ",
     `${plural(incomplete.length, "value is", "values are")} missing at some nodes` +
-      `${duplicated_count === 0 ? "" : `, or listed more than once (${duplicated_count === 1 ? "the value" : "the values"} ${formatValues(duplicated)})`}; the first is ` +
+      `${duplicated_count === 0 ? "" : `, or listed more than once (${repeated})`}; the first is ` +
       `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
       (suggestsExplain ? ` (--explain ${key(first.value)} shows why)` : "")
   )

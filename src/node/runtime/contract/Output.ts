@@ -1,5 +1,5 @@
 /**
- * The effects of a step, as data: replies, messages, calls, metric increments and log lines.
+ * The effects of a component step or a handler, as data: replies, messages, calls, metric increments and log lines.
  *
  * A step returns bodies as typed members of their union. {@link of} makes constructors that know the union, so that a
  * misspelt type or field does not compile. As soon as the step has returned, {@link encoder} encodes each body with its
@@ -86,7 +86,7 @@ export interface Note {
 }
 
 /**
- * An effect of a step or a handler. Messages are sent in list order, each with the next `msg_id`.
+ * An effect of a component step or a handler. Messages are sent in list order, each with the next `msg_id`.
  *
  * @category models
  * @since 0.1.0

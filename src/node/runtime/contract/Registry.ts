@@ -30,7 +30,7 @@ import type { RequestError } from "./RequestError.ts"
 import type { Slices } from "./Slices.ts"
 
 /**
- * The environment of a step: everything it may read besides its state and its input.
+ * The environment of a component step: everything it may read besides its state and its input.
  *
  * @category models
  * @since 0.1.0
@@ -61,9 +61,9 @@ export interface Env {
    */
   readonly entropy?: Random.Random
   /**
-   * Whether more messages of the same chunk follow this one. If so, the step may defer its sends to batch them, until
-   * its next tick at the latest. Absent or false if none follow, or if the transport has not enabled `batches`.
-   * A handler has no ticks, and never gets this field.
+   * Whether more messages of the same chunk follow this one. If so, a component may defer its sends to batch them,
+   * until its next tick at the latest. Absent or false if none follow, or if the transport has not enabled `batches`. A
+   * handler has no ticks, and never gets this field.
    */
   readonly more?: boolean
   /**
@@ -101,7 +101,7 @@ export interface Tick {
 }
 
 /**
- * The input of the node has ended: this is the last step.
+ * The input of the node has ended: this is the component's last step.
  *
  * @category models
  * @since 0.1.0
@@ -181,14 +181,15 @@ export interface Persistence<State> {
    * **Only a single record is atomic.** A crash may keep the first records of a call, and lose the rest. So put changes
    * that belong together, such as a debit and its credit, into one record.
    *
-   * If `added` throws, the node's whole step has no effect, with all its messages, and the node fails with the
+   * If `added` throws, the whole node step has no effect, with all its messages, and the node fails with the
    * exception. If that step came from `tell` or `ask`, the caller gets the exception instead, and the node keeps
    * running.
    */
   readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
   /**
-   * Whether `added` is called after each step that has changed the component's state, so that `before` and `after` are
-   * exactly one input apart. A component needs this if it journals events, and its state has only the latest event.
+   * Whether `added` is called after each component step that has changed the state, and not once after a node step,
+   * which may cover many messages. `before` and `after` are then exactly one input apart. A component needs this if it
+   * journals events, and its state has only the latest event.
    *
    * A burst of 1,000 writes then costs 1,000 calls and their records, although they still share one fsync. So do not
    * set it if `added` compares or journals a large state as a whole. Default: false.
@@ -287,7 +288,7 @@ export interface Part {
     | undefined
   /** Persistence: which part of its state is journaled, if the node has a disk. Default: nothing. */
   readonly kept?: Persistence<Slices>
-  /** The invariants that a node's step has violated, one sentence each. Expensive, so only the simulator calls it. */
+  /** The invariants that a node step has violated, one sentence each. Expensive, so only the simulator calls it. */
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
 }
 

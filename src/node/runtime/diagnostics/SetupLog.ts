@@ -61,8 +61,8 @@ const logOnce = Effect.fnUntraced(function* (text: string, topic: string) {
 })
 
 /**
- * Logs a warning, unless the same log has already had a warning on this topic. It takes the calling fiber the same steps
- * in both cases, so a replay of a simulation is scheduled exactly as the first run was.
+ * Logs a warning, unless the same log has already had a warning on this topic. It takes the calling fiber the same
+ * steps in both cases, so a replay of a simulation is scheduled exactly as the first run was.
  */
 export const warn = (text: string, topic: string = text): Effect.Effect<void> =>
   Effect.flatMap(Effect.context<never>(), (context) =>

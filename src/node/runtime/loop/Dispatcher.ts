@@ -224,8 +224,8 @@ export const make = Effect.fnUntraced(function* (
 
   /**
    * Waits for the pending calls, and leaves the timer stopped. Some components end their calls only with ticks: they
-   * retry until a deadline. Others end them only without ticks: they call at every tick. So the timer runs and pauses in
-   * turn, for ever longer phases, until a phase is long enough.
+   * retry until a deadline. Others end them only without ticks: they call at every tick. So the timer runs and pauses
+   * in turn, for ever longer phases, until a phase is long enough.
    */
   const awaitCallsWithTicks = Effect.gen(function* () {
     for (let phaseMs = firstPhaseMs; ; phaseMs *= 2) {
@@ -237,8 +237,8 @@ export const make = Effect.fnUntraced(function* (
     }
   })
 
-  // The timer runs at least until the handlers have ended, because a handler may be waiting for a tick. The wait for the
-  // calls is also for the messages of the last ticks, which may still be waiting for the fsync.
+  // The timer runs at least until the handlers have ended, because a handler may be waiting for a tick. The wait for
+  // the calls is also for the messages of the last ticks, which may still be waiting for the fsync.
   const endAfter = (awaitCalls: Effect.Effect<void>): Effect.Effect<void> =>
     tasks.awaitHandlers.pipe(Effect.andThen(awaitCalls), Effect.andThen(dispatch({ _tag: "Ended" })))
 

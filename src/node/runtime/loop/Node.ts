@@ -1,6 +1,6 @@
 /**
- * The node's loop. It reads a Stream of lines from the node's transport, and handles each chunk of lines with one step
- * and one write.
+ * The node's loop. It reads a Stream of lines from the node's transport, and handles each chunk of lines with one
+ * node step and one write.
  *
  * The internal module `Stepper` updates the `Ref` with the node's state, and `Dispatcher` applies each step's effects.
  * Handlers run concurrently with the loop. When the input ends, the node waits for them, so that every request that was

@@ -1,5 +1,6 @@
 /**
- * Hooks that see the components, handlers and steps of a node. The simulator checks them for mistakes; the defaults do nothing.
+ * Hooks that see the components, handlers and steps of a node. The simulator checks them for mistakes; the defaults do
+ * nothing.
  */
 import * as Context from "effect/Context"
 import type * as Fiber from "effect/Fiber"

@@ -32,12 +32,12 @@ import type { Turn } from "../step/Turn.ts"
  */
 export interface Running {
   /**
-   * Takes a step on an input and starts applying its effects. Both happen even if the caller is interrupted.
+   * Takes a node step on an input and starts applying its effects. Both happen even if the caller is interrupted.
    * `carriedOut` waits until all messages of the step are sent.
    */
   readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly carriedOut: Effect.Effect<void> }>
   /**
-   * Hands a local event to the node, which may handle it in one step together with other events. Waits until the
+   * Hands a local event to the node, which may handle it in one node step together with other events. Waits until the
    * effects of that step are applied. Events are handled in the order of the calls, even if their callers are
    * interrupted.
    *
@@ -75,9 +75,10 @@ export class Self extends Context.Service<
 }
 
 /**
- * Emits at once, after the journal has restored the parts' states, and after each step of the node that has changed the
- * state of a part. A slow reader gets one event for several steps.
+ * Emits at once, after the journal has restored the parts' states, and after each node step that has changed the state
+ * of a part. A slow reader gets one event for several node steps.
  *
+ * @param self The service `Self` of the node.
  * @category accessors
  * @since 0.3.0
  */
@@ -99,8 +100,10 @@ const wakeWarningDelay = "1 second"
 
 /**
  * Waits until the node is awake, and returns the running node. A node that receives no messages may never wake. So if
- * the wait takes more than a second, a warning is logged, in which `what` describes the caller.
+ * the wait takes more than a second, a warning is logged.
  *
+ * @param self The service `Self` of the node.
+ * @param what Describes the caller in that warning.
  * @category accessors
  * @since 0.2.0
  */
@@ -115,7 +118,7 @@ export const running = ({ awake }: Self["Service"], what: string): Effect.Effect
 }
 
 /**
- * The node's name and the cluster's members, for fibers outside the node's loop. Handlers and steps get them as
+ * The node's name and the cluster's members, for fibers outside the node's loop. Handlers and components get them as
  * arguments. Waits until the node is awake.
  *
  * @category accessors

@@ -162,8 +162,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash. Default: the whole state survives, as if every step were synced
-   * to disk before its replies are sent.
+   * Returns the state that survives a simulated crash. Default: the whole state survives, as if it were synced to disk
+   * before any reply is sent.
    *
    * In a simulation with disks, the journal then restores what `persistence` stores. The nodes of a `TestCluster` have
    * no disks, so there `recover` decides about the whole state, its persistent part included.
@@ -188,7 +188,7 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly drain?: Callback<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
   /**
    * Reports whether the component is up to date, and what a shutdown would lose. If the transport reports a `link`, as
-   * the NATS transport does, the node calls this function after each of its own steps, which may cover many messages.
+   * the NATS transport does, the node calls this function after each node step, which may cover many messages.
    * Default: up to date, with nothing to lose.
    *
    * @since 0.3.0
@@ -209,7 +209,7 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly kept?: NoInfer<Persistence<State>>
   /**
    * Returns the invariants that were violated between two states, one sentence each. The simulator calls it once for
-   * all messages that arrive together, so `before` and `after` may be many steps of the component apart, or none. Check
+   * all messages that arrive together, so `before` and `after` may be many component steps apart, or none. Check
    * rules such as "the count never falls", and not "a step adds at most 1". A node in production never calls it.
    */
   readonly violations?: Callback<[before: State, after: State], ReadonlyArray<string>>

@@ -45,7 +45,9 @@ const warnOfIgnoredResult = (requestType: string): Effect.Effect<void> =>
       "To answer, return `[reply(body)]`. To send nothing, wrap the handler's Effect in `Effect.asVoid`"
   )
 
-/** `reply(body)` as a statement compiles, and reads as if it sent the reply, as it does in other Maelstrom libraries. */
+/**
+ * `reply(body)` as a statement compiles, and reads as if it sent the reply, as it does in other Maelstrom libraries.
+ */
 const warnOfUnreturnedOutput = (requestType: string): Effect.Effect<void> =>
   SetupLog.warn(
     `the handler of ${requestType} has called \`reply\` or \`send\`, but has returned nothing, so nothing was sent. ` +

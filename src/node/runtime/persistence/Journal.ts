@@ -1,7 +1,7 @@
 /**
  * A node's write-ahead log, if it has a disk: records of what its components have learned.
  *
- * After each step the node appends the step's records, and waits until they are synced before it sends anything. So a
+ * After each node step, the node appends its records, and waits until they are synced before it sends anything. So a
  * crash cannot lose persistent state that the node has already revealed in a message. By default there is no disk, and
  * nothing waits.
  *
@@ -26,7 +26,7 @@ export interface JournalRecord {
   readonly kind: string
   /**
    * When the component learned what the record says, in ms since the epoch. After a restart, the node's time
-   * (`Env.now`) begins at this time or later. So take it from `env.now`, which a step can keep in its state. With
+   * (`Env.now`) begins at this time or later. So take it from `env.now`, which a component can keep in its state. With
    * `Date.now()`, a simulated restart would move the node's clock ahead by decades.
    */
   readonly at: number

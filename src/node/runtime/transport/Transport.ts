@@ -93,8 +93,9 @@ export class Transport extends Context.Service<
     /** The size limit for a serialized message body. Default: none. */
     readonly maxBytes?: number
     /**
-     * Whether parts may batch their sends across the lines or local events of one step (`env.more`), so that a busy
-     * node sends fewer messages. Default: false, so that a node's output does not depend on how its input is chunked.
+     * Whether parts may batch their sends across the lines or local events of one node step (`env.more`), so that a
+     * busy node sends fewer messages. Default: false, so that a node's output does not depend on how its input is
+     * chunked.
      */
     readonly batches?: boolean
     /**

@@ -5,7 +5,9 @@ import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { evidenceOf, Script } from "./Script.ts"
 
-/** The value 7 is delivered to n1 several times. An early read of n1 lists it twice, and its last read `listed` times. */
+/**
+ * The value 7 is delivered to n1 several times. An early read of n1 lists it twice, and its last read `listed` times.
+ */
 const scriptOf = (deliveries: number, listed: number) => {
   const script = new Script().ask("n0", { type: "broadcast", message: 7 }, { type: "broadcast_ok" }, [9, 10])
   const read = (node: string, count: number, at: number) =>
