@@ -2,7 +2,6 @@
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Semaphore from "effect/Semaphore"
-import { number } from "../../text/Words.ts"
 import * as SetupLog from "../diagnostics/SetupLog.ts"
 
 /**
@@ -14,7 +13,7 @@ const maxConcurrentHandlers = 1024
 const stallMs = 5000
 
 const stallWarning =
-  `a handler has been unable to resume for ${stallMs / 1000} s, because ${number(maxConcurrentHandlers)} other ` +
+  `a handler has been unable to resume for ${stallMs / 1000} s, because ${maxConcurrentHandlers} other ` +
   "handlers are running, and none of them has ended. If they wait for a lock that this handler holds, the node is " +
   "deadlocked. Mark the wait for the lock with `Rpc.Waiting`, so that a waiting handler does not count as running"
 
