@@ -22,6 +22,7 @@ const { call, send } = Output.of<typeof Sent.Type>()
 interface State {
   readonly dueMs?: number | undefined
   readonly tries?: number
+  readonly queued?: number
   readonly isBusy?: boolean
   readonly again?: boolean
 }
@@ -68,6 +69,16 @@ const limitedRetries: Program = {
   Received: beatWithRetries,
   Tick: beatWithRetries,
   Returned: ({ dueMs, tries = 0 }) => [{ dueMs, tries: tries + 1 }, tries < 4 ? [ping(400)] : []]
+}
+
+const enqueue: Transition = ({ queued = 0 }, now) => [
+  { dueMs: now + 500, queued: queued + 1 },
+  queued > 0 ? [] : [ping(1200)]
+]
+const outbox: Program = {
+  Received: enqueue,
+  Tick: enqueue,
+  Returned: ({ dueMs, queued = 0 }) => [{ dueMs, queued: queued - 1 }, queued > 1 ? [ping(1200)] : []]
 }
 
 const writeBehind: Program = {
@@ -137,6 +148,7 @@ it.effect.each<[string, Array<Program>, number, Array<string>]>([
   ["calls at every tick, with a timeout longer than two pauses", [periodic(5000)], 25_000, ["ended"]],
   ["polls with one call in flight", [singleFlight], 4000, ["ended"]],
   ["retries each heartbeat three times", [limitedRetries], 4000, ["ended"]],
+  ["queues calls faster than they return", [outbox], 36_000, ["ended"]],
   ["hands its buffer to a store at a tick", [writeBehind], 1100, ["store", "ended"]],
   [
     "retries until a tick, beside a periodic caller",

@@ -41,8 +41,14 @@ const topicIntervalMs = 10_000
  */
 const maxUnsyncedSteps = 32
 
-/** At the end of the input, the timer first runs for this long, and then pauses for as long. */
-const firstPhaseMs = 2000
+/** At the end of the input, the timer first runs for this long. Each further run is twice as long. */
+const firstRunMs = 2000
+
+/**
+ * The pause after a run of the timer: 2, 4, 16, 64 s and so on. Pauses must outgrow the runs, because ticks may queue
+ * calls faster than those calls return.
+ */
+const pauseAfterMs = (runMs: number): number => runMs * Math.max(1, runMs / (2 * firstRunMs))
 
 /** Whether a part waits for the effects of a forked step. No part waits for the inputs that the node makes itself. */
 const hasCaller = ({ _tag }: Step.Input): boolean => _tag !== "Tick" && _tag !== "Disk" && _tag !== "Forget"
@@ -225,14 +231,14 @@ export const make = Effect.fnUntraced(function* (
   /**
    * Waits for the pending calls, and leaves the timer stopped. Some components end their calls only with ticks: they
    * retry until a deadline. Others end them only without ticks: they call at every tick. So the timer runs and pauses
-   * in turn, for ever longer phases, until a phase is long enough.
+   * in turn, for ever longer phases.
    */
   const awaitCallsWithTicks = Effect.gen(function* () {
-    for (let phaseMs = firstPhaseMs; ; phaseMs *= 2) {
-      yield* awaitCallsFor(phaseMs)
+    for (let runMs = firstRunMs; ; runMs *= 2) {
+      yield* awaitCallsFor(runMs)
       yield* timer.stop
       // Even if all calls had returned, a last tick may have made another.
-      if (yield* awaitCallsFor(phaseMs)) return
+      if (yield* awaitCallsFor(pauseAfterMs(runMs))) return
       yield* timer.resume
     }
   })
