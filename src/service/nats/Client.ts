@@ -12,13 +12,13 @@ import * as Diagnosis from "./Diagnosis.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
 import * as Greeting from "./Greeting.ts"
 import type { Options } from "./Options.ts"
-import * as Refusal from "./Refusal.ts"
+import * as ServerError from "./ServerError.ts"
 import type { Session, Trust } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
 import * as TlsCheck from "./TlsCheck.ts"
 
 export { load } from "./ClientPackage.ts"
-export { isMisconfiguration, isRefusal } from "./Diagnosis.ts"
+export { isMisconfiguration, isTransientServerError } from "./Diagnosis.ts"
 
 /** The name of this machine. */
 export const host = hostname
@@ -191,16 +191,16 @@ const openTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): Connectio
 /** The server that an attempt has asked: the first address of the endpoint that accepted the connection. */
 interface Asked {
   readonly endpoint: Endpoint
-  /** Its refusal, if that was read from the socket. */
-  refusal: Refusal.Refusal | undefined
+  /** Its `-ERR`, if that was read from the socket. */
+  serverError: ServerError.ServerError | undefined
 }
 
 const watchAsked = (endpoint: Endpoint, socket: Socket): Asked => {
   const { remoteAddress: ip } = socket
   const { port } = hostAndPortOf(endpoint)
   const address = ip === undefined ? endpoint.address : `${isIP(ip) === 6 ? `[${ip}]` : ip}:${port}`
-  const asked: Asked = { endpoint: { ...endpoint, address }, refusal: undefined }
-  Refusal.listen(socket, (refusal) => (asked.refusal = refusal))
+  const asked: Asked = { endpoint: { ...endpoint, address }, serverError: undefined }
+  ServerError.listen(socket, (error) => (asked.serverError = error))
   return asked
 }
 
@@ -210,15 +210,15 @@ const probeIfUnclear = async (
   attempt: Diagnosis.Attempt,
   { endpoint }: Asked,
   signal: AbortSignal
-): Promise<Refusal.Refusal | undefined> => {
-  if (!Diagnosis.mayHideRefusal(error, attempt)) return undefined
+): Promise<ServerError.ServerError | undefined> => {
+  if (!Diagnosis.mayHideServerError(error, attempt)) return undefined
   const { tls = {}, tlsFirst } = attempt.options
   // A full server with `handshake_first` refuses before TLS. Behind a proxy that ends TLS, it refuses through TLS.
   const socket =
     tlsFirst === true && !Diagnosis.isNotTls(error)
       ? connectTls({ ...hostAndPortOf(endpoint), ...(await readTlsFiles(tls)), ...identityOptions(endpoint) })
       : createConnection(hostAndPortOf(endpoint))
-  return Refusal.probe(socket, handshakeTimeoutMs, signal)
+  return ServerError.probe(socket, handshakeTimeoutMs, signal)
 }
 
 /**
@@ -244,14 +244,14 @@ const handshake = async (
   let asked: Asked | undefined
   let serversDialled = 0
   const isTlsFirst = options.tlsFirst === true
-  const explainRefusal = () => Diagnosis.explain(asked?.refusal, { endpoint, options, bytesRead: undefined })
+  const explainServerError = () => Diagnosis.explain(asked?.serverError, { endpoint, options, bytesRead: undefined })
   const settings: ConnectionOptions = {
     ...(await clientOptions(endpoint, options)),
     ...overrides,
     // The client calls this before it dials a server, and gives up if it throws. Another server may have room if this
     // one is full. But a refused login must be reported without delay, and `openTlsFirst` has only one socket.
     reconnectToServer: () => {
-      if (++serversDialled > 1 && (isTlsFirst || Diagnosis.isMisconfiguration(explainRefusal()))) {
+      if (++serversDialled > 1 && (isTlsFirst || Diagnosis.isMisconfiguration(explainServerError()))) {
         throw new Error("no other server is dialled")
       }
       return null
@@ -283,7 +283,7 @@ const handshake = async (
     const attempt = { endpoint, options, bytesRead: isAccepted ? socket?.bytesRead : undefined }
     abort()
     if (asked === undefined || signal.aborted) throw Diagnosis.explain(error, attempt)
-    if (asked.refusal !== undefined) throw explainRefusal()
+    if (asked.serverError !== undefined) throw explainServerError()
     // The client has dropped the server's error, and the socket has not shown it either. So ask that server again.
     if (serversDialled > 1 && overrides === undefined) {
       return await handshake(asked.endpoint, options, signal, stopAtFirstError)
@@ -303,7 +303,7 @@ export const open = async (endpoint: Endpoint, options: Options, signal: AbortSi
     if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedInSilence) {
       // The server may have waited for the TLS handshake to come first.
       return handshake(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
-        throw Diagnosis.isMisconfiguration(second) || Diagnosis.isRefusal(second) ? second : error
+        throw Diagnosis.isMisconfiguration(second) || Diagnosis.isTransientServerError(second) ? second : error
       })
     }
     // If TLS was not required but the server switched to it, the client has checked the certificate against a name of

@@ -26,10 +26,10 @@ export type { Connection, Message } from "./ConnectionShape.ts"
 /** Loads NATS's client. */
 export const client = Effect.tryPromise({
   try: async () => {
-    const { host, isMisconfiguration, isRefusal, load, open } = await import("./Client.ts")
+    const { host, isMisconfiguration, isTransientServerError, load, open } = await import("./Client.ts")
     // A missing package must fail here. In an attempt to connect, it would be retried like an outage.
     await load()
-    return { host, isMisconfiguration, isRefusal, open }
+    return { host, isMisconfiguration, isTransientServerError, open }
   },
   catch: (error) =>
     new NatsError({
@@ -191,7 +191,7 @@ export const open = Effect.fnUntraced(function* (
         endpoint,
         reason: reasonOf(error),
         isMisconfiguration: Client.isMisconfiguration(error),
-        isRefusal: Client.isRefusal(error)
+        isTransientServerError: Client.isTransientServerError(error)
       })
     })
     return yield* Effect.tapError(
@@ -213,7 +213,9 @@ export const open = Effect.fnUntraced(function* (
   if (state.connects > 0) return fromState(state)
   const all = [...failures.values()]
   const failure =
-    all.find(({ isMisconfiguration }) => isMisconfiguration) ?? all.find(({ isRefusal }) => isRefusal) ?? all[0]
+    all.find(({ isMisconfiguration }) => isMisconfiguration) ??
+    all.find(({ isTransientServerError }) => isTransientServerError) ??
+    all[0]
   const message = `cannot connect to NATS at ${Endpoints.describe(options.servers)} (${failure?.reason ?? "timed out"})`
   if (waitForServer || failure?.isMisconfiguration) {
     yield* Fiber.interrupt(loop)

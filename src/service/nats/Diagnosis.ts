@@ -3,9 +3,10 @@
  * OpenSSL and of the NATS client only describe the symptom.
  */
 import * as Stray from "../../node/text/Stray.ts"
+import { oneLine } from "../../node/text/Untrusted.ts"
 import type { Endpoint } from "./Endpoints.ts"
 import type { Options } from "./Options.ts"
-import { Refusal } from "./Refusal.ts"
+import { ServerError } from "./ServerError.ts"
 
 /** The cause is a file, a password or a certificate rather than the network, so waiting is unlikely to help. */
 export class Misconfiguration extends Error {}
@@ -20,7 +21,7 @@ export class ClosedInSilence extends Error {}
 export const isMisconfiguration = (error: unknown): boolean => error instanceof Misconfiguration
 
 /** Whether the server refused an attempt for a reason that may pass, such as its connection limit. */
-export const isRefusal = (error: unknown): boolean => error instanceof Refusal
+export const isTransientServerError = (error: unknown): boolean => error instanceof ServerError
 
 /** An attempt that has failed. */
 export interface Attempt {
@@ -120,7 +121,7 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
     const advice = `; ${missing}${mapping}`
     return new Misconfiguration(text + (isAnonymous ? advice : explainLogin(attempt)))
   }
-  if (error.name === "ProtocolError") return new Refusal(text)
+  if (error.name === "ProtocolError") return new ServerError(oneLine(text))
   // A server that refuses a client certificate closes the connection at once. The TCP reset often arrives before the
   // TLS alert that gives the reason.
   const isBrokenOff = endpoint.requiresTls && bytesRead !== undefined && /^(ECONNRESET|EPIPE)$/.test(code)
@@ -130,9 +131,9 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
 }
 
 /** Whether an error of the NATS client may be only a symptom of a refusal that the client has not read. */
-export const mayHideRefusal = (error: unknown, attempt: Attempt): boolean => {
+export const mayHideServerError = (error: unknown, attempt: Attempt): boolean => {
   if (isNotTls(error)) return true
   const cause = explain(error, attempt)
   const isTimeout = error instanceof Error && error.name === "TimeoutError"
-  return !isTimeout && attempt.bytesRead !== 0 && !isMisconfiguration(cause) && !isRefusal(cause)
+  return !isTimeout && attempt.bytesRead !== 0 && !isMisconfiguration(cause) && !isTransientServerError(cause)
 }

@@ -71,7 +71,7 @@ export interface Failure {
   /** Whether the cause is a file, a password or a certificate. Waiting is unlikely to help. */
   readonly isMisconfiguration: boolean
   /** Whether the server has given a reason that may pass, such as its connection limit. */
-  readonly isRefusal: boolean
+  readonly isTransientServerError: boolean
 }
 
 /** A failure as a line of the log. */
@@ -129,7 +129,7 @@ export const run = Effect.fnUntraced(function* (
   const logOnce = (failure: Failure) => {
     const text = describe(failure)
     // An unreachable server is not logged, because the warning about the outage says as much.
-    const hasKnownCause = failure.isMisconfiguration || failure.isRefusal
+    const hasKnownCause = failure.isMisconfiguration || failure.isTransientServerError
     if (!state.hasLoggedOutage || !hasKnownCause || state.loggedFailures.has(text)) return Effect.void
     state.loggedFailures.add(text)
     return Effect.logWarning(text)

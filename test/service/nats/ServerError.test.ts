@@ -170,8 +170,11 @@ describe.concurrent("a NATS server at its connection limit", () => {
 
   it.live("control characters in an unencrypted refusal do not reach the error", () =>
     Effect.gen(function* () {
-      const { address } = yield* mock(sends(err(`${full}\u001B[2J`)))
-      assert.notInclude(yield* errorOf({ servers: address }), "\u001B")
+      const refusal = err(`${full}\u001B[2J`)
+      for (const behaviour of [sends(refusal), answers(info(), refusal)]) {
+        const { address } = yield* mock(behaviour)
+        assert.notInclude(yield* errorOf({ servers: address }), "\u001B")
+      }
     })
   )
 })

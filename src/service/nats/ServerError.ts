@@ -6,19 +6,19 @@ import type { Socket } from "node:net"
 import { addAbortSignal } from "node:stream"
 
 /** The server has refused the connection. The message is the server's reason. */
-export class Refusal extends Error {}
+export class ServerError extends Error {}
 
 /** The line may be unencrypted, and so forged. Only a short, printable reason is let into the log. */
-const parse = (line: string): Refusal | undefined => {
+const parse = (line: string): ServerError | undefined => {
   const reason = /^-ERR '([ -~]{1,200})'\r$/.exec(line)?.[1]
-  return reason === undefined ? undefined : new Refusal(reason)
+  return reason === undefined ? undefined : new ServerError(reason)
 }
 
 /**
  * Reads a socket up to the first line that is no `INFO`, and calls `onAnswer` with the refusal in that line, if any.
  * The NATS client still receives the same bytes. Nothing is read once TLS has taken over the socket.
  */
-export const listen = (socket: Socket, onAnswer: (refusal: Refusal | undefined) => void): void => {
+export const listen = (socket: Socket, onAnswer: (refusal: ServerError | undefined) => void): void => {
   let partialLine = ""
   const onData = (chunk: Buffer): void => {
     const lines = (partialLine + chunk.toString("latin1")).split("\n")
@@ -38,9 +38,13 @@ const probeSilenceMs = 100
  * Finds out on a new socket, without a login, whether a server is at its `max_connections`. Such a server sends its
  * reason unencrypted and hangs up at once, so the reason is lost if the client has already begun TLS or failed a write.
  */
-export const probe = async (socket: Socket, timeoutMs: number, signal: AbortSignal): Promise<Refusal | undefined> => {
+export const probe = async (
+  socket: Socket,
+  timeoutMs: number,
+  signal: AbortSignal
+): Promise<ServerError | undefined> => {
   for (const limit of [signal, AbortSignal.timeout(timeoutMs)]) addAbortSignal(limit, socket)
-  const refusal = await new Promise<Refusal | undefined>((resolve) => {
+  const refusal = await new Promise<ServerError | undefined>((resolve) => {
     listen(socket, resolve)
     socket.on("error", () => undefined).once("close", () => resolve(undefined))
     // A server that is not full waits for the client. The ping makes it answer or hang up.
