@@ -118,36 +118,38 @@ const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, 
  * @category running
  * @since 0.3.0
  */
-export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
+export const search: <A, E, R, Op extends Operation>(
   options: Options<A, E, R, Op>
-): Effect.fn.Return<Exploration.FullTally, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> {
-  const { fixed = {}, nemesis = [], runs = 100, seed = Scenario.defaults.seed, workload } = options
-  if (!(Number.isInteger(runs) && runs > 0)) {
-    return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
-  }
-  const trial = trialOf(options)
-  const state = yield* Exploration.explore({
-    run: (index, monitor) =>
-      Lateness.runAndSettle(
-        trial,
-        Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)),
-        monitor
-      ),
-    budget: { runs, timeMs: Infinity },
-    concurrency: 1
+) => Effect.Effect<Exploration.FullTally, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> =
+  Effect.fnUntraced(function* <A, E, R, Op extends Operation>(options: Options<A, E, R, Op>) {
+    const { fixed = {}, nemesis = [], runs = 100, seed = Scenario.defaults.seed, workload } = options
+    if (!(Number.isInteger(runs) && runs > 0)) {
+      return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
+    }
+    const trial = trialOf(options)
+    const state = yield* Exploration.explore({
+      run: (index, monitor) =>
+        Lateness.runAndSettle(
+          trial,
+          Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)),
+          monitor
+        ),
+      budget: { runs, timeMs: Infinity },
+      concurrency: 1
+    })
+    const found = state.failures.find(({ failure }) => isConfirmed(failure)) ?? state.failures[0]
+    if (found === undefined) return Exploration.summarize(state, nemesis)
+    if (!isConfirmed(found.failure))
+      return yield* counterexample(`Run ${found.index + 1} ${unconfirmed}`, found.failure)
+    const shrunk = yield* Shrinker.shrink({
+      failure: found.failure,
+      trial,
+      simplify: Shrinker.simplifierOf(workload),
+      fixed,
+      budget: { runs: options.shrinkRuns ?? Shrinker.defaultRuns, timeMs: Infinity }
+    })
+    return yield* counterexample(`Run ${found.index + 1} fails. ${SearchText.formatEnding(shrunk)}`, shrunk.smallest)
   })
-  const found = state.failures.find(({ failure }) => isConfirmed(failure)) ?? state.failures[0]
-  if (found === undefined) return Exploration.summarize(state, nemesis)
-  if (!isConfirmed(found.failure)) return yield* counterexample(`Run ${found.index + 1} ${unconfirmed}`, found.failure)
-  const shrunk = yield* Shrinker.shrink({
-    failure: found.failure,
-    trial,
-    simplify: Shrinker.simplifierOf(workload),
-    fixed,
-    budget: { runs: options.shrinkRuns ?? Shrinker.defaultRuns, timeMs: Infinity }
-  })
-  return yield* counterexample(`Run ${found.index + 1} fails. ${SearchText.formatEnding(shrunk)}`, shrunk.smallest)
-})
 
 /**
  * Runs a script, and fails with a {@link Counterexample} if the nodes fail that run. To write a regression test for a
@@ -156,15 +158,17 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
  * @category running
  * @since 0.3.0
  */
-export const replay = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
+export const replay: <A, E, R, Op extends Operation>(
   options: Subject<A, E, R, Op> & { readonly script: Script.Script }
-): Effect.fn.Return<undefined, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> {
-  yield* Validation.validate(options.script, options.workload)
-  const trial = trialOf(options)
-  const first = yield* trial(options.script)
-  // The final reads became right within the script's own `convergence_timeout`, so the script passes.
-  if (first.lateness?._tag === "CaughtUp") return
-  const { failure } = yield* Lateness.settle(trial, options.script, first)
-  if (failure === undefined) return
-  return yield* counterexample(isConfirmed(failure) ? "The script fails." : `The run ${unconfirmed}`, failure)
-})
+) => Effect.Effect<undefined, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> = Effect.fnUntraced(
+  function* <A, E, R, Op extends Operation>(options: Subject<A, E, R, Op> & { readonly script: Script.Script }) {
+    yield* Validation.validate(options.script, options.workload)
+    const trial = trialOf(options)
+    const first = yield* trial(options.script)
+    // The final reads became right within the script's own `convergence_timeout`, so the script passes.
+    if (first.lateness?._tag === "CaughtUp") return
+    const { failure } = yield* Lateness.settle(trial, options.script, first)
+    if (failure === undefined) return
+    return yield* counterexample(isConfirmed(failure) ? "The script fails." : `The run ${unconfirmed}`, failure)
+  }
+)

@@ -86,40 +86,44 @@ const noBackups = "restore takes a backup of a disk, and the nodes have none; st
  * @category running
  * @since 0.2.0
  */
-export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
+export const start: <A, E, R, Op extends Operation>(
   options: Options<A, E, R, Op>,
-  progress: (progress: Progress) => Effect.Effect<void> = () => Effect.void
-): Effect.fn.Return<VirtualRun.Run<Op, NodeError<E>>, NodeError<E> | InvalidOptions, Requirements<R> | Scope.Scope> {
-  const { parts, scenario, topology = "whole", workload } = options
-  const disks = options.disks ?? scenario.disks
-  const nodes = yield* validate(scenario, options.nodes)
-  yield* Validation.validateInputs(scenario, workload, nodes)
-  const kinds = Validation.faultKinds(scenario)
-  const hasDisks = disks ?? kinds.some((kind) => readsDisk.has(kind))
-  if (!hasDisks && kinds.includes("restore")) return yield* new InvalidOptions({ message: noBackups })
-  const run = yield* VirtualRun.start(
-    { clients: clientCount(scenario), nodes, scenario, topology, clientScheduling: "round-robin", workload },
-    ({ time }) => LayerBackend.make({ hasDisks, nodes, parts, scenario }, time),
-    progress
-  )
-  const refusalOf = (fault: Fault): string | undefined => {
-    const { name } = descriptorOf(fault)
-    const unsupported = Validation.unsupportedReason(name, scenario)
-    if (unsupported !== undefined || hasDisks || !readsDisk.has(name)) return unsupported
-    if (name === "restore") return noBackups
-    // Refuse the fault unless disks were turned off explicitly. A scenario that lists this fault gets disks by default,
-    // so a replay would differ from this run, which has none.
-    return disks === false
-      ? undefined
-      : `${fault._tag}: the nodes have no disks, because the scenario has no ${name} fault; start with disks: true`
-  }
-  const guarded: typeof run = {
-    ...run,
-    inflict: (fault) => {
-      const message = refusalOf(fault)
-      if (message === undefined) return run.inflict(fault)
-      return Effect.andThen(Validation.validateFault(fault, nodes), Effect.fail(new InvalidOptions({ message })))
+  progress?: (progress: Progress) => Effect.Effect<void>
+) => Effect.Effect<VirtualRun.Run<Op, NodeError<E>>, NodeError<E> | InvalidOptions, Requirements<R> | Scope.Scope> =
+  Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
+    options: Options<A, E, R, Op>,
+    progress: (progress: Progress) => Effect.Effect<void> = () => Effect.void
+  ) {
+    const { parts, scenario, topology = "whole", workload } = options
+    const disks = options.disks ?? scenario.disks
+    const nodes = yield* validate(scenario, options.nodes)
+    yield* Validation.validateInputs(scenario, workload, nodes)
+    const kinds = Validation.faultKinds(scenario)
+    const hasDisks = disks ?? kinds.some((kind) => readsDisk.has(kind))
+    if (!hasDisks && kinds.includes("restore")) return yield* new InvalidOptions({ message: noBackups })
+    const run = yield* VirtualRun.start(
+      { clients: clientCount(scenario), nodes, scenario, topology, clientScheduling: "round-robin", workload },
+      ({ time }) => LayerBackend.make({ hasDisks, nodes, parts, scenario }, time),
+      progress
+    )
+    const refusalOf = (fault: Fault): string | undefined => {
+      const { name } = descriptorOf(fault)
+      const unsupported = Validation.unsupportedReason(name, scenario)
+      if (unsupported !== undefined || hasDisks || !readsDisk.has(name)) return unsupported
+      if (name === "restore") return noBackups
+      // Refuse the fault unless disks were turned off explicitly. A scenario that lists this fault gets disks by
+      // default, so a replay would differ from this run, which has none.
+      return disks === false
+        ? undefined
+        : `${fault._tag}: the nodes have no disks, because the scenario has no ${name} fault; start with disks: true`
     }
-  }
-  return guarded
-})
+    const guarded: typeof run = {
+      ...run,
+      inflict: (fault) => {
+        const message = refusalOf(fault)
+        if (message === undefined) return run.inflict(fault)
+        return Effect.andThen(Validation.validateFault(fault, nodes), Effect.fail(new InvalidOptions({ message })))
+      }
+    }
+    return guarded
+  })
