@@ -20,7 +20,7 @@ it.live("several runs in virtual time warn of a storm once, on standard error, a
 
 it.live("in real time, the report of a failed run begins with the storm, and does not blame the machine", () =>
   Effect.gen(function* () {
-    const { exitCode, stderr, stdout } = yield* test("-- 12000 wrong")
+    const { exitCode, stderr, stdout } = yield* test("-- 12000 silent")
     assertMentions(stdout, "message storm", "copies", "rumor", "requests", "NOT VALID")
     assert.notInclude(stdout, "machine")
     assert.notInclude(stderr, "message storm")

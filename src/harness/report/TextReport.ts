@@ -205,6 +205,11 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
 
 /** The evidence for the first failures. Without the option, only anomalies get any, and it has no messages. */
 const evidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<string> => {
+  if (isAbortedByStorm(history)) {
+    // The report has begun with the storm. Only the findings beside it still need to be shown.
+    const findings = (verdict.findings ?? []).filter(({ category }) => category !== "message-limit")
+    return findings.length === 0 ? [] : ProblemText.evidence(history, { ...verdict, findings })
+  }
   if (options.evidence === true) return ProblemText.evidence(history, verdict)
   const findings = (verdict.findings ?? []).filter((finding) => ProblemText.isAnomaly(verdict, finding))
   return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
@@ -284,7 +289,9 @@ const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
 
 /** How a run with a message storm ended. If the storm aborted it, what the checker found in half a run says nothing. */
 const stormOutcome = ({ history, verdict }: Report.Report): ReadonlyArray<string> =>
-  isAbortedByStorm(history) ? ["aborted       by the message storm"] : ProblemText.format(verdict.problems)
+  isAbortedByStorm(history)
+    ? ["aborted       by the message storm"]
+    : [...ErrorSummary.format(history), ...ProblemText.format(verdict.problems)]
 
 /** How many requests of each kind clients made. */
 const requests = (report: Report.Report): string => {
@@ -391,7 +398,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),
-    ...(storm === undefined ? evidence(report, options) : []),
+    ...evidence(report, options),
     ...ProblemText.logs(report, options.flags === true ? " (--json lists them all)" : ""),
     "",
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),

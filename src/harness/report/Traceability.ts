@@ -66,8 +66,8 @@ const checkReads = (report: Report.BroadcastReport): string | undefined => {
     return hasRefused(history, node, id)
       ? `${node} has ${describe(value)}, although it answered the message with an error; ` +
           "to trace values, keep only those that the node accepts"
-      : `${node} has ${describe(value)}, which was in neither "message" nor "messages" of any message to it ` +
-          `(case matters: "Messages" is another field); ${advice}`
+      : `${node} has ${describe(value)}, which was in neither "message" nor "messages" of any message ` +
+          `that reached it (case matters: "Messages" is another field); ${advice}`
   }
   return undefined
 }

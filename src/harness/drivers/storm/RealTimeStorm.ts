@@ -1,52 +1,81 @@
 /**
  * Finds a message storm in the history of a run in real time.
  *
- * There, the cause of a message is only a guess, and a heartbeat too has many copies that come back. Two things tell a
- * storm from it. A storm begins after the clients' first request. And a timer sends one copy to a peer and then sleeps,
- * whereas a node in a storm sends many copies to the same peer back to back.
+ * There, the cause of a message is only a guess, and heartbeats too have many copies that come back. These signs tell a
+ * storm from such traffic:
+ *
+ * - A storm overloads the machine, or makes requests time out.
+ * - It begins after the clients' first request, unless it consists of errors, which no timer sends.
+ * - It has more copies than one to each node for each request.
+ * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
  */
 import { seconds } from "../../../node/text/Words.ts"
-import { betweenServers, type History } from "../../history/History.ts"
+import { betweenServers, type History, type Transmission } from "../../history/History.ts"
+import { isTimedOut } from "../../history/OperationCause.ts"
 import { Copies, floodCopies, hashBody, remedy } from "./Copies.ts"
 
 /** Two copies on one link are back to back if they are less than this far apart. Timers are not that fast. */
 const maxGapMs = 1
 
-/**
- * The share of a storm's copies that are back to back. Some heartbeats are too, because the tester reads in batches.
- */
+/** The share of a storm's copies that are back to back. So are some heartbeats, because the tester reads in batches. */
 const minBackToBackShare = 1 / 4
 
-interface Tally {
+/** The copies of one body, with their timing. */
+class Tally {
   readonly copies: Copies
-  backToBackCount: number
+  /** How many requests the clients had sent before the one that may have started these copies. */
+  readonly earlierRequests: number
+  backToBackCount = 0
   /** When the latest copy was sent, by link. */
-  readonly lastSentAt: Map<string, number>
+  readonly #lastSentAt = new Map<string, number>()
+
+  constructor(first: Transmission, earlierRequests: number) {
+    this.copies = new Copies(first)
+    this.earlierRequests = earlierRequests
+    this.add(first)
+  }
+
+  add(message: Transmission): void {
+    const link = `${message.src} ${message.dest}`
+    this.copies.add(message)
+    if (message.sent - (this.#lastSentAt.get(link) ?? -Infinity) < maxGapMs) this.backToBackCount++
+    this.#lastSentAt.set(link, message.sent)
+  }
 }
 
 /** Describes the first storm of a run, with the remedy; undefined if the run has none. */
 export const find = (history: History): string | undefined => {
-  const { nodes, operations, transmissions } = history
+  const { nodes, operations, overload, transmissions } = history
   const minCopies = floodCopies(nodes.length)
-  if (transmissions.length < minCopies) return undefined
+  const isOverloaded = overload !== undefined || operations.some(isTimedOut)
+  if (!isOverloaded || transmissions.length < minCopies) return undefined
   const firstRequestAt = operations[0]?.invoked ?? 0
+  let requestCount = 0
+  const isStorm = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
+    count >= minCopies &&
+    hasComeBack &&
+    (first.sent >= firstRequestAt || first.type === "error") &&
+    count > nodes.length * (requestCount - earlierRequests) &&
+    backToBackCount >= minBackToBackShare * count
+
   const isBetweenServers = betweenServers(history)
-  const tallies = new Map<number, Tally>()
+  // A body gets its tally only at its second copy. A tally for each body would take more memory than the history.
+  const bodies = new Map<number, Transmission | Tally>()
   for (const message of transmissions) {
-    const { dest, fate, sent, src } = message
-    const hash = isBetweenServers(message) && fate._tag !== "Dropped" ? hashBody(message) : undefined
+    while ((operations[requestCount]?.invoked ?? Infinity) <= message.sent) requestCount++
+    const hash = isBetweenServers(message) && message.fate._tag !== "Dropped" ? hashBody(message) : undefined
     if (hash === undefined) continue
-    const tally: Tally = tallies.get(hash) ?? { copies: new Copies(message), backToBackCount: 0, lastSentAt: new Map() }
-    const { copies, lastSentAt } = tally
-    const link = `${src} ${dest}`
-    tallies.set(hash, tally)
-    copies.add(message)
-    if (sent - (lastSentAt.get(link) ?? -Infinity) < maxGapMs) tally.backToBackCount++
-    lastSentAt.set(link, sent)
-    if (copies.count < minCopies || !copies.hasComeBack || copies.first.sent < firstRequestAt) continue
-    if (tally.backToBackCount >= minBackToBackShare * copies.count) {
-      return `within ${seconds(sent - copies.first.sent)} s, the nodes sent ${copies.describe()}. ${remedy}`
+    const earlier = bodies.get(hash)
+    if (earlier === undefined) {
+      bodies.set(hash, message)
+      continue
     }
+    const tally = earlier instanceof Tally ? earlier : new Tally(earlier, requestCount - 1)
+    bodies.set(hash, tally)
+    tally.add(message)
+    if (!isStorm(tally)) continue
+    const { copies } = tally
+    return `within ${seconds(message.sent - copies.first.sent)} s, the nodes sent ${copies.describe()}. ${remedy}`
   }
   return undefined
 }

@@ -38,6 +38,8 @@ export interface Options {
 export interface StormWatch {
   readonly onSend: (message: Transmission, moment: number) => void
   readonly onDeliver: (message: Transmission, moment: number) => void
+  /** Whether it has found a storm, which may yet flood the network. */
+  readonly hasWarned: () => boolean
 }
 
 /** The copies of one body in one cascade. */
@@ -90,6 +92,13 @@ const countCopy = ({ cascade: { tallies }, hop, message }: Caused): Tally | unde
 const describe = ({ dest, type }: Transmission, { copies }: Tally): string =>
   `one ${MessageType.noun(type)} to ${dest} has caused ${copies.describe()}`
 
+/** A few copies that circle without latency are never aborted, so the user must learn why the run does not go on. */
+const formatWarning = (request: Transmission, tally: Tally): string => {
+  const standstill =
+    tally.recent.at(-1)?.sent === tally.copies.first.sent ? " Time stands still while they circle." : ""
+  return `message storm: ${describe(request, tally)}.${standstill} ${remedy}`
+}
+
 /** Makes a watch. It logs a warning at the first storm, unless the same log has had one from an earlier run. */
 export const make = Effect.fnUntraced(function* ({
   isServer,
@@ -107,7 +116,7 @@ export const make = Effect.fnUntraced(function* ({
   const check = (request: Transmission, tally: Tally): void => {
     const { count, hasComeBack } = tally.copies
     if (count <= maxCopies || !hasComeBack || !tally.isSentAgain || hasFlooded) return
-    if (!hasWarned) runSync(SetupLog.warn(`message storm: ${describe(request, tally)}. ${remedy}`, "message storm"))
+    if (!hasWarned) runSync(SetupLog.warn(formatWarning(request, tally), "message storm"))
     hasWarned = true
     if (count % copiesPerCheck !== 0) return
     tally.recent = tally.recent.filter(({ fate }) => fate._tag === "InFlight")
@@ -118,6 +127,7 @@ export const make = Effect.fnUntraced(function* ({
   }
 
   return {
+    hasWarned: () => hasWarned,
     onDeliver: (message, moment) => {
       const { dest, id, src } = message
       if (!isServer(dest)) return

@@ -15,6 +15,7 @@ export interface Storms {
    * message. The time cannot tell that, because the clock of a test may be real.
    */
   readonly onIdle: () => void
+  readonly hasWarned: () => boolean
   readonly hasFlooded: () => boolean
   /** Dies if a storm has flooded the network. */
   readonly assertNone: Effect.Effect<void>
@@ -44,6 +45,7 @@ export const make = Effect.fnUntraced(function* (
       onDeliver: (message) => watch.onDeliver(message, moment)
     },
     onIdle: () => void moment++,
+    hasWarned: watch.hasWarned,
     hasFlooded: () => flood !== undefined,
     assertNone
   }

@@ -53,6 +53,7 @@ import * as NodeNames from "../../world/nodes/NodeNames.ts"
 import { Nodes } from "../../world/nodes/Nodes.ts"
 import * as LayerNodes from "../../world/nodes/LayerNodes.ts"
 import type { NodeError, Requirements } from "../Signatures.ts"
+import { floodCopies } from "../storm/Copies.ts"
 import * as Defects from "./Defects.ts"
 import * as JsonRequest from "./JsonRequest.ts"
 import * as LostPersistence from "./LostPersistence.ts"
@@ -372,8 +373,8 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
         )
 
   /** Runs due events one at a time, until the cluster is quiescent. A message storm stops the network for good. */
-  const settle: Effect.Effect<void> = Effect.gen(function* () {
-    for (;;) {
+  const runEvents = Effect.fnUntraced(function* (maxEvents: number) {
+    for (let count = 0; count < maxEvents; count++) {
       yield* quiescence.await
       storms.onIdle()
       const event = storms.hasFlooded() ? undefined : time.take()
@@ -381,6 +382,10 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       event.run()
     }
   })
+  const settle = runEvents(Infinity)
+  // `TestClock.adjust` stops waiting for busy fibers after a while, so a test may end while its storm is still growing.
+  // Let that storm reach its flood. The limit is for a token, which never does.
+  yield* Effect.addFinalizer(() => (storms.hasWarned() ? runEvents(3 * floodCopies(names.length)) : Effect.void))
   yield* Queue.take(arrivals).pipe(Effect.andThen(lock.withPermits(1)(settle)), Effect.forever, Effect.forkScoped)
 
   /** Dies when a node or a stub service dies. */
@@ -425,11 +430,10 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
 
   const inFlight = Effect.sync(() => queue.inFlight.map(messageOf))
 
-  /** Whether a node's component for this type of request waits for a tick, or for the result of a call. */
+  /** Whether a component got this request, and waits for a tick or a call here or at a node that it may have asked. */
   const isComponentWaiting = (node: NodeId, type: string): boolean => {
-    const { parts: resolved, state } = latest.get(node) ?? {}
-    if (state === undefined || !nodes.isUp(node) || resolved?.byType.get(type)?.unasked === undefined) return false
-    return state.alarm < Infinity || !HashMap.isEmpty(state.calls)
+    if (!nodes.isUp(node) || latest.get(node)?.parts.byType.get(type)?.unasked === undefined) return false
+    return [...latest.values()].some(({ state }) => state.alarm < Infinity || !HashMap.isEmpty(state.calls))
   }
 
   const outcome = Effect.fnUntraced(function* (node: NodeId, body: RawBody, reply: Deferred.Deferred<RawBody>) {

@@ -10,7 +10,7 @@ import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
 import { formatErrorReply } from "../../../node/text/Untrusted.ts"
-import { abbreviate, number, plural, times } from "../../../node/text/Words.ts"
+import { abbreviate, number, plural } from "../../../node/text/Words.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
 import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
@@ -294,9 +294,10 @@ const noteRepeatedDelivery = (
   if (listedCount < earlierCount || listedCount > deliveries.length) return
   found.highlight(first)
   found.highlight(second, `${id} again`)
+  const received = listedCount > 2 ? `${number(listedCount)} copies of ${id}; the first two came` : `${id} twice:`
   found.notes.push(
-    `${read.node} received ${id} ${times(listedCount)}: ${listedCount > 2 ? "first " : ""}` +
-      `from ${first.src} at ${ms(endedAt(first))}, and from ${second.src} at ${ms(endedAt(second))}`
+    `${read.node} received ${received} from ${first.src} at ${ms(endedAt(first))}, ` +
+      `and from ${second.src} at ${ms(endedAt(second))}`
   )
 }
 

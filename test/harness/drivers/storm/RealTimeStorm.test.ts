@@ -8,12 +8,26 @@ import { assertMentions } from "../../../Mentions.ts"
 import { lost, Script } from "../../report/evidence/Script.ts"
 
 /** After a request at 10 ms, n0 and n1 send each other 11,000 copies of one body, at these intervals. */
-const scriptOf = ({ fromMs = 11, gapMs = 0.1, isDropped = false, isOneWay = false }) => {
-  const script = new Script().ask("n0", { type: "broadcast", message: 7 }, undefined, [10, 5010])
+const scriptOf = ({
+  fromMs = 11,
+  gapMs = 0.1,
+  isDropped = false,
+  isOneWay = false,
+  isAnswered = false,
+  reads = 0,
+  type = "rumor"
+}) => {
+  const script = new Script().ask(
+    "n0",
+    { type: "broadcast", message: 7 },
+    isAnswered ? { type: "broadcast_ok" } : undefined,
+    [10, 5010]
+  )
+  for (let index = 0; index < reads; index++) script.ask("n0", { type: "read" }, undefined, [11 + index / 5, 5010])
   for (let index = 0; index < 11_000; index++) {
     const [src, dest] = isOneWay || index % 2 === 0 ? ["n0", "n1"] : ["n1", "n0"]
     const at = fromMs + index * gapMs
-    script.send(src, dest, { type: "rumor", message: 7, msg_id: index }, at, isDropped ? lost(at) : undefined)
+    script.send(src, dest, { type, message: 7, msg_id: index }, at, isDropped ? lost(at) : undefined)
   }
   return script
 }
@@ -29,12 +43,24 @@ it("copies that go back and forth without a pause are a storm, which the text re
       .match(/message storm/g) ?? [],
     1
   )
+  // The storm is only a guess, so the evidence for the findings stays.
+  assertMentions(account(report, { evidence: true }).join(" "), "message storm", "never-succeeded", "#1")
   assertMentions(page(report), "message storm", "10,000 copies")
+})
+
+it("a storm without a timeout is named instead of an overloaded machine", () => {
+  assert.isDefined(find(scriptOf({ isAnswered: true }).history({ overload: "the machine was overloaded" })))
+})
+
+it("a storm of errors may begin before the first request", () => {
+  assertMentions(find(scriptOf({ fromMs: 5, type: "error" }).history()), "error")
 })
 
 it.each([
   ["a timer's copies every 10 ms", { gapMs: 5 }],
   ["heartbeats that began before the first request, even if the tester reads them in batches", { fromMs: 5 }],
+  ["bursts that neither overload the machine nor make a request time out", { isAnswered: true }],
+  ["copies that go to each peer for each request", { reads: 5500 }],
   ["retries that are dropped", { isDropped: true }],
   ["copies that never come back", { isOneWay: true }]
 ])("no storm are %s", (_, options) => {

@@ -10,6 +10,7 @@ import { Fault } from "../../../../src/harness/history/History.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { layerLog } from "../../../node/runtime/Cluster.ts"
+import { Script } from "../../report/evidence/Script.ts"
 import * as Stubs from "../Stubs.ts"
 
 /** What a node does with the client's broadcast, and with each message of a peer. */
@@ -48,6 +49,7 @@ it.effect.each([0, 50])("a value that is forwarded whenever it arrives aborts th
   Effect.gen(function* () {
     const { log, report } = yield* run(forwardAlways, { latency })
     assertEachMentions(log, ["message storm", "broadcast", "n0", "537 copies", "rumor", "7", "new", "error"])
+    assert.strictEqual(log.join().includes("stands still"), latency === 0)
     assert.isFalse(report.verdict.valid)
     assert.isBelow(report.history.transmissions.length, 25_000)
     assertMentions(account(report, { evidence: true })[2], "message storm", "broadcast", "n0")
@@ -58,6 +60,18 @@ it.effect.each([0, 50])("a value that is forwarded whenever it arrives aborts th
     assertMentions(outcomeOf(report).failure?.kind, "message storm")
   })
 )
+
+it("the report of a run that a storm has aborted still shows a wrong answer", () => {
+  const failures = [{ node: "n0", at: 30, text: "started a message storm", hasRun: true }]
+  const report = new Script()
+    .ask("n0", { type: "broadcast", message: 7 }, { type: "broadcast_ok" }, [9, 10])
+    .ask("n0", { type: "read" }, { type: "read_ok", messages: [7, 7] }, [20, 21])
+    .ask("n1", { type: "read" }, { type: "read_ok", messages: [] }, [22, 23])
+    .report(broadcast, { failures, storm: "many copies" })
+  const text = account(report, { evidence: true }).join(" ")
+  assertMentions(text, "message storm", "duplicated", "7")
+  assert.notInclude(text, "lost")
+})
 
 const passToken: Gossip =
   ({ peers, node, send }) =>

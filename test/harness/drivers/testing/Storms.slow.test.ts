@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
+import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as TestClock from "effect/testing/TestClock"
 import { TestCluster } from "../../../../src/harness/drivers/testing/TestCluster.ts"
@@ -45,6 +46,19 @@ it.live("a storm fails a test on the real clock", () => assertStorm(start, 0))
 
 it.effect("a storm that begins during the last TestClock.adjust fails the test", () =>
   assertStorm(Effect.andThen(start, TestClock.adjust("1 second")), 10)
+)
+
+it.effect("a storm that is still growing when the test ends fails the test", () =>
+  Effect.gen(function* () {
+    const log: Array<string> = []
+    const test = Effect.gen(function* () {
+      const request = yield* Effect.forkChild(start)
+      while (log.length === 0) yield* Effect.yieldNow
+      yield* Fiber.interrupt(request)
+    })
+    const exit = yield* inCluster(test, 0, log)
+    assertMentions(Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "", "message storm", "in flight")
+  })
 )
 
 it.effect("copies that a rule has dropped are not in flight", () =>

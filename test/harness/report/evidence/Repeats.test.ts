@@ -28,7 +28,10 @@ it.each([
   (deliveries, listed, times, isBlamed) => {
     const report = scriptOf(deliveries, listed).report(broadcast)
     assertMentions(report.verdict.findings?.find(({ kind }) => kind === "duplicated")?.text, "7", times, "n1")
-    assertEachMentions(evidenceOf(report, "duplicated").notes, ...(isBlamed ? [["n1", "7", times]] : []))
+    assertEachMentions(
+      evidenceOf(report, "duplicated").notes,
+      ...(isBlamed ? [["n1", listed > 2 ? `${listed} copies` : "twice"]] : [])
+    )
   }
 )
 

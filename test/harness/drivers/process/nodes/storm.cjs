@@ -1,13 +1,8 @@
 #!/usr/bin/env node
-// At its first echo, it forwards a rumor to itself, twice for each copy, until it has sent as many copies as its first
-// argument says. Then it answers. Its second argument replaces the payload of every answer.
+// From its first echo on, it forwards a rumor to itself, twice for each copy, until it has sent as many copies as its
+// first argument says. With a second argument, it answers no echo.
 let remaining = Number(process.argv[2])
-let answerFirst
 require("./serve.cjs").serve(({ echo, type }, reply, { self, send }) => {
-  const answer = () => reply({ type: "echo_ok", echo: process.argv[3] ?? echo })
-  if (type === "echo" && answerFirst !== undefined) return answer()
-  answerFirst ??= answer
-  if (remaining === 0) return
-  for (const id of [remaining--, remaining--]) send(self, { type: "rumor", msg_id: id })
-  if (remaining === 0) answerFirst()
+  if (type === "echo" && process.argv[3] === undefined) reply({ type: "echo_ok", echo })
+  if (remaining > 0) for (const id of [remaining--, remaining--]) send(self, { type: "rumor", msg_id: id })
 })
