@@ -3,7 +3,6 @@
  * OpenSSL and of the NATS client only describe the symptom.
  */
 import * as Stray from "../../node/text/Stray.ts"
-import { oneLine } from "../../node/text/Untrusted.ts"
 import type { Endpoint } from "./Endpoints.ts"
 import type { Options } from "./Options.ts"
 import { ServerError } from "./ServerError.ts"
@@ -121,7 +120,7 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
     const advice = `; ${missing}${mapping}`
     return new Misconfiguration(text + (isAnonymous ? advice : explainLogin(attempt)))
   }
-  if (error.name === "ProtocolError") return new ServerError(oneLine(text))
+  if (error.name === "ProtocolError") return new ServerError(text)
   // A server that refuses a client certificate closes the connection at once. The TCP reset often arrives before the
   // TLS alert that gives the reason.
   const isBrokenOff = endpoint.requiresTls && bytesRead !== undefined && /^(ECONNRESET|EPIPE)$/.test(code)

@@ -168,13 +168,15 @@ describe.concurrent("a NATS server at its connection limit", () => {
     })
   )
 
-  it.live("control characters in an unencrypted refusal do not reach the error", () =>
-    Effect.gen(function* () {
-      const refusal = err(`${full}\u001B[2J`)
-      for (const behaviour of [sends(refusal), answers(info(), refusal)]) {
-        const { address } = yield* mock(behaviour)
-        assert.notInclude(yield* errorOf({ servers: address }), "\u001B")
-      }
-    })
+  it.live.each([full, denied, "Authentication Timeout"])(
+    "control characters after %s do not reach the error",
+    (reason) =>
+      Effect.gen(function* () {
+        const refusal = err(`${reason}\u001B[2J`)
+        for (const behaviour of [sends(refusal), answers(info(), refusal)]) {
+          const { address } = yield* mock(behaviour)
+          assert.notInclude(yield* errorOf({ servers: address }), "\u001B")
+        }
+      })
   )
 })
