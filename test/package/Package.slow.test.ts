@@ -404,6 +404,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "keys.ts",
             "quotas.ts",
             "seen.ts",
+            "lock.ts",
+            "lock.test.ts",
             "blocklist.ts",
             "shop.ts",
             "shout.ts",
