@@ -205,13 +205,11 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
 
 /** The evidence for the first failures. Without the option, only anomalies get any, and it has no messages. */
 const evidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<string> => {
-  if (isAbortedByStorm(history)) {
-    // The report has begun with the storm. Only the findings beside it still need to be shown.
-    const findings = (verdict.findings ?? []).filter(({ category }) => category !== "message-limit")
-    return findings.length === 0 ? [] : ProblemText.evidence(history, { ...verdict, findings })
-  }
-  if (options.evidence === true) return ProblemText.evidence(history, verdict)
-  const findings = (verdict.findings ?? []).filter((finding) => ProblemText.isAnomaly(verdict, finding))
+  // The report has begun with a storm that aborted the run, so that finding is not repeated.
+  const isAborted = isAbortedByStorm(history)
+  const all = (verdict.findings ?? []).filter(({ category }) => !isAborted || category !== "message-limit")
+  if (options.evidence === true) return ProblemText.evidence(history, { ...verdict, findings: all })
+  const findings = all.filter((finding) => ProblemText.isAnomaly(verdict, finding))
   return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }
 
@@ -291,7 +289,7 @@ const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
 const stormOutcome = ({ history, verdict }: Report.Report): ReadonlyArray<string> =>
   isAbortedByStorm(history)
     ? ["aborted       by the message storm"]
-    : [...ErrorSummary.format(history), ...ProblemText.format(verdict.problems)]
+    : [...ErrorSummary.format(history), ...ProblemText.format(ProblemText.withoutAnomalies(verdict))]
 
 /** How many requests of each kind clients made. */
 const requests = (report: Report.Report): string => {

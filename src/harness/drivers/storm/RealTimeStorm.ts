@@ -5,7 +5,8 @@
  * storm from such traffic:
  *
  * - A storm overloads the machine, or makes requests time out.
- * - It begins after the clients' first request, unless it consists of errors, which no timer sends.
+ * - It begins after the clients' first request, unless it consists of errors that answer errors. Only those can
+ *   outnumber all other messages.
  * - It has more copies than one to each node for each request.
  * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
  */
@@ -50,11 +51,11 @@ export const find = (history: History): string | undefined => {
   const isOverloaded = overload !== undefined || operations.some(isTimedOut)
   if (!isOverloaded || transmissions.length < minCopies) return undefined
   const firstRequestAt = operations[0]?.invoked ?? 0
-  let requestCount = 0
+  let [requestCount, nonErrorCount] = [0, 0]
   const isStorm = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
     count >= minCopies &&
     hasComeBack &&
-    (first.sent >= firstRequestAt || first.type === "error") &&
+    (first.sent >= firstRequestAt || (first.type === "error" && count > nonErrorCount)) &&
     count > nodes.length * (requestCount - earlierRequests) &&
     backToBackCount >= minBackToBackShare * count
 
@@ -63,6 +64,7 @@ export const find = (history: History): string | undefined => {
   const bodies = new Map<number, Transmission | Tally>()
   for (const message of transmissions) {
     while ((operations[requestCount]?.invoked ?? Infinity) <= message.sent) requestCount++
+    if (message.type !== "error") nonErrorCount++
     const hash = isBetweenServers(message) && message.fate._tag !== "Dropped" ? hashBody(message) : undefined
     if (hash === undefined) continue
     const earlier = bodies.get(hash)

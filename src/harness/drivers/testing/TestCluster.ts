@@ -383,8 +383,8 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     }
   })
   const settle = runEvents(Infinity)
-  // `TestClock.adjust` stops waiting for busy fibers after a while, so a test may end while its storm is still growing.
-  // Let that storm reach its flood. The limit is for a token, which never does.
+  // `TestClock.adjust` stops waiting for busy fibers after a while, so a test may end while a storm without latency is
+  // still growing. Let that storm reach its flood. The limit is for a token, which never does.
   yield* Effect.addFinalizer(() => (storms.hasWarned() ? runEvents(3 * floodCopies(names.length)) : Effect.void))
   yield* Queue.take(arrivals).pipe(Effect.andThen(lock.withPermits(1)(settle)), Effect.forever, Effect.forkScoped)
 
@@ -430,10 +430,12 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
 
   const inFlight = Effect.sync(() => queue.inFlight.map(messageOf))
 
-  /** Whether a component got this request, and waits for a tick or a call here or at a node that it may have asked. */
+  /** Whether a component handles this request, and some running node, such as a leader, waits for a tick or a call. */
   const isComponentWaiting = (node: NodeId, type: string): boolean => {
     if (!nodes.isUp(node) || latest.get(node)?.parts.byType.get(type)?.unasked === undefined) return false
-    return [...latest.values()].some(({ state }) => state.alarm < Infinity || !HashMap.isEmpty(state.calls))
+    return [...latest].some(
+      ([name, { state }]) => nodes.isUp(name) && (state.alarm < Infinity || !HashMap.isEmpty(state.calls))
+    )
   }
 
   const outcome = Effect.fnUntraced(function* (node: NodeId, body: RawBody, reply: Deferred.Deferred<RawBody>) {

@@ -56,6 +56,12 @@ it("a storm of errors may begin before the first request", () => {
   assertMentions(find(scriptOf({ fromMs: 5, type: "error" }).history()), "error")
 })
 
+it("no storm are heartbeats that are each answered by an error", () => {
+  const script = scriptOf({ fromMs: 5, type: "error" })
+  for (let index = 0; index < 11_000; index++) script.send("n0", "n1", { type: "beat" }, 4.95 + index / 10)
+  assert.isUndefined(find(script.history()))
+})
+
 it.each([
   ["a timer's copies every 10 ms", { gapMs: 5 }],
   ["heartbeats that began before the first request, even if the tester reads them in batches", { fromMs: 5 }],

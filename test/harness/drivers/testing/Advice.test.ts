@@ -23,6 +23,15 @@ const silentComponent = (dueMs: number | undefined): Parts =>
     due: () => dueMs
   })
 
+const waitsAtN1: Parts = Component.layer({
+  name: "leader",
+  requests: union(Go),
+  sends: union(Go),
+  initial: false,
+  step: (_isLeader: boolean, _input, { self }) => [self === "n1", []],
+  due: (isLeader) => (isLeader ? 1000 : undefined)
+})
+
 it.effect.each<[string, Parts, boolean]>([
   ["a handler has ended", Handler.layer({ request: Go, handle: () => Effect.void }), false],
   ["a handler sleeps", Handler.layer({ request: Go, handle: () => Effect.sleep(10) }), true],
@@ -34,6 +43,19 @@ it.effect.each<[string, Parts, boolean]>([
     assert.strictEqual(message.includes("askWithin"), canHelp)
     assert.strictEqual(message.includes("return [reply(body)]"), !canHelp)
   }).pipe(Effect.provide(TestCluster.layer(parts, { nodes: 1, seed: 1 })))
+)
+
+it.effect("NoReply advises to let time pass while a peer waits for a tick, but not after that peer has crashed", () =>
+  Effect.gen(function* () {
+    const { ask, crash, request } = yield* TestCluster
+    const advisesTime = Effect.map(Effect.flip(ask("n0", { type: "go" })), ({ message }) =>
+      message.includes("askWithin")
+    )
+    yield* request("n1", { type: "go" })
+    assert.isTrue(yield* advisesTime)
+    yield* crash("n1")
+    assert.isFalse(yield* advisesTime)
+  }).pipe(Effect.provide(TestCluster.layer(waitsAtN1, { nodes: 2, seed: 1 })))
 )
 
 /** Sends each of two nodes this request, restarts both, and returns the log. */
