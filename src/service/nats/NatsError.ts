@@ -1,7 +1,7 @@
 /** NATS errors, with messages for users. */
 import * as Data from "effect/Data"
 import * as Predicate from "effect/Predicate"
-import { printable } from "../../node/text/Untrusted.ts"
+import { printable, shorten } from "../../node/text/Untrusted.ts"
 
 /**
  * A cluster on NATS cannot be reached or joined. The message says why, and what to do.
@@ -17,6 +17,9 @@ export class NoResponders extends NatsError {}
 /** The server does not let this user publish to the subject of a request, so it definitely did not take effect. */
 export class PublishDenied extends NatsError {}
 
+/** A longer reason loses its middle. That leaves room for a server's text and for the advice after it. */
+const maxReasonChars = 1000
+
 /**
  * Describes an error, which may quote any text of a server. A network error often has a useful message only in its
  * `cause`.
@@ -25,5 +28,6 @@ export const reasonOf = (error: unknown): string => {
   if (!Predicate.isError(error)) return String(error)
   const inner = error instanceof AggregateError ? error.errors[0] : error.cause
   const isVague = error.message === "" || error.message === "connection refused"
-  return isVague && inner !== undefined ? reasonOf(inner) : printable(error.message.trim()) || error.name
+  if (isVague && inner !== undefined) return reasonOf(inner)
+  return shorten(printable(error.message.trim()), maxReasonChars) || error.name
 }

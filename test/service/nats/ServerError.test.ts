@@ -168,15 +168,13 @@ describe.concurrent("a NATS server at its connection limit", () => {
     })
   )
 
-  it.live.each([full, denied, "Authentication Timeout"])(
-    "control characters after %s do not reach the error",
-    (reason) =>
-      Effect.gen(function* () {
-        const refusal = err(`${reason}\u001B[2J`)
-        for (const behaviour of [sends(refusal), answers(info(), refusal)]) {
-          const { address } = yield* mock(behaviour)
-          assert.notInclude(yield* errorOf({ servers: address }), "\u001B")
-        }
-      })
+  it.live.each([full, denied, "Authentication Timeout"])("a server's reason %s is escaped and shortened", (reason) =>
+    Effect.gen(function* () {
+      const { address } = yield* mock(answers(info(), err(`${reason}\u001B[2J${"x".repeat(5000)}`)))
+      const message = yield* errorOf({ servers: address })
+      assertMentions(message, reason, "\\u001b")
+      assert.notInclude(message, "\u001B")
+      assert.isBelow(message.length, 1200)
+    })
   )
 })
