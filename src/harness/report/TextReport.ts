@@ -209,7 +209,8 @@ const evidence = ({ history, verdict }: Report.Report, options: Options): Readon
   const isAborted = isAbortedByStorm(history)
   const all = (verdict.findings ?? []).filter(({ category }) => !isAborted || category !== "message-limit")
   if (options.evidence === true) return ProblemText.evidence(history, { ...verdict, findings: all })
-  const findings = all.filter((finding) => ProblemText.isAnomaly(verdict, finding))
+  // An aborted run has no list of problems, so its other findings would otherwise appear nowhere.
+  const findings = all.filter((finding) => isAborted || ProblemText.isAnomaly(verdict, finding))
   return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }
 

@@ -61,14 +61,14 @@ it.effect.each([0, 50])("a value that is forwarded whenever it arrives aborts th
   })
 )
 
-it("the report of a run that a storm has aborted still shows a wrong answer", () => {
+it.each([true, false])("the report of an aborted run still shows a wrong answer, with evidence: %s", (evidence) => {
   const failures = [{ node: "n0", at: 30, text: "started a message storm", hasRun: true }]
   const report = new Script()
     .ask("n0", { type: "broadcast", message: 7 }, { type: "broadcast_ok" }, [9, 10])
     .ask("n0", { type: "read" }, { type: "read_ok", messages: [7, 7] }, [20, 21])
     .ask("n1", { type: "read" }, { type: "read_ok", messages: [] }, [22, 23])
     .report(broadcast, { failures, storm: "many copies" })
-  const text = account(report, { evidence: true }).join(" ")
+  const text = account(report, { evidence }).join(" ")
   assertMentions(text, "message storm", "duplicated", "7")
   assert.notInclude(text, "lost")
 })
