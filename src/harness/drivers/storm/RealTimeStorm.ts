@@ -5,8 +5,8 @@
  * storm from such traffic:
  *
  * - A storm overloads the machine, or makes requests time out.
- * - It begins after the clients' first request, unless it consists of errors that answer errors. Only those can
- *   outnumber all other messages.
+ * - If its copies are errors, they outnumber all messages that are not, which shows that errors answer errors.
+ *   Otherwise, it begins after the clients' first request.
  * - It has more copies than one to each node for each request.
  * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
  */
@@ -55,7 +55,7 @@ export const find = (history: History): string | undefined => {
   const isStorm = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
     count >= minCopies &&
     hasComeBack &&
-    (first.sent >= firstRequestAt || (first.type === "error" && count > nonErrorCount)) &&
+    (first.type === "error" ? count > nonErrorCount : first.sent >= firstRequestAt) &&
     count > nodes.length * (requestCount - earlierRequests) &&
     backToBackCount >= minBackToBackShare * count
 

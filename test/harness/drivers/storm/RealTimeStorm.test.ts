@@ -52,12 +52,12 @@ it("a storm without a timeout is named instead of an overloaded machine", () => 
   assert.isDefined(find(scriptOf({ isAnswered: true }).history({ overload: "the machine was overloaded" })))
 })
 
-it("a storm of errors may begin before the first request", () => {
-  assertMentions(find(scriptOf({ fromMs: 5, type: "error" }).history()), "error")
+it.each([5, 15])("a storm of errors may begin before or after the first request: at %i ms", (fromMs) => {
+  assertMentions(find(scriptOf({ fromMs, type: "error" }).history()), "error")
 })
 
-it("no storm are heartbeats that are each answered by an error", () => {
-  const script = scriptOf({ fromMs: 5, type: "error" })
+it.each([5, 15])("no storm are heartbeats that are each answered by an error, from %i ms on", (fromMs) => {
+  const script = scriptOf({ fromMs, type: "error" })
   for (let index = 0; index < 11_000; index++) script.send("n0", "n1", { type: "beat" }, 4.95 + index / 10)
   assert.isUndefined(find(script.history()))
 })
