@@ -5,7 +5,7 @@
  * storm from such traffic:
  *
  * - A storm overloads the machine, or makes requests time out.
- * - If its copies are errors, they outnumber all messages that are not, which shows that errors answer errors.
+ * - If its copies are errors, errors outnumber all other messages, which shows that errors answer errors.
  *   Otherwise, it begins after the clients' first request.
  * - It has more copies than one to each node for each request.
  * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
@@ -51,11 +51,11 @@ export const find = (history: History): string | undefined => {
   const isOverloaded = overload !== undefined || operations.some(isTimedOut)
   if (!isOverloaded || transmissions.length < minCopies) return undefined
   const firstRequestAt = operations[0]?.invoked ?? 0
-  let [requestCount, nonErrorCount] = [0, 0]
+  let [requestCount, errorCount, nonErrorCount] = [0, 0, 0]
   const isStorm = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
     count >= minCopies &&
     hasComeBack &&
-    (first.type === "error" ? count > nonErrorCount : first.sent >= firstRequestAt) &&
+    (first.type === "error" ? errorCount > nonErrorCount : first.sent >= firstRequestAt) &&
     count > nodes.length * (requestCount - earlierRequests) &&
     backToBackCount >= minBackToBackShare * count
 
@@ -64,7 +64,8 @@ export const find = (history: History): string | undefined => {
   const bodies = new Map<number, Transmission | Tally>()
   for (const message of transmissions) {
     while ((operations[requestCount]?.invoked ?? Infinity) <= message.sent) requestCount++
-    if (message.type !== "error") nonErrorCount++
+    if (message.type === "error") errorCount++
+    else nonErrorCount++
     const hash = isBetweenServers(message) && message.fate._tag !== "Dropped" ? hashBody(message) : undefined
     if (hash === undefined) continue
     const earlier = bodies.get(hash)

@@ -56,7 +56,16 @@ it.each([5, 15])("a storm of errors may begin before or after the first request:
   assertMentions(find(scriptOf({ fromMs, type: "error" }).history()), "error")
 })
 
-it.each([5, 15])("no storm are heartbeats that are each answered by an error, from %i ms on", (fromMs) => {
+it("errors with different texts together outnumber the other messages", () => {
+  const script = scriptOf({ type: "error" })
+  for (let index = 0; index < 12_000; index++) {
+    script.send("n0", "n1", { type: "gossip", message: index }, 1 + index / 2000)
+    script.send("n1", "n0", { type: "error", text: "another" }, 11 + index / 10)
+  }
+  assertMentions(find(script.history()), "error")
+})
+
+it.each([5, 15])("no storm are heartbeats that are each answered by an error, the first at %i ms", (fromMs) => {
   const script = scriptOf({ fromMs, type: "error" })
   for (let index = 0; index < 11_000; index++) script.send("n0", "n1", { type: "beat" }, 4.95 + index / 10)
   assert.isUndefined(find(script.history()))
