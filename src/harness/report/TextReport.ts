@@ -203,13 +203,16 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
   ]
 }
 
-/** The evidence for the first failures. Without the option, only anomalies get any, and it has no messages. */
+/**
+ * The evidence for the first failures. Without the option, it has no messages, and only anomalies and the wrong answers
+ * of an aborted run get any.
+ */
 const evidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<string> => {
   // The report has begun with a storm that aborted the run, so that finding is not repeated.
   const isAborted = isAbortedByStorm(history)
   const all = (verdict.findings ?? []).filter(({ category }) => !isAborted || category !== "message-limit")
   if (options.evidence === true) return ProblemText.evidence(history, { ...verdict, findings: all })
-  // An aborted run has no list of problems, so its other findings would otherwise appear nowhere.
+  // An aborted run has no list of problems, so its wrong answers would otherwise appear nowhere.
   const findings = all.filter((finding) => isAborted || ProblemText.isAnomaly(verdict, finding))
   return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }

@@ -17,7 +17,7 @@ export class NoResponders extends NatsError {}
 /** The server does not let this user publish to the subject of a request, so it definitely did not take effect. */
 export class PublishDenied extends NatsError {}
 
-/** A longer reason loses its middle. That leaves room for a server's text and for the advice after it. */
+/** The longest reason that is shown in full. A longer reason loses its middle, so the advice at its end stays. */
 const maxReasonChars = 1000
 
 /**
