@@ -168,6 +168,13 @@ describe.concurrent("a NATS server at its connection limit", () => {
     })
   )
 
+  it.live("control characters in a refusal that replaces the greeting do not reach the error", () =>
+    Effect.gen(function* () {
+      const { address } = yield* mock(sends(err(`${full}\u001B[2J`)))
+      assert.notInclude(yield* errorOf({ servers: address }), "\u001B")
+    })
+  )
+
   it.live.each([full, denied, "Authentication Timeout"])("a server's reason %s is escaped and shortened", (reason) =>
     Effect.gen(function* () {
       const { address } = yield* mock(answers(info(), err(`${reason}\u001B[2J${"x".repeat(5000)}`)))
