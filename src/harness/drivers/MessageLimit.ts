@@ -10,7 +10,7 @@ import type { Failure, History, Operation, Transmission } from "../history/Histo
 import * as MessageType from "../history/MessageType.ts"
 import type { Tap } from "../world/network/Network.ts"
 import type { Time } from "../world/time/Time.ts"
-import * as StormWatch from "./storm/StormWatch.ts"
+import * as StormWatch from "./StormWatch.ts"
 
 /** The limits of one run. */
 export interface MessageLimit {

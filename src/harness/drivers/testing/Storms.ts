@@ -5,7 +5,7 @@ import * as Effect from "effect/Effect"
 import type * as Scope from "effect/Scope"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Transmission } from "../../history/History.ts"
-import * as StormWatch from "../storm/StormWatch.ts"
+import * as StormWatch from "../StormWatch.ts"
 
 /** Watches the network of one cluster. */
 export interface Storms {

@@ -1,6 +1,6 @@
 /** Which histories of runs in real time have a message storm. */
 import { assert, it } from "@effect/vitest"
-import { find } from "../../../../src/harness/drivers/storm/RealTimeStorm.ts"
+import { find } from "../../../../src/harness/checker/storm/RealTimeStorm.ts"
 import { page } from "../../../../src/harness/report/RunPage.ts"
 import { account } from "../../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"

@@ -1,17 +1,17 @@
 /** Which runs in virtual time are a message storm, and what becomes of them. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type * as Driver from "../../../../src/harness/drivers/Driver.ts"
-import { page } from "../../../../src/harness/report/RunPage.ts"
-import { outline } from "../../../../src/harness/report/Summary.ts"
-import { account } from "../../../../src/harness/report/TextReport.ts"
-import { outcomeOf } from "../../../../src/harness/search/Trial.ts"
-import { Fault } from "../../../../src/harness/history/History.ts"
-import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
-import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
-import { layerLog } from "../../../node/runtime/Cluster.ts"
-import { Script } from "../../report/evidence/Script.ts"
-import * as Stubs from "../Stubs.ts"
+import type * as Driver from "../../../src/harness/drivers/Driver.ts"
+import { page } from "../../../src/harness/report/RunPage.ts"
+import { outline } from "../../../src/harness/report/Summary.ts"
+import { account } from "../../../src/harness/report/TextReport.ts"
+import { outcomeOf } from "../../../src/harness/search/Trial.ts"
+import { Fault } from "../../../src/harness/history/History.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
+import { layerLog } from "../../node/runtime/Cluster.ts"
+import { Script } from "../report/evidence/Script.ts"
+import * as Stubs from "./Stubs.ts"
 
 /** What a node does with the client's broadcast, and with each message of a peer. */
 type Gossip = (context: Stubs.Context) => (message: Stubs.Received) => void

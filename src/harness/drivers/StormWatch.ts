@@ -7,12 +7,12 @@
  * storm that floods the network ends the run, because a token may circle forever in a correct protocol.
  */
 import * as Effect from "effect/Effect"
-import type { NodeId } from "../../../node/protocol/Message.ts"
-import * as SetupLog from "../../../node/runtime/diagnostics/SetupLog.ts"
-import { number } from "../../../node/text/Words.ts"
-import type { Transmission } from "../../history/History.ts"
-import * as MessageType from "../../history/MessageType.ts"
-import { Copies, floodCopies, hashBody, remedy } from "./Copies.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
+import { number } from "../../node/text/Words.ts"
+import type { Transmission } from "../history/History.ts"
+import * as MessageType from "../history/MessageType.ts"
+import { Copies, floodCopies, hashBody, remedy } from "../checker/storm/Copies.ts"
 
 /** A storm that has flooded the network. */
 export interface Flood {
