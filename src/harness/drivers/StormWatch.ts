@@ -5,14 +5,20 @@
  * The messages that one client request causes, directly or through other messages, form a **cascade**. What a timer
  * sends belongs to no cascade. A cascade is a storm if it has many copies of one body, and that body goes round. Only a
  * storm that floods the network ends the run, because a token may circle forever in a correct protocol.
+ *
+ * Copies are counted together only if the messages that directly caused them have equal bodies too. In a storm, the
+ * same message causes the same message again and again. A constant `{"type": "ack"}` also has many copies that come
+ * back, but each of them acknowledges another message.
  */
 import * as Effect from "effect/Effect"
+import { memoize } from "effect/Function"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
 import { number } from "../../node/text/Words.ts"
 import type { Transmission } from "../history/History.ts"
 import * as MessageType from "../history/MessageType.ts"
-import { Copies, floodCopies, hashBody, remedy } from "../checker/storm/Copies.ts"
+import { bodyOf } from "../history/Transmissions.ts"
+import { Copies, countsAsCopy, floodCopies, hashBody, maxUsualCopies, remedy } from "../checker/storm/Copies.ts"
 
 /** A storm that has flooded the network. */
 export interface Flood {
@@ -42,7 +48,7 @@ export interface StormWatch {
   readonly hasWarned: () => boolean
 }
 
-/** The copies of one body in one cascade. */
+/** The copies of one body in one cascade, whose causes have one body too. */
 interface Tally {
   readonly copies: Copies
   /** The `hop` of the first copy. */
@@ -58,12 +64,15 @@ interface Cascade {
   messageCount: number
   /** The messages whose bodies have not been compared. Most cascades stay too small for that to be worth its time. */
   readonly uncompared: Array<Caused>
-  readonly tallies: Map<number, Tally>
+  /** By the hashes of the cause's body and of the copy's body. */
+  readonly tallies: Map<string, Tally>
 }
 
 /** A message of a cascade. The request has hop 0, the messages that it causes have hop 1, and so on. */
 interface Caused {
   readonly message: Transmission
+  /** The message whose delivery caused this message. Undefined for the request. */
+  readonly cause: Transmission | undefined
   readonly cascade: Cascade
   readonly hop: number
 }
@@ -73,16 +82,24 @@ const copiesPerCheck = 1000
 
 const beginCascade = (request: Transmission): Caused => ({
   message: request,
+  cause: undefined,
   cascade: { request, messageCount: 0, uncompared: [], tallies: new Map() },
   hop: 0
 })
 
+/** Parses and hashes the body of a message. It is memoized, because one large message may cause thousands of others. */
+const digest = memoize((message: Transmission): { readonly hash: number | undefined; readonly isCopy: boolean } => {
+  const body = bodyOf(message)
+  return { hash: hashBody(body), isCopy: countsAsCopy(body) }
+})
+
 /** Counts a message as a copy of its body. Returns the tally of that body; undefined if the message does not count. */
-const countCopy = ({ cascade: { tallies }, hop, message }: Caused): Tally | undefined => {
-  const hash = hashBody(message)
-  if (hash === undefined) return undefined
-  const tally = tallies.get(hash) ?? { copies: new Copies(message), firstHop: hop, isSentAgain: false, recent: [] }
-  tallies.set(hash, tally)
+const countCopy = ({ cascade: { tallies }, cause, hop, message }: Caused): Tally | undefined => {
+  const { hash, isCopy } = digest(message)
+  if (cause === undefined || hash === undefined || !isCopy) return undefined
+  const key = `${digest(cause).hash} ${hash}`
+  const tally = tallies.get(key) ?? { copies: new Copies(message), firstHop: hop, isSentAgain: false, recent: [] }
+  tallies.set(key, tally)
   tally.copies.add(message)
   tally.isSentAgain ||= hop !== tally.firstHop
   tally.recent.push(message)
@@ -106,8 +123,7 @@ export const make = Effect.fnUntraced(function* ({
   onFlood
 }: Options): Effect.fn.Return<StormWatch> {
   const runSync = Effect.runSyncWith(yield* Effect.context<never>())
-  // Flooding with a set of seen values sends n² copies. The rest is room for retries and other waste.
-  const maxCopies = 500 + 4 * nodeCount ** 2
+  const maxCopies = maxUsualCopies(nodeCount)
   /** The messages of cascades that have not been delivered, by their id. */
   const undelivered = new Map<number, Caused>()
   const lastDelivered = new Map<NodeId, { readonly moment: number; readonly cause: Caused | undefined }>()
@@ -137,8 +153,8 @@ export const make = Effect.fnUntraced(function* ({
     onSend: (message, moment) => {
       const last = lastDelivered.get(message.by ?? message.src)
       if (last?.cause === undefined || last.moment !== moment || !isServer(message.dest)) return
-      const { cascade, hop } = last.cause
-      const caused: Caused = { message, cascade, hop: hop + 1 }
+      const { cascade, hop, message: cause } = last.cause
+      const caused: Caused = { message, cause, cascade, hop: hop + 1 }
       undelivered.set(message.id, caused)
       cascade.uncompared.push(caused)
       if (++cascade.messageCount <= maxCopies) return

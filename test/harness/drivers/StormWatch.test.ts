@@ -85,6 +85,25 @@ const answerWithErrors: Gossip =
       ? send("n1", { type: "rumor", msg_id: 1 })
       : send(src, { type: "error", code: 10, msg_id: 1, in_reply_to: 1 })
 
+/** The direct cause of each copy is a reply, whose ids differ. */
+const forwardAfterCall: Gossip = ({ peers, node, reply, send }) => {
+  const next = peers.find((peer) => peer > node) ?? "n0"
+  let id = 0
+  return (message) => {
+    const { type } = message.body
+    if (type === "store") reply(message)
+    else if (type === "store_ok") send(next, { type: "rumor" })
+    else send(next, { type: "store", msg_id: ++id })
+  }
+}
+
+it.effect("a value that is forwarded only after the reply to a call gets the warning", () =>
+  Effect.gen(function* () {
+    const { log } = yield* run(forwardAfterCall, { latency: 1 })
+    assertEachMentions(log, ["message storm", "537 copies"])
+  })
+)
+
 it.effect.each<[string, Gossip]>([
   ["token", passToken],
   ["error", answerWithErrors]
@@ -131,6 +150,22 @@ it.effect.each<[string, Gossip]>([
           send(type === "next" ? message.src : "n1", { type: "next", count: Number(count) + 1, msg_id: 1 })
         }
       }
+  ],
+  [
+    "a constant acknowledgement without in_reply_to, for each of many rows that the nodes forward once",
+    ({ peers, send }) => {
+      const seen = new Set<unknown>()
+      const learn = (row: unknown) => {
+        if (!seen.has(row)) for (const peer of peers) send(peer, { type: "row", row })
+        seen.add(row)
+      }
+      return ({ body: { row, type }, src }) => {
+        if (type === "broadcast") repeat(4000, learn)
+        if (type !== "row") return
+        send(src, { type: "ack" })
+        learn(row)
+      }
+    }
   ],
   [
     "retries of one body at a timer",

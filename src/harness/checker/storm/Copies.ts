@@ -15,22 +15,28 @@ import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
 import { bodyOf } from "../../history/Transmissions.ts"
 
+/**
+ * How many copies of one body a correct protocol may need. Flooding with a set of seen values sends n² copies. The rest
+ * is room for retries and other waste.
+ */
+export const maxUsualCopies = (nodeCount: number): number => 500 + 4 * nodeCount ** 2
+
 /** How many copies of one body are a flood. It grows with the number of links, as the traffic of correct nodes does. */
 export const floodCopies = (nodeCount: number): number => Math.max(10_000, 16 * nodeCount ** 2)
 
 const withoutIds = ({ in_reply_to: _inReplyTo, msg_id: _id, ...rest }: RawBody): RawBody => rest
 
-/**
- * A hash that is equal for the copies of one body, whatever their ids. It is a hash because a body may hold a node's
- * whole set. Undefined for a reply other than an error: replies only follow the messages that a storm consists of.
- */
-export const hashBody = (message: Transmission): number | undefined => {
-  const body = bodyOf(message)
-  // Many JSON libraries print an `in_reply_to` that is not set as null or 0.
-  if (Boolean(body["in_reply_to"]) && message.type !== "error") return undefined
+/** A hash that is equal for the copies of one body, whatever their ids. A body may hold a node's whole set. */
+export const hashBody = (body: RawBody): number | undefined => {
   const values: ReadonlyArray<unknown> = [withoutIds(body)]
   return areValues(values) ? Hash.string(key(values)) : undefined
 }
+
+/** Whether a body is a reply. Many JSON libraries print an `in_reply_to` that is not set as null or 0. */
+export const isReply = (body: RawBody): boolean => Boolean(body["in_reply_to"])
+
+/** Whether a body counts as a copy. Replies only follow the messages of a storm, but errors can answer errors. */
+export const countsAsCopy = (body: RawBody): boolean => !isReply(body) || body["type"] === "error"
 
 /** The copies of one body. */
 export class Copies {

@@ -6,14 +6,17 @@
  *
  * - A storm overloads the machine, or makes requests time out.
  * - If its copies are errors, errors outnumber all other messages, which shows that errors answer errors.
- *   Otherwise, it begins after the clients' first request.
+ * - Any other storm begins after the clients' first request. Its type also outnumbers all other messages between nodes,
+ *   not counting replies. That rules out acknowledgements without `in_reply_to`, which never outnumber the messages
+ *   that they acknowledge.
  * - It has more copies than one to each node for each request.
  * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
  */
 import { seconds } from "../../../node/text/Words.ts"
 import { betweenServers, type History, type Transmission } from "../../history/History.ts"
 import { isTimedOut } from "../../history/OperationCause.ts"
-import { Copies, floodCopies, hashBody, remedy } from "./Copies.ts"
+import { bodyOf } from "../../history/Transmissions.ts"
+import { Copies, countsAsCopy, floodCopies, hashBody, isReply, remedy } from "./Copies.ts"
 
 /** Two copies on one link are back to back if they are less than this far apart. Timers are not that fast. */
 const maxGapMs = 1
@@ -44,6 +47,22 @@ class Tally {
   }
 }
 
+/** Counts messages by their type. */
+class TypeCounts {
+  #total = 0
+  readonly #byType = new Map<string, number>()
+
+  add({ type }: Transmission): void {
+    this.#total++
+    this.#byType.set(type, (this.#byType.get(type) ?? 0) + 1)
+  }
+
+  /** Whether the messages of this type outnumber all others together. */
+  isMajority(type: string): boolean {
+    return 2 * (this.#byType.get(type) ?? 0) > this.#total
+  }
+}
+
 /** Describes the first storm of a run, with the remedy; undefined if the run has none. */
 export const find = (history: History): string | undefined => {
   const { nodes, operations, overload, transmissions } = history
@@ -51,22 +70,28 @@ export const find = (history: History): string | undefined => {
   const isOverloaded = overload !== undefined || operations.some(isTimedOut)
   if (!isOverloaded || transmissions.length < minCopies) return undefined
   const firstRequestAt = operations[0]?.invoked ?? 0
-  let [requestCount, errorCount, nonErrorCount] = [0, 0, 0]
+  let requestCount = 0
+  const [allMessages, nonRepliesBetweenNodes] = [new TypeCounts(), new TypeCounts()]
   const isStorm = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
     count >= minCopies &&
     hasComeBack &&
-    (first.type === "error" ? errorCount > nonErrorCount : first.sent >= firstRequestAt) &&
+    (first.type === "error"
+      ? allMessages.isMajority("error")
+      : first.sent >= firstRequestAt && nonRepliesBetweenNodes.isMajority(first.type)) &&
     count > nodes.length * (requestCount - earlierRequests) &&
     backToBackCount >= minBackToBackShare * count
 
   const isBetweenServers = betweenServers(history)
+  const isBetweenNodes = betweenServers({ nodes, services: [] })
   // A body gets its tally only at its second copy. A tally for each body would take more memory than the history.
   const bodies = new Map<number, Transmission | Tally>()
   for (const message of transmissions) {
     while ((operations[requestCount]?.invoked ?? Infinity) <= message.sent) requestCount++
-    if (message.type === "error") errorCount++
-    else nonErrorCount++
-    const hash = isBetweenServers(message) && message.fate._tag !== "Dropped" ? hashBody(message) : undefined
+    allMessages.add(message)
+    if (!isBetweenServers(message)) continue
+    const body = bodyOf(message)
+    if (isBetweenNodes(message) && !isReply(body)) nonRepliesBetweenNodes.add(message)
+    const hash = countsAsCopy(body) && message.fate._tag !== "Dropped" ? hashBody(body) : undefined
     if (hash === undefined) continue
     const earlier = bodies.get(hash)
     if (earlier === undefined) {

@@ -71,6 +71,25 @@ it.each([5, 15])("no storm are heartbeats that are each answered by an error, th
   assert.isUndefined(find(script.history()))
 })
 
+it("acknowledgements without in_reply_to are no storm, because they do not outnumber what they acknowledge", () => {
+  const script = scriptOf({ type: "ack" })
+  for (let index = 0; index < 11_000; index++) {
+    const [src, dest] = index % 2 === 0 ? ["n1", "n0"] : ["n0", "n1"]
+    script.send(src, dest, { type: "row", index }, 10.95 + index / 10)
+  }
+  assert.isUndefined(find(script.history()))
+})
+
+it.each([
+  ["replies", "n1", { type: "rumor_ok", in_reply_to: 1 }],
+  ["errors that are replies", "n1", { type: "error", in_reply_to: 1 }],
+  ["calls of a service", "lin-kv", { type: "write" }]
+])("a storm is named although %s outnumber its copies", (_, dest, body) => {
+  const script = scriptOf({})
+  for (let index = 0; index < 12_000; index++) script.send("n0", dest, { ...body, index }, 11 + index / 20)
+  assertMentions(find(script.history()), "rumor")
+})
+
 it.each([
   ["a timer's copies every 10 ms", { gapMs: 5 }],
   ["heartbeats that began before the first request, even if the tester reads them in batches", { fromMs: 5 }],
