@@ -29,7 +29,8 @@ const timeAdvice =
   "If a handler waits for time, let it pass with askWithin, or start with request and use TestClock.adjust."
 
 const returnAdvice =
-  "No handler is still running. A reply is sent only if it is returned, as in `return [reply(body)]`."
+  "No handler is still running. An output is sent only if it is returned, as in " +
+  "`return [reply(body), send(peer, message)]`."
 
 /**
  * The options of a cluster are invalid. The message names the option, the problem and the accepted values.

@@ -50,7 +50,7 @@ it.effect.each(withoutOutputs)("a handler with `sends` that returns $name sends 
   Effect.gen(function* () {
     const { defects, log, replies } = yield* run(handler(work))
     assert.deepStrictEqual([defects, replies], [[], []])
-    assertEachMentions(log, ["handler of go", "reply", "Effect.asVoid"])
+    assertEachMentions(log, ["handler of go", "reply", "send(", "Effect.asVoid"])
   })
 )
 

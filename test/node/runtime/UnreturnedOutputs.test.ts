@@ -30,6 +30,6 @@ it.effect.each<[string, boolean, Handle, { msg_id?: number }]>([
     yield* TestNode.use(({ send }) => send(init(2), go, go)).pipe(
       Effect.provide(Layer.provide(TestNode.layer(parts, { seed: 1 }), layerLog(log)))
     )
-    assertEachMentions(log, ...(warns ? [["handler of go", "return [reply(body)]", "return []"]] : []))
+    assertEachMentions(log, ...(warns ? [["handler of go", "return [reply(body), send(", "return []"]] : []))
   })
 )

@@ -41,18 +41,21 @@ const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string
 /** In plain JavaScript, an ignored result may be a bare body or a Promise, whose client then gets no reply. */
 const warnOfIgnoredResult = (requestType: string): Effect.Effect<void> =>
   SetupLog.warn(
-    `the handler of ${requestType} has returned a value that is not a list of outputs, so nothing was sent. ` +
-      "To answer, return `[reply(body)]`. To send nothing, wrap the handler's Effect in `Effect.asVoid`"
+    `the handler of ${requestType} has returned a value that is not a list of outputs, so the node ignores it. ` +
+      "Return all outputs in one list, as in `return [reply(body), send(peer, message)]`. To send nothing, wrap the " +
+      "handler's Effect in `Effect.asVoid`"
   )
 
 /**
  * `reply(body)` as a statement compiles, and reads as if it sent the reply, as it does in other Maelstrom libraries.
+ * The advice shows `send` too: a handler that returns only its reply gets no warning, and loses its other messages.
  */
 const warnOfUnreturnedOutput = (requestType: string): Effect.Effect<void> =>
   SetupLog.warn(
-    `the handler of ${requestType} has called \`reply\` or \`send\`, but has returned nothing, so nothing was sent. ` +
-      "These functions only make outputs: write `return [reply(body)]`. If the handler means to send nothing, " +
-      "write `return []`"
+    `the handler of ${requestType} has called \`reply\` or \`send\`, but has returned nothing. ` +
+      "These functions only make outputs, and an output is sent only if a handler returns it. Return all outputs in " +
+      "one list, as in `return [reply(body), send(peer, message)]`. If the handler keeps an output for later, or " +
+      "means to send nothing, write `return []`"
   )
 
 /**

@@ -41,7 +41,7 @@ it.effect.each<[string, Parts, boolean]>([
   Effect.gen(function* () {
     const { message } = yield* Effect.flip(TestCluster.use(({ ask }) => ask("n0", { type: "go" })))
     assert.strictEqual(message.includes("askWithin"), canHelp)
-    assert.strictEqual(message.includes("return [reply(body)]"), !canHelp)
+    assert.strictEqual(message.includes("return [reply(body), send("), !canHelp)
   }).pipe(Effect.provide(TestCluster.layer(parts, { nodes: 1, seed: 1 })))
 )
 
