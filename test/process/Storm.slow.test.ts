@@ -27,3 +27,26 @@ it.live("in real time, the report of a failed run begins with the storm, and doe
     assert.strictEqual(exitCode, 1)
   })
 )
+
+const circle = (flags: string) => {
+  const node = `${root}test/harness/drivers/process/nodes/circle.cjs`
+  return live(run("", { args: ["test", "--bin", node, ...`-w broadcast --node-count 2 ${flags}`.split(" ")] }))
+}
+
+it.live("in virtual time, a value that circles gets the early warning, and the valid report repeats it", () =>
+  Effect.gen(function* () {
+    const { exitCode, stderr, stdout } = yield* circle("--virtual-time --time-limit 1 --rate 3 --latency 15")
+    assertMentions(stderr, "message storm", "pass", "Ctrl-C")
+    assertMentions(stdout, "coverage", "warning", "message storm", "pass", "valid, complete")
+    assert.strictEqual(exitCode, 0)
+  })
+)
+
+it.live("in real time, several runs whose values circle pass, and warn of a storm once", () =>
+  Effect.gen(function* () {
+    const { exitCode, stderr } = yield* circle("--runs 2 --time-limit 2 --rate 15 --latency 2")
+    assert.lengthOf(stderr.match(/message storm/g) ?? [], 1)
+    assertMentions(stderr, "message storm", "different", "copies", "pass")
+    assert.strictEqual(exitCode, 0)
+  })
+)

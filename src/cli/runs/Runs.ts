@@ -7,10 +7,12 @@ import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import * as Runtime from "effect/Runtime"
 import * as Stream from "effect/Stream"
+import * as StormWarning from "../../harness/checker/storm/StormWarning.ts"
 import * as RunTable from "../../harness/report/RunTable.ts"
 import { type Outline, summarise } from "../../harness/report/Summary.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import { describeScenario } from "../../harness/report/ScenarioText.ts"
+import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
 import * as Folder from "../output/Folder.ts"
 import type { Result, Spec, OnProgress } from "./Job.ts"
 import * as Process from "../Process.ts"
@@ -84,6 +86,12 @@ export interface Options<Run extends Spec, E, R> {
   readonly command: string
 }
 
+/** A table has no room for the warning of a storm, so it is logged. In virtual time, the run may have done that. */
+const warnOfStorm = ({ findings, seed }: Outline): Effect.Effect<void> => {
+  const text = StormWarning.textIn(findings)
+  return text === undefined ? Effect.void : SetupLog.warn(`seed ${seed}: ${text}`, StormWarning.kind)
+}
+
 /** Prints a full report for a single run, and a table for several. */
 const printer = (
   { folder, isJson, note, runs }: Pick<Options<Spec, never, never>, "folder" | "isJson" | "note" | "runs">,
@@ -97,7 +105,8 @@ const printer = (
     run: ({ report, outline }: Result, isFirst: boolean) => {
       if (isJson) return json(outline)
       if (runs === 1) return print([...note, ...report])
-      return print([...(isFirst ? [...note, ...scenario, "", ...RunTable.header(outline)] : []), RunTable.row(outline)])
+      const header = isFirst ? [...note, ...scenario, "", ...RunTable.header(outline)] : []
+      return Effect.andThen(print([...header, RunTable.row(outline)]), warnOfStorm(outline))
     },
     explanation: (lines: ReadonlyArray<string>) => {
       if (lines.length === 0) return Effect.void

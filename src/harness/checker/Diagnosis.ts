@@ -7,6 +7,7 @@ import * as Defects from "./Defects.ts"
 import * as Failures from "./Failures.ts"
 import * as Finding from "./Finding.ts"
 import * as NodeFailures from "./NodeFailures.ts"
+import * as StormWarning from "./storm/StormWarning.ts"
 
 /** The part of a checker's result that the findings depend on. */
 interface Result {
@@ -76,6 +77,7 @@ export const ofRun = (
   const causes = [...failures, ...Failures.findNeverSucceeded(history)]
   const checked = ofChecker(history, result).filter(({ kind }) => causes.length === 0 || !symptomKinds.has(kind))
   const warnings = [
+    ...StormWarning.find(history),
     ...NodeFailures.findSilences(history),
     ...Failures.findMalformedReplies(operations),
     ...Failures.findUnresponsiveNodes(operations),

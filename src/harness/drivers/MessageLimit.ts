@@ -17,7 +17,7 @@ export interface MessageLimit {
   /** The network observer to pass to the world. It wraps the one in the options. */
   readonly tap: Tap
   readonly isExceeded: () => boolean
-  /** Adds the failure to a history, if a limit was exceeded. */
+  /** Adds to a history the failure, if a limit was exceeded, and the warning of a storm that has not aborted the run. */
   readonly report: <Op extends Operation>(history: History<Op>) => History<Op>
 }
 
@@ -69,9 +69,11 @@ export const make = Effect.fnUntraced(function* (options: Options): Effect.fn.Re
     },
     isExceeded: () => exceeded !== undefined,
     report: (history) => {
-      if (exceeded === undefined) return history
+      const stormWarning = exceeded?.storm === undefined ? storms?.describeWarning() : undefined
+      const warned = stormWarning === undefined ? history : { ...history, stormWarning }
+      if (exceeded === undefined) return warned
       const { failure, ...more } = exceeded
-      return { ...history, ...more, failures: [...(history.failures ?? []), failure] }
+      return { ...warned, ...more, failures: [...(history.failures ?? []), failure] }
     }
   }
 })

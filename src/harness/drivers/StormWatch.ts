@@ -15,10 +15,11 @@ import { memoize } from "effect/Function"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
 import { number } from "../../node/text/Words.ts"
+import { Copies, countsAsCopy, floodCopies, hashBody, maxUsualCopies, remedy } from "../checker/storm/Copies.ts"
+import * as StormWarning from "../checker/storm/StormWarning.ts"
 import type { Transmission } from "../history/History.ts"
 import * as MessageType from "../history/MessageType.ts"
 import { bodyOf } from "../history/Transmissions.ts"
-import { Copies, countsAsCopy, floodCopies, hashBody, maxUsualCopies, remedy } from "../checker/storm/Copies.ts"
 
 /** A storm that has flooded the network. */
 export interface Flood {
@@ -46,6 +47,8 @@ export interface StormWatch {
   readonly onDeliver: (message: Transmission, moment: number) => void
   /** Whether it has found a storm, which may yet flood the network. */
   readonly hasWarned: () => boolean
+  /** Describes the storm that it has warned of, with the copies so far and the remedy; undefined without a warning. */
+  readonly describeWarning: () => string | undefined
 }
 
 /** The copies of one body in one cascade, whose causes have one body too. */
@@ -109,11 +112,15 @@ const countCopy = ({ cascade: { tallies }, cause, hop, message }: Caused): Tally
 const describe = ({ dest, type }: Transmission, { copies }: Tally): string =>
   `one ${MessageType.noun(type)} to ${dest} has caused ${copies.describe()}`
 
-/** A few copies that circle without latency are never aborted, so the user must learn why the run does not go on. */
+/**
+ * A few copies that circle are never aborted, so the user must learn why the run does not end. If they take no time,
+ * they stop virtual time. Otherwise they only slow the run down, but perhaps from seconds to many minutes.
+ */
 const formatWarning = (request: Transmission, tally: Tally): string => {
   const standstill =
     tally.recent.at(-1)?.sent === tally.copies.first.sent ? " Time stands still while they circle." : ""
-  return `message storm: ${describe(request, tally)}.${standstill} ${remedy}`
+  const duration = "The run may take very long, and Ctrl-C ends it."
+  return `message storm: ${describe(request, tally)}.${standstill} ${duration} ${remedy}`
 }
 
 /** Makes a watch. It logs a warning at the first storm, unless the same log has had one from an earlier run. */
@@ -127,13 +134,14 @@ export const make = Effect.fnUntraced(function* ({
   /** The messages of cascades that have not been delivered, by their id. */
   const undelivered = new Map<number, Caused>()
   const lastDelivered = new Map<NodeId, { readonly moment: number; readonly cause: Caused | undefined }>()
-  let [hasWarned, hasFlooded] = [false, false]
+  let warned: { readonly request: Transmission; readonly tally: Tally } | undefined
+  let hasFlooded = false
 
   const check = (request: Transmission, tally: Tally): void => {
     const { count, hasComeBack } = tally.copies
     if (count <= maxCopies || !hasComeBack || !tally.isSentAgain || hasFlooded) return
-    if (!hasWarned) runSync(SetupLog.warn(formatWarning(request, tally), "message storm"))
-    hasWarned = true
+    if (warned === undefined) runSync(SetupLog.warn(formatWarning(request, tally), StormWarning.kind))
+    warned ??= { request, tally }
     if (count % copiesPerCheck !== 0) return
     tally.recent = tally.recent.filter(({ fate }) => fate._tag === "InFlight")
     if (tally.recent.length < floodCopies(nodeCount)) return
@@ -143,7 +151,8 @@ export const make = Effect.fnUntraced(function* ({
   }
 
   return {
-    hasWarned: () => hasWarned,
+    hasWarned: () => warned !== undefined,
+    describeWarning: () => warned && `${describe(warned.request, warned.tally)}. ${remedy}`,
     onDeliver: (message, moment) => {
       const { dest, id, src } = message
       if (!isServer(dest)) return

@@ -391,6 +391,13 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.8.11
    */
   readonly storm?: string
+  /**
+   * For a run in virtual time that got the warning of a message storm, and was not aborted by that storm: which message
+   * went round, how many copies were sent, and the usual remedy. The verdict has it as the finding `message-storm`.
+   *
+   * @since 0.8.12
+   */
+  readonly stormWarning?: string
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

@@ -1,8 +1,10 @@
 /**
  * Formats what a checker found for the terminal: its problems, and the evidence for the first of them.
  */
+import * as Arr from "effect/Array"
 import { plural } from "../../node/text/Words.ts"
 import type { Report } from "../checker/Report.ts"
+import * as StormWarning from "../checker/storm/StormWarning.ts"
 import type { Finding, Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import * as Evidence from "./evidence/Evidence.ts"
@@ -24,10 +26,17 @@ export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> =
   ]
 }
 
-/** The warnings about the run itself, not about its nodes: faults without an effect, and an overloaded machine. */
+/** The warning of a message storm that the run has survived, if it has one. */
+export const stormWarning = ({ verdict }: Report): ReadonlyArray<string> =>
+  Arr.fromNullishOr(StormWarning.textIn(verdict.findings)).map(shortenSentence)
+
+/**
+ * The warnings about the run itself, not about its nodes: faults without an effect, and an overloaded machine. The
+ * machine is not blamed beside the warning of a storm, because a storm overloads any machine.
+ */
 export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => [
   ...(verdict.ineffective_faults ?? []).map(({ text }) => text),
-  ...(history.overload === undefined ? [] : [history.overload])
+  ...(history.overload === undefined || StormWarning.textIn(verdict.findings) !== undefined ? [] : [history.overload])
 ]
 
 /** The {@link caveats}, after a message storm that no finding names. For reports that do not begin with the storm. */

@@ -403,6 +403,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...evidence(report, options),
     ...ProblemText.logs(report, options.flags === true ? " (--json lists them all)" : ""),
     "",
+    ...ProblemText.stormWarning(report).flatMap((text) => entry("warning       ", text)),
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),
     ...entry(
       "verdict       ",

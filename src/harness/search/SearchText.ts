@@ -3,6 +3,7 @@
  */
 import * as Range from "../../node/text/Range.ts"
 import * as Words from "../../node/text/Words.ts"
+import * as StormWarning from "../checker/storm/StormWarning.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { formatFate, formatFateCounts } from "../report/ScenarioText.ts"
 import * as Terminal from "../report/Terminal.ts"
@@ -89,7 +90,9 @@ export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
 
 /** Formats the warnings of the runs that passed: one paragraph for each kind of warning. */
 export const formatWarnings = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const { overload, warnings } = caveats
+  const { warnings } = caveats
+  // A storm in one run overloads the machine for all runs beside it.
+  const overload = warnings.has(StormWarning.kind) ? undefined : caveats.overload
   const warn = (text: string) => Terminal.paragraph(`warning: ${text}`)
   const ofRuns = [...warnings.values(), ...(overload ? [{ index: overload.index, lines: warn(overload.text) }] : [])]
   return [

@@ -17,7 +17,7 @@ import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as ErrorSummary from "../report/ErrorSummary.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
-import { isWorthShowing, logs, stormAndCaveats } from "../report/ProblemText.ts"
+import { isWorthShowing, logs, stormAndCaveats, stormWarning } from "../report/ProblemText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import { durationOf, truncate } from "./Edits.ts"
 import * as Script from "./Script.ts"
@@ -168,7 +168,10 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
       ...EvidenceText.format(further, { isBrief: true }),
       ...ErrorSummary.summarize(history).flatMap((text) => ["", ...Terminal.paragraph(`errors: ${text}`)]),
       ...logs(report),
-      ...stormAndCaveats(report).flatMap((text) => ["", ...Terminal.paragraph(`warning: ${text}`)])
+      ...[...stormWarning(report), ...stormAndCaveats(report)].flatMap((text) => [
+        "",
+        ...Terminal.paragraph(`warning: ${text}`)
+      ])
     ],
     hasSilence: (history.silences ?? []).length > 0,
     begunAt,

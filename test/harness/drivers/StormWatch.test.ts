@@ -48,12 +48,25 @@ const forwardAlways: Gossip = ({ peers, send }) => {
 it.effect.each([0, 50])("a value that is forwarded whenever it arrives aborts the run (latency %d ms)", (latency) =>
   Effect.gen(function* () {
     const { log, report } = yield* run(forwardAlways, { latency })
-    assertEachMentions(log, ["message storm", "broadcast", "n0", "537 copies", "rumor", "7", "new", "error"])
+    assertEachMentions(log, [
+      "message storm",
+      "broadcast",
+      "n0",
+      "537 copies",
+      "rumor",
+      "7",
+      "Ctrl-C",
+      "new",
+      "resend",
+      "pause",
+      "error"
+    ])
     assert.strictEqual(log.join().includes("stands still"), latency === 0)
     assert.isFalse(report.verdict.valid)
     assert.isBelow(report.history.transmissions.length, 25_000)
     assertMentions(account(report, { evidence: true })[2], "message storm", "broadcast", "n0")
     assertEachMentions(report.verdict.signature ?? [], ["message storm"])
+    assert.isUndefined(report.history.stormWarning)
     assertMentions(outline(report).storm, "copies", "rumor", "in flight")
     if (latency === 0) assertMentions(page(report), "message storm")
     // A search excuses too many messages in a run with a fault, but not a storm.
@@ -114,6 +127,16 @@ it.effect.each<[string, Gossip]>([
     assert.isAbove(report.history.transmissions.length, 12_000)
     assert.isTrue(report.verdict.valid)
     assert.isUndefined(report.history.storm)
+    assertMentions(account(report).join(" "), "stable", "warning", "message storm", type, "valid, complete")
+    assert.deepInclude(report.verdict.findings?.[0], { kind: "message-storm", fails: false })
+  })
+)
+
+it.effect("a run that a token takes to its limit of messages has the warning of the storm too", () =>
+  Effect.gen(function* () {
+    const { report } = yield* run(passToken, { max_messages: 1000 })
+    assertEachMentions(report.verdict.signature ?? [], ["kept sending"])
+    assertMentions(account(report).join(" "), "kept sending", "warning", "message storm", "token")
   })
 )
 
@@ -186,6 +209,7 @@ it.effect.each<[string, Gossip]>([
     const { log, report } = yield* run(gossip, { latency: 1 })
     assert.isAbove(report.history.transmissions.length, 2000)
     assert.isEmpty(log)
+    assert.isEmpty(report.verdict.findings)
     assert.isTrue(report.verdict.valid)
   })
 )

@@ -57,11 +57,17 @@ export class Copies {
   }
 
   /** Says how many copies of which body were sent, as the object of a sentence. */
+  describeCount(): string {
+    return `${number(this.count)} copies of ${oneLine(print(withoutIds(bodyOf(this.first))))}`
+  }
+
+  /** Like {@link describeCount}, for copies that have come back. */
   describe(): string {
-    const body = oneLine(print(withoutIds(bodyOf(this.first))))
-    return `${number(this.count)} copies of ${body}, which came back to nodes that had sent it`
+    return `${this.describeCount()}, which came back to nodes that had sent it`
   }
 }
 
 /** The last sentence of every text about a storm. */
-export const remedy = "The usual remedy: forward a value only if it is new, and never answer an error with an error"
+export const remedy =
+  "The usual remedies: forward a value only if it is new; resend only after a pause, and only until the " +
+  "acknowledgement; never answer an error with an error"

@@ -8,6 +8,7 @@
 import * as Arr from "effect/Array"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import * as Finding from "../../checker/Finding.ts"
+import * as StormWarning from "../../checker/storm/StormWarning.ts"
 import type { History, Operation } from "../../history/History.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
@@ -99,7 +100,7 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence 
   }
 }
 
-/** How many kinds of finding get evidence. */
+/** How many kinds of finding get evidence. The warning of a storm is always kept, because it may explain them all. */
 const maxKinds = 8
 
 /**
@@ -124,7 +125,9 @@ export const collect = (
   maxCount = Infinity
 ): ReadonlyArray<Evidence> => {
   const run = index({ ...history, operations: [...history.operations, ...(history.recovery?.hanging ?? [])] })
-  const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).slice(0, maxKinds)
+  const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).filter(
+    ([{ kind }], position) => position < maxKinds || kind === StormWarning.kind
+  )
   const failingKinds = kinds.filter(([{ fails }]) => fails).length
   const perKind = Math.max(1, Math.floor(maxCount / failingKinds))
   return kinds

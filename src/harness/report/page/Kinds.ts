@@ -15,6 +15,7 @@ const meanings = new Map([
   ["unresponsive-node", "a node answered no request"],
   ["late-reply", "a reply came after its client had given up"],
   ["second-init-ok", "a node answered init twice, after which Maelstrom may stop reading it"],
+  ["message-storm", "nodes kept sending the same messages to each other"],
   ["lost", "a value was known, but the newest read no longer shows it"],
   ["missing", "a value has not reached every node in the end"],
   ["duplicated", "a read lists a value more than once"],
