@@ -2,8 +2,8 @@
  * The pure step of a node: (state, input, env) → (next state, effects).
  *
  * This module handles `init`, checks each incoming message, and chooses the error code if a check fails. What a valid
- * message means is up to the part (the component or handler) that handles its type. No line can crash the node, and a
- * message or event that ends in an error leaves every component's state unchanged.
+ * message means is up to the part (the component or handler) that handles its type. No line can crash the node. A
+ * malformed message, or a message or event whose component step throws, leaves every component's state unchanged.
  */
 import * as Result from "effect/Result"
 import * as HeapSize from "../../protocol/HeapSize.ts"
