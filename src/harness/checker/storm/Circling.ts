@@ -15,12 +15,27 @@ import { bodyOf } from "../../history/Transmissions.ts"
 import { quietTimeOf, updatesOf } from "../QuietTime.ts"
 import { Copies, countsAsCopy, hashBody, maxUsualCopies, remedy } from "./Copies.ts"
 
-/** The copies of each different body among these messages. */
+/** The hash of a message's body; undefined if the message does not count as a copy. */
+const hashCopy = (message: Transmission): number | undefined => {
+  const body = bodyOf(message)
+  return countsAsCopy(body) ? hashBody(body) : undefined
+}
+
+/** The addresses at the start of a line, and the `msg_id` at its end, as a simulated node prints them. */
+const addressesAndId = /^\{"src": "\w+", "dest": "\w+"|"msg_id": \d+\}\}$/g
+
+/**
+ * The copies of each different body among these messages. A node that gossips its whole set sends one large body to
+ * peer after peer, and parsing each copy would make its simulation a tenth slower. So a message that repeats the text
+ * of the previous message gets that message's hash.
+ */
 const groupCopies = (messages: ReadonlyArray<Transmission>): ReadonlyArray<Copies> => {
   const byHash = new Map<number, Copies>()
+  let previous: { readonly text: string; readonly hash: number | undefined } | undefined
   for (const message of messages) {
-    const body = bodyOf(message)
-    const hash = countsAsCopy(body) ? hashBody(body) : undefined
+    const text = message.text.replace(addressesAndId, "")
+    if (text !== previous?.text) previous = { text, hash: hashCopy(message) }
+    const { hash } = previous
     if (hash === undefined) continue
     const copies = byHash.get(hash) ?? new Copies(message)
     byHash.set(hash, copies)

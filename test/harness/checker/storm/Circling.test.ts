@@ -58,6 +58,12 @@ it.each<[string, Options]>([
   assertMentions(findIn(options), "5 different", "537 copies", "pass", "0", "new", "pause", "error")
 })
 
+it("bodies that differ only in a nested msg_id or dest are different bodies", () => {
+  for (const name of ["msg_id", "dest"]) {
+    assertMentions(findIn({ bodyOf: (value) => ({ type: "relay", inner: { [name]: value } }) }), "5 different")
+  }
+})
+
 it.each<[string, Options]>([
   ["only four bodies come back", { values: 4 }],
   ["fewer than half of the values come back", { updates: 11 }],
