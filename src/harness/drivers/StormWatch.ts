@@ -1,6 +1,6 @@
 /**
- * Detects a message storm while a run in virtual time is in progress. Without latency, a storm stops that time, so the
- * run would never end.
+ * Detects a message storm while a run in virtual time is in progress. In a simulation without latency, a storm stops
+ * that time, so the run would never end.
  *
  * The messages that one client request causes, directly or through other messages, form a **cascade**. What a timer
  * sends belongs to no cascade. A cascade is a storm if it has many copies of one body, and that body goes round. Only a
@@ -8,14 +8,22 @@
  *
  * Copies are counted together only if the messages that directly caused them have equal bodies too. In a storm, the
  * same message causes the same message again and again. A constant `{"type": "ack"}` also has many copies that come
- * back, but each of them acknowledges another message.
+ * back, but among correct nodes each of them acknowledges another message.
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
 import { number } from "../../node/text/Words.ts"
-import { Copies, countsAsCopy, floodCopies, hashBody, maxUsualCopies, remedy } from "../checker/storm/Copies.ts"
+import {
+  Copies,
+  countsAsCopy,
+  floodCopies,
+  hashBody,
+  maxUsualCopies,
+  quoteBody,
+  remedy
+} from "../checker/storm/Copies.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import type { Transmission } from "../history/History.ts"
 import * as MessageType from "../history/MessageType.ts"
@@ -51,9 +59,11 @@ export interface StormWatch {
   readonly describeWarning: () => string | undefined
 }
 
-/** The copies of one body in one cascade, whose causes have one body too. */
+/** The copies of one body in one cascade that were all caused by messages with equal bodies. */
 interface Tally {
   readonly copies: Copies
+  /** The message that caused the first copy. */
+  readonly cause: Transmission
   /** The `hop` of the first copy. */
   readonly firstHop: number
   /** Whether copies were sent at different hops. A body with a hop limit (TTL) is not: its flood ends by itself. */
@@ -101,7 +111,13 @@ const countCopy = ({ cascade: { tallies }, cause, hop, message }: Caused): Tally
   const { hash, isCopy } = digest(message)
   if (cause === undefined || hash === undefined || !isCopy) return undefined
   const key = `${digest(cause).hash} ${hash}`
-  const tally = tallies.get(key) ?? { copies: new Copies(message), firstHop: hop, isSentAgain: false, recent: [] }
+  const tally = tallies.get(key) ?? {
+    copies: new Copies(message),
+    cause,
+    firstHop: hop,
+    isSentAgain: false,
+    recent: []
+  }
   tallies.set(key, tally)
   tally.copies.add(message)
   tally.isSentAgain ||= hop !== tally.firstHop
@@ -109,8 +125,11 @@ const countCopy = ({ cascade: { tallies }, cause, hop, message }: Caused): Tally
   return tally
 }
 
-const describe = ({ dest, type }: Transmission, { copies }: Tally): string =>
-  `one ${MessageType.noun(type)} to ${dest} has caused ${copies.describe()}`
+/** The copies may only acknowledge the message that goes round, so their cause is quoted too if it has another body. */
+const describe = ({ dest, type }: Transmission, { cause, copies }: Tally): string => {
+  const trigger = digest(cause).hash === digest(copies.first).hash ? "" : ` (each in response to ${quoteBody(cause)})`
+  return `one ${MessageType.noun(type)} to ${dest} has caused ${copies.describe()}${trigger}`
+}
 
 /**
  * A few copies that circle are never aborted, so the user must learn why the run does not end. If they take no time,

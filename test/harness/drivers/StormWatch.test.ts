@@ -117,6 +117,18 @@ it.effect("a value that is forwarded only after the reply to a call gets the war
   })
 )
 
+it.effect("the warning quotes the token that circles, although its acknowledgements are the first to be too many", () =>
+  Effect.gen(function* () {
+    const acknowledgeAndPass: Gossip = (context) => (message) => {
+      if (message.body.type === "ack") return
+      if (message.body.type === "token") context.send(message.src, { type: "ack" })
+      passToken(context)(message)
+    }
+    const { log } = yield* run(acknowledgeAndPass, { latency: 1 })
+    assertEachMentions(log, ["message storm", '"ack"', '"token"'])
+  })
+)
+
 it.effect.each<[string, Gossip]>([
   ["token", passToken],
   ["error", answerWithErrors]

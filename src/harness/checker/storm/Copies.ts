@@ -38,6 +38,9 @@ export const isReply = (body: RawBody): boolean => Boolean(body["in_reply_to"])
 /** Whether a body counts as a copy. Replies only follow the messages of a storm, but errors can answer errors. */
 export const countsAsCopy = (body: RawBody): boolean => !isReply(body) || body["type"] === "error"
 
+/** The body of a message without its ids, for a sentence. */
+export const quoteBody = (message: Transmission): string => oneLine(print(withoutIds(bodyOf(message))))
+
 /** The copies of one body. */
 export class Copies {
   count = 0
@@ -58,7 +61,7 @@ export class Copies {
 
   /** Says how many copies of which body were sent, as the object of a sentence. */
   describeCount(): string {
-    return `${number(this.count)} copies of ${oneLine(print(withoutIds(bodyOf(this.first))))}`
+    return `${number(this.count)} copies of ${quoteBody(this.first)}`
   }
 
   /** Like {@link describeCount}, for copies that have come back. */
