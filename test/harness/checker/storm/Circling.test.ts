@@ -11,6 +11,7 @@ import * as Exploration from "../../../../src/harness/search/Exploration.ts"
 import { formatWarnings } from "../../../../src/harness/search/SearchText.ts"
 import { outcomeOf } from "../../../../src/harness/search/Trial.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
+import { print } from "../../../../src/node/protocol/JsonText.ts"
 import type { WireBody } from "../../../../src/node/protocol/Message.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { lost, Script } from "../../report/evidence/Script.ts"
@@ -59,8 +60,16 @@ it.each<[string, Options]>([
 })
 
 it("bodies that differ only in a nested msg_id or dest are different bodies", () => {
-  for (const name of ["msg_id", "dest"]) {
-    assertMentions(findIn({ bodyOf: (value) => ({ type: "relay", inner: { [name]: value } }) }), "5 different")
+  const inners = [(value: number) => ({ msg_id: value }), (value: number) => ({ src: "n0", dest: `n${value}` })]
+  for (const inner of inners) {
+    const script = scriptOf({ bodyOf: (value) => ({ type: "relay", inner: inner(value) }) })
+    const history = script.history({ lastRequestsAt })
+    // As a simulated node prints them.
+    const transmissions = history.transmissions.map((message) => ({
+      ...message,
+      text: print(JSON.parse(message.text))
+    }))
+    assertMentions(find({ ...history, transmissions }), "5 different")
   }
 })
 
