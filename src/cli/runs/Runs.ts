@@ -86,7 +86,10 @@ export interface Options<Run extends Spec, E, R> {
   readonly command: string
 }
 
-/** A table has no room for the warning of a storm, so it is logged. In virtual time, the run may have done that. */
+/**
+ * A table has no room for the warning of a storm, so the first such warning is logged. A run in virtual time may have
+ * logged its warning already, and the shared topic then prevents a second line.
+ */
 const warnOfStorm = ({ findings, seed }: Outline): Effect.Effect<void> => {
   const text = StormWarning.textIn(findings)
   return text === undefined ? Effect.void : SetupLog.warn(`seed ${seed}: ${text}`, StormWarning.kind)

@@ -31,8 +31,8 @@ export const stormWarning = ({ verdict }: Report): ReadonlyArray<string> =>
   Arr.fromNullishOr(StormWarning.textIn(verdict.findings)).map(shortenSentence)
 
 /**
- * The warnings about the run itself, not about its nodes: faults without an effect, and an overloaded machine. The
- * machine is not blamed beside the warning of a storm, because a storm overloads any machine.
+ * The warnings about the run itself, not about its nodes: faults without an effect, and an overloaded machine. Values
+ * that circle may be what overloads the machine, so beside the warning of a storm the machine is not blamed.
  */
 export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => [
   ...(verdict.ineffective_faults ?? []).map(({ text }) => text),

@@ -91,7 +91,7 @@ export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
 /** Formats the warnings of the runs that passed: one paragraph for each kind of warning. */
 export const formatWarnings = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
   const { warnings } = caveats
-  // A storm in one run overloads the machine for all runs beside it.
+  // Values that circle in one run may be what overloads the machine for all runs beside it.
   const overload = warnings.has(StormWarning.kind) ? undefined : caveats.overload
   const warn = (text: string) => Terminal.paragraph(`warning: ${text}`)
   const ofRuns = [...warnings.values(), ...(overload ? [{ index: overload.index, lines: warn(overload.text) }] : [])]

@@ -168,6 +168,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
       ...EvidenceText.format(further, { isBrief: true }),
       ...ErrorSummary.summarize(history).flatMap((text) => ["", ...Terminal.paragraph(`errors: ${text}`)]),
       ...logs(report),
+      // A run has either the warning of a storm, or a storm that it failed with.
       ...[...stormWarning(report), ...stormAndCaveats(report)].flatMap((text) => [
         "",
         ...Terminal.paragraph(`warning: ${text}`)
