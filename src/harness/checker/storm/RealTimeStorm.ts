@@ -8,10 +8,13 @@
  * - If its copies are errors, errors outnumber all other messages, which shows that errors answer errors.
  * - Any other storm begins after the clients' first request. Its type also outnumbers all other messages between nodes,
  *   not counting replies. That rules out acknowledgements without `in_reply_to`, which never outnumber the messages
- *   that they acknowledge.
+ *   that they acknowledge. A storm may have two types, such as a value and a notice that is sent with each copy of it.
+ *   So all types that show the other signs are counted together.
  * - It has more copies than one to each node for each request.
  * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
  */
+import * as Iterable from "effect/Iterable"
+import * as Num from "effect/Number"
 import { seconds } from "../../../node/text/Words.ts"
 import { betweenServers, type History, type Transmission } from "../../history/History.ts"
 import { isTimedOut } from "../../history/OperationCause.ts"
@@ -57,9 +60,9 @@ class TypeCounts {
     this.#byType.set(type, (this.#byType.get(type) ?? 0) + 1)
   }
 
-  /** Whether the messages of this type outnumber all others together. */
-  isMajority(type: string): boolean {
-    return 2 * (this.#byType.get(type) ?? 0) > this.#total
+  /** Whether the messages of these types outnumber all others. */
+  areMajority(types: Iterable<string>): boolean {
+    return 2 * Num.sumAll(Iterable.map(types, (type) => this.#byType.get(type) ?? 0)) > this.#total
   }
 }
 
@@ -72,12 +75,11 @@ export const find = (history: History): string | undefined => {
   const firstRequestAt = operations[0]?.invoked ?? 0
   let requestCount = 0
   const [allMessages, nonRepliesBetweenNodes] = [new TypeCounts(), new TypeCounts()]
-  const isStorm = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
+  const floodingTypes = new Set<string>()
+  const isFlood = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
     count >= minCopies &&
     hasComeBack &&
-    (first.type === "error"
-      ? allMessages.isMajority("error")
-      : first.sent >= firstRequestAt && nonRepliesBetweenNodes.isMajority(first.type)) &&
+    (first.type === "error" || first.sent >= firstRequestAt) &&
     count > nodes.length * (requestCount - earlierRequests) &&
     backToBackCount >= minBackToBackShare * count
 
@@ -101,7 +103,10 @@ export const find = (history: History): string | undefined => {
     const tally = earlier instanceof Tally ? earlier : new Tally(earlier, requestCount - 1)
     bodies.set(hash, tally)
     tally.add(message)
-    if (!isStorm(tally)) continue
+    if (!isFlood(tally)) continue
+    const isError = message.type === "error"
+    if (!isError) floodingTypes.add(message.type)
+    if (!(isError ? allMessages.areMajority(["error"]) : nonRepliesBetweenNodes.areMajority(floodingTypes))) continue
     const { copies } = tally
     return `within ${seconds(message.sent - copies.first.sent)} s, the nodes sent ${copies.describe()}. ${remedy}`
   }

@@ -80,6 +80,19 @@ it("acknowledgements without in_reply_to are no storm, because they do not outnu
   assert.isUndefined(find(script.history()))
 })
 
+it.each(["have", "ack"])(
+  "a storm is named although each copy comes with a constant %s, after other messages",
+  (type) => {
+    const script = scriptOf({})
+    for (let index = 0; index < 5; index++) script.send("n0", "n1", { type: "beat" }, index)
+    for (let index = 0; index < 11_000; index++) {
+      const [src, dest] = (index % 2 === 0) === (type === "have") ? ["n0", "n1"] : ["n1", "n0"]
+      script.send(src, dest, { type }, 11.05 + index / 10)
+    }
+    assertMentions(find(script.history()), "10,000 copies")
+  }
+)
+
 it.each([
   ["replies", "n1", { type: "rumor_ok", in_reply_to: 1 }],
   ["errors that are replies", "n1", { type: "error", in_reply_to: 1 }],
