@@ -9,11 +9,10 @@
  * - Any other storm begins after the clients' first request. Its type also outnumbers all other messages between nodes,
  *   not counting replies. That rules out acknowledgements without `in_reply_to`, which never outnumber the messages
  *   that they acknowledge. A storm may have two types, such as a value and a notice that is sent with each copy of it.
- *   So all types that show the other signs are counted together.
+ *   So the comparison leaves out the other types that flood the network.
  * - It has more copies than one to each node for each request.
  * - Its nodes send many copies to one peer back to back, whereas a timer sends one copy and then sleeps.
  */
-import * as Iterable from "effect/Iterable"
 import * as Num from "effect/Number"
 import { seconds } from "../../../node/text/Words.ts"
 import { betweenServers, type History, type Transmission } from "../../history/History.ts"
@@ -60,10 +59,18 @@ class TypeCounts {
     this.#byType.set(type, (this.#byType.get(type) ?? 0) + 1)
   }
 
-  /** Whether the messages of these types outnumber all others. */
-  areMajority(types: Iterable<string>): boolean {
-    return 2 * Num.sumAll(Iterable.map(types, (type) => this.#byType.get(type) ?? 0)) > this.#total
+  /** Whether the messages of this type outnumber those of all other types together, except the `ignored` types. */
+  outnumbersOthers(type: string, ignored: Iterable<string> = []): boolean {
+    const countOf = (one: string): number => this.#byType.get(one) ?? 0
+    return countOf(type) > this.#total - Num.sumAll([...new Set([type, ...ignored])].map(countOf))
   }
+}
+
+/** Quotes all floods, because one of them may only acknowledge the message that goes round. */
+const describe = (floods: ReadonlyArray<Copies>, nowMs: number): string => {
+  const durationMs = nowMs - Math.min(...floods.map(({ first }) => first.sent))
+  const facts = floods.map((copies) => copies.describe()).join(", and ")
+  return `within ${seconds(durationMs)} s, the nodes sent ${facts}. ${remedy}`
 }
 
 /** Describes the first storm of a run, with the remedy; undefined if the run has none. */
@@ -75,7 +82,8 @@ export const find = (history: History): string | undefined => {
   const firstRequestAt = operations[0]?.invoked ?? 0
   let requestCount = 0
   const [allMessages, nonRepliesBetweenNodes] = [new TypeCounts(), new TypeCounts()]
-  const floodingTypes = new Set<string>()
+  /** The latest flood of each type other than `error`. */
+  const floods = new Map<string, Copies>()
   const isFlood = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>
     count >= minCopies &&
     hasComeBack &&
@@ -104,11 +112,14 @@ export const find = (history: History): string | undefined => {
     bodies.set(hash, tally)
     tally.add(message)
     if (!isFlood(tally)) continue
-    const isError = message.type === "error"
-    if (!isError) floodingTypes.add(message.type)
-    if (!(isError ? allMessages.areMajority(["error"]) : nonRepliesBetweenNodes.areMajority(floodingTypes))) continue
     const { copies } = tally
-    return `within ${seconds(message.sent - copies.first.sent)} s, the nodes sent ${copies.describe()}. ${remedy}`
+    if (message.type === "error") {
+      if (allMessages.outnumbersOthers("error")) return describe([copies], message.sent)
+    } else {
+      floods.set(message.type, copies)
+      const isStorm = nonRepliesBetweenNodes.outnumbersOthers(message.type, floods.keys())
+      if (isStorm) return describe([...floods.values()], message.sent)
+    }
   }
   return undefined
 }

@@ -80,6 +80,16 @@ it("acknowledgements without in_reply_to are no storm, because they do not outnu
   assert.isUndefined(find(script.history()))
 })
 
+it("two constant messages for each of many different rows are no storm", () => {
+  const script = scriptOf({ type: "ack" })
+  for (let index = 0; index < 11_000; index++) {
+    const [src, dest] = index % 2 === 0 ? ["n1", "n0"] : ["n0", "n1"]
+    script.send(src, dest, { type: "row", index }, 10.95 + index / 10)
+    script.send(src, dest, { type: "fin" }, 11.02 + index / 10)
+  }
+  assert.isUndefined(find(script.history()))
+})
+
 it.each(["have", "ack"])(
   "a storm is named although each copy comes with a constant %s, after other messages",
   (type) => {
@@ -89,7 +99,7 @@ it.each(["have", "ack"])(
       const [src, dest] = (index % 2 === 0) === (type === "have") ? ["n0", "n1"] : ["n1", "n0"]
       script.send(src, dest, { type }, 11.05 + index / 10)
     }
-    assertMentions(find(script.history()), "10,000 copies")
+    assertMentions(find(script.history()), "10,000 copies", "rumor", `"${type}"`)
   }
 )
 
