@@ -87,8 +87,8 @@ export interface Options<Run extends Spec, E, R> {
 }
 
 /**
- * A table has no room for the warning of a storm, so the first such warning is logged. A run in virtual time may have
- * logged its warning already, and the shared topic then prevents a second line.
+ * A table has no room for the warning of a storm, so the first such warning is logged. If a run on this thread has
+ * already logged one, `SetupLog` skips this one. The worker threads of `simulate` log theirs separately.
  */
 const warnOfStorm = ({ findings, seed }: Outline): Effect.Effect<void> => {
   const text = StormWarning.textIn(findings)

@@ -17,7 +17,7 @@ export interface MessageLimit {
   /** The network observer to pass to the world. It wraps the one in the options. */
   readonly tap: Tap
   readonly isExceeded: () => boolean
-  /** Adds the failure to a history if a limit was exceeded. Adds `stormWarning` if a storm has not aborted the run. */
+  /** Adds the failure if a limit was exceeded, and `stormWarning` if a storm was found but did not abort the run. */
   readonly report: <Op extends Operation>(history: History<Op>) => History<Op>
 }
 

@@ -1,6 +1,6 @@
 /**
- * Detects a message storm while a run in virtual time is in progress. In a simulation without latency, a storm stops
- * that time, so the run would never end.
+ * Detects a message storm while a run in virtual time is in progress. In a simulation with neither latency nor scatter,
+ * a storm stops that time, so the run would never end.
  *
  * The messages that one client request causes, directly or through other messages, form a **cascade**. What a timer
  * sends belongs to no cascade. A cascade is a storm if it has many copies of one body, and that body goes round. Only a
@@ -8,7 +8,7 @@
  *
  * Copies are counted together only if the messages that directly caused them have equal bodies too. In a storm, the
  * same message causes the same message again and again. A constant `{"type": "ack"}` also has many copies that come
- * back, but among correct nodes each of them acknowledges another message.
+ * back, but among correct nodes each of them acknowledges a different message.
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
@@ -125,9 +125,10 @@ const countCopy = ({ cascade: { tallies }, cause, hop, message }: Caused): Tally
   return tally
 }
 
-/** The copies may only acknowledge the message that goes round, so their cause is quoted too if it has another body. */
+/** The copies may only acknowledge the message that goes round, so their cause is quoted too if its body differs. */
 const describe = ({ dest, type }: Transmission, { cause, copies }: Tally): string => {
-  const trigger = digest(cause).hash === digest(copies.first).hash ? "" : ` (each in response to ${quoteBody(cause)})`
+  const trigger =
+    digest(cause).hash === digest(copies.first).hash ? "" : `; each copy was sent in response to ${quoteBody(cause)}`
   return `one ${MessageType.noun(type)} to ${dest} has caused ${copies.describe()}${trigger}`
 }
 

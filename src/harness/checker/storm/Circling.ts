@@ -46,8 +46,8 @@ const groupCopies = (messages: ReadonlyArray<Transmission>): ReadonlyArray<Copie
 
 /**
  * How many different bodies must circle. A correct protocol may repeat a few bodies forever, or one body for each node,
- * such as that node's share of a counter. In a storm, by contrast, each update adds a body that circles. Half of the
- * updates suffice, because a fault may have dropped the copies of some values.
+ * such as that node's share of a counter. In a storm, by contrast, each update adds a body that circles. The threshold
+ * is only half the number of updates, because a fault may have dropped the copies of some values.
  */
 const minCirclingBodies = (history: History): number =>
   Math.max(5, history.nodes.length + 1, updatesOf(history).length / 2)
