@@ -71,21 +71,15 @@ it.each([5, 15])("no storm are heartbeats that are each answered by an error, th
   assert.isUndefined(find(script.history()))
 })
 
-it("acknowledgements without in_reply_to are no storm, because they do not outnumber what they acknowledge", () => {
+it.each([
+  ["one acknowledgement", false],
+  ["an acknowledgement and an answer to it", true]
+])("no storm is %s without in_reply_to for each of many different rows", (_, isAckAnswered) => {
   const script = scriptOf({ type: "ack" })
   for (let index = 0; index < 11_000; index++) {
     const [src, dest] = index % 2 === 0 ? ["n1", "n0"] : ["n0", "n1"]
     script.send(src, dest, { type: "row", index }, 10.95 + index / 10)
-  }
-  assert.isUndefined(find(script.history()))
-})
-
-it("two constant messages for each of many different rows are no storm", () => {
-  const script = scriptOf({ type: "ack" })
-  for (let index = 0; index < 11_000; index++) {
-    const [src, dest] = index % 2 === 0 ? ["n1", "n0"] : ["n0", "n1"]
-    script.send(src, dest, { type: "row", index }, 10.95 + index / 10)
-    script.send(src, dest, { type: "fin" }, 11.02 + index / 10)
+    if (isAckAnswered) script.send(src, dest, { type: "fin" }, 11.02 + index / 10)
   }
   assert.isUndefined(find(script.history()))
 })
