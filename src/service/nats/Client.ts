@@ -9,6 +9,7 @@ import type { Authenticator, ConnectionOptions, Msg, NatsConnection } from "@nat
 import * as ClientPackage from "./ClientPackage.ts"
 import { readCredentials, readTlsFiles } from "./Credentials.ts"
 import * as Diagnosis from "./Diagnosis.ts"
+import { disconnect } from "./Disconnect.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
 import * as Greeting from "./Greeting.ts"
 import type { Options } from "./Options.ts"
@@ -168,12 +169,7 @@ const toSession = (
     bytesReceived: () => socket?.bytesRead ?? connection.stats().inBytes + pongs,
     bytesSent: () => connection.stats().outBytes,
     checkOther: (endpoint, signal) => checkOther(endpoint, options, info?.server_id, signal),
-    close: async () => {
-      // The client writes published messages to the socket in a microtask, so let that run first.
-      await Promise.resolve()
-      socket?.destroy()
-      await connection.close()
-    }
+    close: () => disconnect(socket, connection)
   }
 }
 
@@ -257,7 +253,7 @@ const handshake = async (
       return null
     }
   }
-  const abort = () => socket?.destroy()
+  const abort = () => void disconnect(socket)
   signal.addEventListener("abort", abort)
   try {
     // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
@@ -268,6 +264,8 @@ const handshake = async (
         isAccepted = false
         greeting = undefined
         socket = next.once("connect", () => {
+          // A socket that was replaced can still connect in the turn before it is destroyed.
+          if (socket !== next) return
           isAccepted = true
           asked ??= watchAsked(endpoint, next)
           if (!isTlsFirst) Greeting.listen(next, (read) => (greeting = read))
@@ -275,13 +273,14 @@ const handshake = async (
         if (signal.aborted) abort()
       }
     )
-    if (signal.aborted) await connection.close()
+    if (signal.aborted) await disconnect(socket, connection)
     const { tls_available, tls_required } = greeting ?? connection.info ?? {}
     const isEncrypted = endpoint.requiresTls || Boolean(tls_required) || tls_available === true
     return toSession(connection, socket, options, { greeting, isEncrypted, isTlsFirst })
   } catch (error) {
     const attempt = { endpoint, options, bytesRead: isAccepted ? socket?.bytesRead : undefined }
-    abort()
+    // Wait, or this connection could hold the server's last slot while the server is asked again.
+    await disconnect(socket)
     if (asked === undefined || signal.aborted) throw Diagnosis.explain(error, attempt)
     if (asked.serverError !== undefined) throw explainServerError()
     // The client has dropped the server's error, and the socket has not shown it either. So ask that server again.

@@ -67,6 +67,6 @@ export interface Session {
    * log in to that other server.
    */
   readonly checkOther: (endpoint: Endpoint, signal: AbortSignal) => Promise<Trust>
-  /** Ends the session at once. */
+  /** Ends the session in the next turn of the event loop, without waiting for the server. */
   readonly close: () => Promise<void>
 }

@@ -4,6 +4,7 @@
 import { once } from "node:events"
 import { createConnection, type TcpNetConnectOpts } from "node:net"
 import { type ConnectionOptions, connect } from "node:tls"
+import { disconnect } from "./Disconnect.ts"
 import * as Greeting from "./Greeting.ts"
 
 /** Reads the server's greeting, makes a TLS handshake, and hangs up. Returns the greeting. */
@@ -12,7 +13,10 @@ export const shakeHands = async (
   tls: ConnectionOptions,
   signal: AbortSignal
 ): Promise<Greeting.Greeting | undefined> => {
-  const socket = createConnection({ ...address, signal })
+  signal.throwIfAborted()
+  const socket = createConnection(address)
+  const abort = () => void disconnect(socket)
+  signal.addEventListener("abort", abort)
   try {
     const greeting = await new Promise<Greeting.Greeting | undefined>((resolve, reject) => {
       Greeting.listen(socket, resolve)
@@ -25,6 +29,7 @@ export const shakeHands = async (
     await new Promise<void>((resolve) => secure.end(resolve))
     return greeting
   } finally {
-    socket.destroy()
+    signal.removeEventListener("abort", abort)
+    await disconnect(socket)
   }
 }

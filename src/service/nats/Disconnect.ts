@@ -1,0 +1,27 @@
+/**
+ * Ends a connection to a NATS server without ending the process.
+ *
+ * The NATS client removes all listeners from its socket as it closes. If the socket emits an error after that, Node
+ * throws it as an uncaught exception. The process may be the user's, so no handler of such exceptions is installed.
+ * Instead, the socket is ended at a moment and in an order that leave it no error to emit.
+ */
+import type { Socket } from "node:net"
+import { setImmediate } from "node:timers/promises"
+import type { NatsConnection } from "@nats-io/transport-node"
+
+/**
+ * Destroys a TCP socket, with the TLS socket on top of it if there is one, and then closes the NATS client that used
+ * them. It may be called at any moment, and more than once.
+ */
+export const disconnect = async (tcpSocket: Socket | undefined, connection?: NatsConnection): Promise<void> => {
+  // The caller may run inside a read of the socket, or just after a write whose error is still to be emitted. Both are
+  // over in the next turn of the event loop. By then, the client has also written the last published messages.
+  await setImmediate()
+  if (tcpSocket?.destroyed === false) {
+    // The TLS socket must go first. Otherwise it writes to a closed file descriptor (EBADF), or crashes Node 20. The
+    // client does not expose its TLS socket, but Node destroys a TLS socket when its TCP socket emits `close`.
+    tcpSocket.emit("close", false)
+    tcpSocket.destroy()
+  }
+  await connection?.close()
+}
