@@ -21,6 +21,7 @@ import type { Line } from "../../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
 import type * as Wire from "../../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
+import * as EffectCopies from "../diagnostics/EffectCopies.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
 import type { JournalRecord } from "../persistence/Journal.ts"
 import type { Health, Link } from "../transport/Link.ts"
@@ -420,7 +421,11 @@ export class Registry extends Context.Service<
   static readonly layer = Layer.effect(
     Registry,
     Effect.map(Ref.make<ReadonlyArray<Part>>([]), (parts) => ({
-      register: (part) => Ref.update(parts, (all) => [...all, part]),
+      register: (part) =>
+        Effect.andThen(
+          EffectCopies.warn(Object.values(part.requests)),
+          Ref.update(parts, (all) => [...all, part])
+        ),
       resolved: Effect.flatMap(Ref.get(parts), resolve)
     }))
   )
