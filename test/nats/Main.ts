@@ -30,8 +30,8 @@ const trials: ReadonlyArray<Trial> = [
     run: Effect.map(Trials.joining(20_000), (ms) => `has all after ${seconds(ms)}`)
   },
   {
-    what: "the server is away for 5 s while applications add",
-    run: Effect.map(Trials.serverAway(5000), converged)
+    what: "three servers with TLS are away for 5 s while applications add",
+    run: Effect.map(Trials.serversAway(5000, 1), converged)
   },
   {
     what: "a node is stopped for 12 s while others add",

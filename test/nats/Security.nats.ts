@@ -1,82 +1,22 @@
 /** The ways in which NATS servers are set up for TLS and logins: each works, or the error names the cause. */
 import { connect, createServer as createTcpServer, type Socket } from "node:net"
-import { createServer, TLSSocket } from "node:tls"
+import { TLSSocket } from "node:tls"
 import { nkeys } from "@nats-io/transport-node"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Logger from "effect/Logger"
-import * as ChildProcess from "effect/process/ChildProcess"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live, run } from "../process/Executable.ts"
-import { freePort, node, pollSchedule, server, serverAt } from "./Servers.ts"
-
-const script = String.raw`
-new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-$new -subj /CN=ca -keyout ca.key -out ca.pem
-$new -subj /CN=other -keyout other.key -out other.pem
-for name in server client; do
-  $new -subj /CN=$name -addext subjectAltName=IP:127.0.0.1,DNS:localhost -addext basicConstraints=CA:FALSE \
-    -CA ca.pem -CAkey ca.key -keyout $name.key -out $name.pem
-done
-$new -subj /CN=second -addext subjectAltName=IP:127.0.0.2 -addext basicConstraints=CA:FALSE \
-  -CA ca.pem -CAkey ca.key -keyout second.key -out second.pem
-openssl x509 -in ca.pem -outform DER -out ca.der
-openssl pkey -in client.key -aes256 -passout pass:secret -out encrypted.key
-cat client.key client.pem > both.pem
-{ printf '\357\273\277'; sed 's/.*/  &\r/' ca.pem; } > windows.pem
-`
-
-/** Makes certificates, and returns the function that gives the path of each. */
-const certificates = Effect.gen(function* () {
-  const folder = yield* emptyFolder
-  const made = yield* ChildProcess.make("sh", ["-ec", script], { cwd: folder })
-  assert.strictEqual(Number(yield* made.exitCode), 0)
-  return (name: string) => `${folder}/${name}`
-})
-
-const configured = Effect.fnUntraced(function* (configuration: string) {
-  const file = `${yield* emptyFolder}/nats.conf`
-  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, configuration))
-  return (yield* server("-c", file)).url
-})
-
-const tlsBlock = (path: (name: string) => string, more = "") =>
-  `tls { cert_file: "${path("server.pem")}", key_file: "${path("server.key")}", timeout: 60, ${more} }\n`
+import { freePort, node, pollSchedule, server, serverAt, serverMinorVersion } from "./Servers.ts"
+import { certificates, configured, tlsBlock, tlsFirstProxy } from "./Tls.ts"
 
 const assertConnects = (options: Connection.Options) =>
   Effect.scoped(Effect.map(Connection.open(options), ({ isConnected }) => assert.isTrue(isConnected())))
 
 const assertFails = (options: Connection.Options, ...facts: ReadonlyArray<string>) =>
   Effect.map(Effect.flip(Effect.scoped(Connection.open(options))), ({ message }) => assertMentions(message, ...facts))
-
-/**
- * A proxy that ends TLS, and gives up on a client that has not begun the handshake within two seconds. Clients see the
- * same at a server with `handshake_first`, which Debian's version does not have.
- */
-const tlsFirstProxy = Effect.fnUntraced(function* (path: (name: string) => string, url: string) {
-  const fs = yield* FileSystem.FileSystem
-  const [cert, key] = [yield* fs.readFileString(path("server.pem")), yield* fs.readFileString(path("server.key"))]
-  const port = yield* freePort
-  const sockets: Array<Socket> = []
-  const proxy = createServer({ cert, key, handshakeTimeout: 2000 }, (near) => {
-    const far = connect(Number(new URL(url).port), "127.0.0.1")
-    for (const socket of [near, far]) sockets.push(socket.on("error", () => socket.destroy()))
-    near.pipe(far)
-    far.pipe(near)
-    // Hang up as the server does, so that a later write of the client fails.
-    far.on("end", () => near.end(() => near.destroy()))
-  })
-  proxy.on("tlsClientError", (_, socket) => socket.destroy()).listen(port, "127.0.0.1")
-  yield* Effect.addFinalizer(() =>
-    Effect.sync(() => {
-      proxy.close()
-      for (const socket of sockets) socket.destroy()
-    })
-  )
-  return `127.0.0.1:${port}`
-})
 
 describe("TLS and logins", () => {
   it.live("a private CA is taken in the forms in which it is saved, and a missing or wrong one is named", () =>
@@ -291,7 +231,7 @@ describe("servers that a NATS cluster advertises", () => {
         const other = yield* open(second.url)
         other.subscribe("echo", ({ reply = "" }) => other.publish(reply, ""))
         const echo = (from: Connection.Connection) => Effect.retry(from.request("echo", "", "1 second"), pollSchedule)
-        // Once the cluster has formed, a server lists the others in its greeting alone.
+        // Once the cluster has formed, a server before 2.12 lists the others in its greeting alone.
         yield* echo(yield* open(first.url))
         const connection = yield* open(first.url)
         yield* first.kill
@@ -317,7 +257,7 @@ describe("servers that a NATS cluster advertises", () => {
             const tls = tlsBlock((name) => path(name.replace("server", certificate)))
             yield* fs.writeFileString(file, `${tls}authorization { user: ann, password: secret, timeout: 60 }`)
             const route = ["--cluster_name", "test", "--cluster", routes[index] ?? "", "--routes", routes.join()]
-            return (yield* serverAt(host, "-c", file, ...route)).url
+            return yield* serverAt(host, "-c", file, ...route)
           })
           const open = Effect.fnUntraced(function* (servers: string) {
             const log: Array<string> = []
@@ -334,19 +274,27 @@ describe("servers that a NATS cluster advertises", () => {
             yield* Effect.retry(near.request(url.slice(-5), "", "1 second"), pollSchedule)
           }, Effect.scoped)
 
-          const first = yield* member(0, "127.0.0.1", "server")
+          const { kill: killFirst, url: first } = yield* member(0, "127.0.0.1", "server")
           // It learns of the second server through TLS, and so accepts a certificate for that server's own name.
           const early = yield* open(first)
-          const second = yield* member(1, "127.0.0.2", "second")
+          const { url: second } = yield* member(1, "127.0.0.2", "second")
           yield* untilJoined(second)
           const listed = yield* open(`${first},${second}`)
           // By this name, the first server's own address is among the advertised ones, and has a good certificate.
-          for (const url of [first, first.replace("127.0.0.1", "localhost")]) {
-            const { log } = yield* open(url)
+          const late = [yield* open(first), yield* open(first.replace("127.0.0.1", "localhost"))]
+          if ((yield* serverMinorVersion) >= 12) {
+            // Such a server repeats its list through TLS after every login, so the failover works.
+            yield* untilJoined(second)
+            yield* killFirst
+            yield* eventually(() => late.every(({ connects }) => connects() === 2))
+            assert.notInclude([early, listed, ...late].flatMap(({ log }) => log).join(), "failover")
+            return
+          }
+          for (const { log } of late) {
             yield* eventually(() => log.length > 0)
             assertMentions(log.join(), "failover", new URL(second).host, "certificate", "NATS_URL")
           }
-          yield* untilJoined(yield* member(2, "127.0.0.1", "server"))
+          yield* untilJoined((yield* member(2, "127.0.0.1", "server")).url)
           const shared = yield* open(first)
           // A connection that begins later has warned by then.
           const { log } = yield* open(second)

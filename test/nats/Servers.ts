@@ -18,7 +18,7 @@ import * as Message from "../../src/node/protocol/Message.ts"
 import { type Value, Values } from "../../src/node/protocol/Value.ts"
 import * as Requests from "../../src/service/nats/Requests.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
-import { linesOf, run as runExecutable, spawn } from "../process/Executable.ts"
+import { linesOf, run as runExecutable, spawn, text } from "../process/Executable.ts"
 
 const address = "127.0.0.1"
 
@@ -58,6 +58,12 @@ const whileRunning =
         Effect.flatMap(Queue.clear(log), (lines) => Effect.fail(new Exited({ message: lines.join("\n") })))
       )
     )
+
+/** The minor version of the installed `nats-server`, such as 9 for 2.9.10. */
+export const serverMinorVersion = Effect.gen(function* () {
+  const { stdout } = yield* ChildProcess.make("nats-server", ["--version"])
+  return Number((yield* text(stdout)).split(".")[1])
+})
 
 /** Starts a server at an address of loopback. It can be killed and started again there. */
 export const serverAt = Effect.fnUntraced(function* (host: string, ...args: ReadonlyArray<string>) {
@@ -105,13 +111,14 @@ export const echo = Effect.fnUntraced(function* (url: string, subject: string) {
   )
 })
 
-/** Servers that form one NATS cluster. */
-export const servers = Effect.fnUntraced(function* (count: number) {
+/** Servers that form one NATS cluster, each started with `args`. */
+export const servers = Effect.fnUntraced(function* (count: number, ...args: ReadonlyArray<string>) {
   const routes = yield* Effect.forEach(Array.from({ length: count }), () => freePort)
   const all = routes.map((port) => `nats://${address}:${port}`)
-  return yield* Effect.forEach(all, (route) =>
-    server("--cluster_name", "test", "--cluster", route, "--routes", all.filter((other) => other !== route).join())
-  )
+  return yield* Effect.forEach(all, (route) => {
+    const others = all.filter((other) => other !== route).join()
+    return server(...args, "--cluster_name", "test", "--cluster", route, "--routes", others)
+  })
 })
 
 /** A TCP proxy to a port, which can be cut or stalled, and healed. */

@@ -9,7 +9,9 @@ import * as Trials from "./Trials.ts"
 describe.concurrent("recovery of a cluster on NATS", () => {
   it.live("a node that joins an idle cluster gets all values", () => live(Trials.joining(2000)))
 
-  it.live("nothing is lost when the server is down while applications add values", () => live(Trials.serverAway(1500)))
+  it.live("nothing is lost when all servers, with TLS, restart together while applications add values", () =>
+    live(Trials.serversAway(1500, 2))
+  )
 
   it.live("a node that is frozen for longer than the heartbeat timeout catches up", () => live(Trials.stopped(6000)))
 

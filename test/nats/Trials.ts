@@ -19,6 +19,7 @@ import type { NatsError } from "../../src/service/nats/Connection.ts"
 import { emptyFolder } from "../process/Executable.ts"
 import { median, quantile } from "../tools/Results.ts"
 import { client, echo, node, partitionableServers, pollSchedule, server, servers } from "./Servers.ts"
+import { certificates, configurationFile, tlsBlock } from "./Tls.ts"
 
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index)
 
@@ -74,16 +75,18 @@ export const joining = Effect.fnUntraced(function* (values: number) {
 })
 
 /**
- * The server is killed and restarts after `downtimeMs`, while clients add values at every node. Returns the ms from its
- * return until every node has everything that was acknowledged.
+ * In each outage, three servers with TLS are killed and restart together after `downtimeMs`, while clients add values
+ * at every node. Returns the longest time from the restart until every node had all acknowledged values, in ms.
  */
-export const serverAway = Effect.fnUntraced(function* (downtimeMs: number) {
-  const nats = yield* server()
+export const serversAway = Effect.fnUntraced(function* (downtimeMs: number, outages: number) {
+  const path = yield* certificates
+  const nats = yield* servers(3, "-c", yield* configurationFile(tlsBlock(path)))
+  const options = { servers: nats.map(({ url }) => url), tls: { ca: path("ca.pem") }, cluster: "shop" }
   // Without a server no client can reach a node in another process, so the nodes run inside the applications.
   const members = yield* Effect.forEach(names, (name) =>
     Effect.acquireRelease(
-      Effect.promise(() => join({ servers: nats.url, cluster: "shop", node: name })),
-      // The restarted server is closed before them, so their last acknowledgements may be lost.
+      Effect.promise(() => join({ ...options, node: name })),
+      // The restarted servers are closed before them, so their last acknowledgements may be lost.
       (member) => Effect.ignore(Effect.tryPromise(() => member.close()))
     )
   )
@@ -100,19 +103,20 @@ export const serverAway = Effect.fnUntraced(function* (downtimeMs: number) {
       ),
     together
   )
-  const clients = yield* Effect.forkScoped(adding)
-  yield* Effect.sleep("1 second")
-  yield* nats.kill
-  yield* Effect.sleep(downtimeMs)
-  yield* nats.start
-  const returned = yield* Clock.currentTimeMillis
-  yield* Fiber.interrupt(clients)
   const hasConverged = Effect.promise(async () => {
     const all = await Promise.all(members.map(async ({ known }) => new Set(await known())))
     return all.every((known) => added.every((value) => known.has(value)))
   })
-  yield* Effect.repeat(Effect.delay(hasConverged, "20 millis"), { until: (converged) => converged })
-  return (yield* Clock.currentTimeMillis) - returned
+  const outage = Effect.gen(function* () {
+    const clients = yield* Effect.forkScoped(adding)
+    yield* Effect.sleep("1 second")
+    yield* Effect.forEach(nats, ({ kill }) => kill, together)
+    yield* Effect.sleep(downtimeMs)
+    yield* Effect.forEach(nats, ({ start }) => start, together)
+    yield* Fiber.interrupt(clients)
+    return yield* timed(Effect.repeat(Effect.delay(hasConverged, "20 millis"), { until: (converged) => converged }))
+  })
+  return Math.max(...(yield* Effect.replicateEffect(outage, outages)))
 })
 
 /**

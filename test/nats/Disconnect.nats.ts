@@ -1,0 +1,66 @@
+/** The end of a TLS connection to a real NATS server, at any moment, never ends the process. */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Queue from "effect/Queue"
+import { build } from "esbuild"
+import * as Connection from "../../src/service/nats/Connection.ts"
+import { emptyFolder, live, root, run } from "../process/Executable.ts"
+import { certificates, configured, tlsBlock, tlsFirstProxy } from "./Tls.ts"
+
+const attempt = { scenario: "attempt", ends: "an aborted attempt" }
+const session = { scenario: "session", ends: "a session closed as its server hangs up" }
+const check = { scenario: "check", ends: "an aborted check of a certificate" }
+
+describe.concurrent("the end of a TLS connection", () => {
+  it.live.each([
+    ...["required", "server-asks", "tls-first"].flatMap((mode) => [attempt, session].map((one) => ({ ...one, mode }))),
+    { ...check, mode: "required" }
+  ])("$ends leaves no uncaught error, socket or timer, at any moment (TLS: $mode)", ({ mode, scenario }) =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const isTlsFirst = mode === "tls-first"
+        const url = yield* configured(`${tlsBlock(path)}allow_non_tls: ${isTlsFirst}`)
+        const address = isTlsFirst ? yield* tlsFirstProxy(path, url) : new URL(url).host
+        const [folder, file] = [yield* emptyFolder, "EndAtEveryMoment.cjs"]
+        const entryPoints = [`${root}test/nats/EndAtEveryMoment.ts`]
+        yield* Effect.promise(() =>
+          build({ entryPoints, bundle: true, platform: "node", outfile: `${folder}/${file}` })
+        )
+        const { exitCode, lines, stderr } = yield* run("", {
+          folder,
+          file,
+          args: [scenario, mode, address, path("ca.pem")],
+          // A client that does not require TLS has no option for a CA.
+          env: { NODE_EXTRA_CA_CERTS: path("ca.pem") }
+        })
+        assert.strictEqual(exitCode, 0, `at ${lines.at(-1)}: ${stderr}`)
+        assert.isAbove(lines.length, 20)
+      })
+    )
+  )
+
+  it.live("messages that are published just before a TLS connection closes still arrive", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const options = { servers: yield* configured(tlsBlock(path)), tls: { ca: path("ca.pem") } }
+        const receiver = yield* Connection.open(options)
+        const received = yield* Queue.unbounded<string>()
+        receiver.subscribe("last", ({ payload }) => Queue.offerUnsafe(received, new TextDecoder().decode(payload)))
+        yield* receiver.flush
+        yield* Effect.scoped(
+          Effect.gen(function* () {
+            const sender = yield* Connection.open(options)
+            yield* sender.flush
+            sender.publish("last", "write")
+            // The client has written the first message by now, so the second waits behind it in the TLS socket.
+            yield* Effect.promise(() => Promise.resolve())
+            sender.publish("last", "goodbye")
+          })
+        )
+        assert.deepStrictEqual(yield* Effect.timeout(Queue.takeN(received, 2), "1 minute"), ["write", "goodbye"])
+      })
+    )
+  )
+})
