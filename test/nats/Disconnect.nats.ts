@@ -1,4 +1,4 @@
-/** The end of a TLS connection to a real NATS server, at any moment, never ends the process. */
+/** The end of a connection to a real NATS server, with or without TLS and at any moment, never ends the process. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
@@ -11,16 +11,18 @@ const attempt = { scenario: "attempt", ends: "an aborted attempt" }
 const session = { scenario: "session", ends: "a session closed as its server hangs up" }
 const check = { scenario: "check", ends: "an aborted check of a certificate" }
 
-describe.concurrent("the end of a TLS connection", () => {
+describe.concurrent("the end of a connection", () => {
   it.live.each([
-    ...["required", "server-asks", "tls-first"].flatMap((mode) => [attempt, session].map((one) => ({ ...one, mode }))),
+    ...["none", "required", "server-asks", "tls-first"].flatMap((mode) =>
+      [attempt, session].map((one) => ({ ...one, mode }))
+    ),
     { ...check, mode: "required" }
   ])("$ends leaves no uncaught error, socket or timer, at any moment (TLS: $mode)", ({ mode, scenario }) =>
     live(
       Effect.gen(function* () {
         const path = yield* certificates
         const isTlsFirst = mode === "tls-first"
-        const url = yield* configured(`${tlsBlock(path)}allow_non_tls: ${isTlsFirst}`)
+        const url = yield* configured(mode === "none" ? "" : `${tlsBlock(path)}allow_non_tls: ${isTlsFirst}`)
         const address = isTlsFirst ? yield* tlsFirstProxy(path, url) : new URL(url).host
         const [folder, file] = [yield* emptyFolder, "EndAtEveryMoment.cjs"]
         const entryPoints = [`${root}test/nats/EndAtEveryMoment.ts`]
@@ -35,7 +37,7 @@ describe.concurrent("the end of a TLS connection", () => {
           env: { NODE_EXTRA_CA_CERTS: path("ca.pem") }
         })
         assert.strictEqual(exitCode, 0, `at ${lines.at(-1)}: ${stderr}`)
-        assert.isAbove(lines.length, 20)
+        assert.isAbove(lines.length, 10)
       })
     )
   )

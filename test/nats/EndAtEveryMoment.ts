@@ -1,5 +1,5 @@
 /**
- * Ends a TLS connection to NATS at every moment of its life: `node EndAtEveryMoment.cjs SCENARIO MODE ADDRESS CA`.
+ * Ends a connection to NATS at every moment of its life: `node EndAtEveryMoment.cjs SCENARIO MODE ADDRESS CA`.
  *
  * A moment is a fixed delay after the n-th event or write of the client's sockets, so it does not depend on the clock.
  * The program prints each moment that it reaches. It exits with an error if a socket or a timer is left behind. It is
@@ -67,7 +67,7 @@ const hangUp = (): void => {
 const endpoint = (): Endpoint => ({
   address: `127.0.0.1:${(relay.address() as AddressInfo).port}`,
   tlsNames: ["127.0.0.1"],
-  requiresTls: mode !== "server-asks",
+  requiresTls: mode === "required" || mode === "tls-first",
   login: undefined
 })
 
@@ -80,8 +80,8 @@ const scenarios: Record<string, (at: (action: () => unknown) => void) => Promise
     const controller = new AbortController()
     at(() => controller.abort())
     const session = await open(controller.signal).catch((error) => assert.ok(controller.signal.aborted, error))
-    // Nobody closes a session that arrives after its abort.
-    if (session && !controller.signal.aborted) await session.close()
+    // The abort alone must close the session, whenever it comes. A run that never reaches its moment aborts here.
+    if (session) controller.abort()
   },
   session: async (at) => {
     const session = await open()
@@ -134,6 +134,7 @@ const runMoment = async (eventCount: number, delay: Delay): Promise<boolean> => 
   })
   onEvent = undefined
   await acted
+  // An abort takes effect in the next turn.
   await nextTurn()
   assert.equal([...sockets].filter(({ destroyed }) => !destroyed).length, 0, "a socket is left open")
   assert.ok(!process.getActiveResourcesInfo().includes("Timeout"), "a timer is left running")
@@ -149,6 +150,8 @@ const main = async (): Promise<void> => {
   const { connect } = tls
   Reflect.set(tls, "connect", (...args: Array<unknown>) => watch(Reflect.apply(connect, tls, args)))
   await once(relay.listen(0, "127.0.0.1"), "listening")
+  // Exit before the test times out, so that it can name the moment. An unreferenced timer is no active resource.
+  setTimeout(() => assert.fail("the scenario hangs"), 300_000).unref()
   for (const delay of delays) {
     // oxlint-disable-next-line no-await-in-loop -- the moments share `onEvent`, so they must not overlap
     for (let eventCount = 1; await runMoment(eventCount, delay);) eventCount++

@@ -235,6 +235,7 @@ const handshake = async (
 ): Promise<Session> => {
   const { connect } = await ClientPackage.load()
   let socket: Socket | undefined
+  let connection: NatsConnection | undefined
   let isAccepted = false
   let greeting: Greeting.Greeting | undefined
   let asked: Asked | undefined
@@ -253,19 +254,18 @@ const handshake = async (
       return null
     }
   }
-  const abort = () => void disconnect(socket)
+  const abort = () => void disconnect(socket, connection)
+  // The listener stays after a success: a caller that aborts before it has received the session never closes it.
   signal.addEventListener("abort", abort)
   try {
     // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
-    const connection = await Sockets.observe(
+    connection = await Sockets.observe(
       () => connect(isTlsFirst ? openTlsFirst(endpoint, settings) : settings),
       (next) => {
         abort()
         isAccepted = false
         greeting = undefined
         socket = next.once("connect", () => {
-          // A socket that was replaced can still connect in the turn before it is destroyed.
-          if (socket !== next) return
           isAccepted = true
           asked ??= watchAsked(endpoint, next)
           if (!isTlsFirst) Greeting.listen(next, (read) => (greeting = read))
@@ -279,7 +279,7 @@ const handshake = async (
     return toSession(connection, socket, options, { greeting, isEncrypted, isTlsFirst })
   } catch (error) {
     const attempt = { endpoint, options, bytesRead: isAccepted ? socket?.bytesRead : undefined }
-    // Wait, or this connection could hold the server's last slot while the server is asked again.
+    // Close this socket before the retry or the probe below. It could take the last of the server's `max_connections`.
     await disconnect(socket)
     if (asked === undefined || signal.aborted) throw Diagnosis.explain(error, attempt)
     if (asked.serverError !== undefined) throw explainServerError()
@@ -288,12 +288,13 @@ const handshake = async (
       return await handshake(asked.endpoint, options, signal, stopAtFirstError)
     }
     throw (await probeIfUnclear(error, attempt, asked, signal)) ?? Diagnosis.explain(error, attempt)
-  } finally {
-    signal.removeEventListener("abort", abort)
   }
 }
 
-/** Makes one attempt to connect. It reads all files and resolves the server's name again. */
+/**
+ * Makes one attempt to connect. It reads all files and resolves the server's name again. `signal` belongs to this one
+ * attempt: it aborts the attempt, or closes the session if the attempt has already succeeded.
+ */
 export const open = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
   try {
     return await handshake(endpoint, options, signal)

@@ -18,8 +18,9 @@ export const disconnect = async (tcpSocket: Socket | undefined, connection?: Nat
   // over in the next turn of the event loop. By then, the client has also written the last published messages.
   await setImmediate()
   if (tcpSocket?.destroyed === false) {
-    // The TLS socket must go first. Otherwise it writes to a closed file descriptor (EBADF), or crashes Node 20. The
-    // client does not expose its TLS socket, but Node destroys a TLS socket when its TCP socket emits `close`.
+    // Destroy the TLS socket first. If it outlives its TCP socket, it writes to a closed file descriptor (EBADF), or
+    // Node 20 segfaults. The client does not expose the TLS socket, but Node destroys it when the TCP socket emits
+    // `close`. So emit that event early; `false` is its argument `hadError`.
     tcpSocket.emit("close", false)
     tcpSocket.destroy()
   }

@@ -17,6 +17,7 @@ import * as Connection from "../../../src/service/nats/Connection.ts"
 import { readCredentials } from "../../../src/service/nats/Credentials.ts"
 import * as Dialer from "../../../src/service/nats/Dialer.ts"
 import { withEnvironment } from "../../../src/service/nats/Options.ts"
+import * as TlsCheck from "../../../src/service/nats/TlsCheck.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { freePort } from "../../nats/Servers.ts"
 import { emptyFolder, live } from "../../process/Executable.ts"
@@ -51,6 +52,17 @@ const absent = Effect.map(freePort, (port) => `127.0.0.1:${port}`)
 const info = (maxBytes: number) => `INFO {"version":"2.9.10","proto":1,"nonce":"n","max_payload":${maxBytes}}\r\n`
 
 describe("a connection to NATS", () => {
+  it.live("the check of a silent server's certificate can be aborted, and leaves no socket open", () =>
+    Effect.gen(function* () {
+      const { accept, servers } = yield* listener
+      const address = { host: "127.0.0.1", port: Number(servers.split(":")[1]) }
+      const check = yield* Effect.forkScoped(Effect.promise((signal) => TlsCheck.shakeHands(address, {}, signal)))
+      const closed = yield* Effect.forkScoped(event((yield* accept).resume(), "close"), { startImmediately: true })
+      yield* Fiber.interrupt(check)
+      assert.isTrue(yield* Effect.isSuccess(Effect.timeout(Fiber.join(closed), "1 minute")))
+    })
+  )
+
   it.live("connecting to a silent server can be interrupted, and leaves no socket open", () =>
     Effect.gen(function* () {
       const { accept, servers } = yield* listener
