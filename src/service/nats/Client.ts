@@ -255,7 +255,7 @@ const handshake = async (
     }
   }
   const abort = () => void disconnect(socket, connection)
-  // The listener stays after a success: a caller that aborts before it has received the session never closes it.
+  // Keep the listener after a success. A caller that aborts just then never gets the session, so the abort closes it.
   signal.addEventListener("abort", abort)
   try {
     // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
