@@ -5,7 +5,8 @@ import * as Queue from "effect/Queue"
 import { build } from "esbuild"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { emptyFolder, live, root, run } from "../process/Executable.ts"
-import { certificates, configured, tlsBlock, tlsFirstProxy } from "./Tls.ts"
+import { configured } from "./Servers.ts"
+import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
 
 const attempt = { scenario: "attempt", ends: "an aborted attempt" }
 const session = { scenario: "session", ends: "a session closed as its server hangs up" }

@@ -7,7 +7,7 @@ import * as Schema from "effect/Schema"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { dist, emptyFolder, linesOf, live } from "../process/Executable.ts"
 import { isJsonParseWarning } from "../process/JsonParseWarning.ts"
-import { client, cluster, node, pollSchedule, server } from "./Servers.ts"
+import { client, cluster, configured, node, pollSchedule, server } from "./Servers.ts"
 
 /** Starts a node through a shell command, which runs it as `"$@"`. */
 const nodeViaShell = Effect.fnUntraced(function* (command: string, folder: string, url: string, data: string) {
@@ -75,10 +75,8 @@ describe.concurrent("a node on NATS at its limits", () => {
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
-        const folder = yield* emptyFolder
         // Otherwise the server would disconnect the node as a slow consumer.
-        yield* fs.writeFileString(`${folder}/nats.conf`, `max_pending: 1GB\nwrite_deadline: "120s"\n`)
-        const { url } = yield* server("-c", `${folder}/nats.conf`)
+        const url = yield* configured(`max_pending: 1GB\nwrite_deadline: "120s"\n`)
         const requests = yield* client(url)
         const paused = yield* node(url, "a", mallocVariables)
         yield* requests.joined("a", "a")

@@ -8,7 +8,7 @@ import * as ChildProcess from "effect/process/ChildProcess"
 import { join } from "../../src/promises.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { emptyFolder, live, run as runExecutable } from "../process/Executable.ts"
-import { client, cluster, node, pollSchedule, run, server } from "./Servers.ts"
+import { client, cluster, configured, node, pollSchedule, run, server } from "./Servers.ts"
 
 /** The code block on the page that contains this text. */
 const block = (page: string, has: string): string => {
@@ -94,9 +94,7 @@ it.live("commands work for users who may not publish to all subjects of the clus
         permissions: { publish: addresses.map((to) => `gossip.${cluster}.${to}.cli`), subscribe: "_INBOX.>" }
       }))
       const authorization = { users: [{ user: "node", password: "secret" }, ...users], timeout: 60 }
-      const file = `${yield* emptyFolder}/nats.conf`
-      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, JSON.stringify({ authorization })))
-      const { url } = yield* server("-c", file)
+      const url = yield* configured(JSON.stringify({ authorization }))
       const as = (user: string) => url.replace("//", `//${user}:secret@`)
       yield* Effect.forEach(["a", "b"], (name) => node(as("node"), name))
       const { has, joined } = yield* client(as("node"))

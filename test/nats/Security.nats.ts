@@ -9,8 +9,17 @@ import * as Logger from "effect/Logger"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live, run } from "../process/Executable.ts"
-import { freePort, node, pollSchedule, server, serverAt, serverMinorVersion } from "./Servers.ts"
-import { certificates, configured, tlsBlock, tlsFirstProxy } from "./Tls.ts"
+import {
+  configurationFile,
+  configured,
+  freePort,
+  node,
+  pollSchedule,
+  server,
+  serverAt,
+  serverMinorVersion
+} from "./Servers.ts"
+import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
 
 const assertConnects = (options: Connection.Options) =>
   Effect.scoped(Effect.map(Connection.open(options), ({ isConnected }) => assert.isTrue(isConnected())))
@@ -221,8 +230,7 @@ describe("servers that a NATS cluster advertises", () => {
     live(
       Effect.gen(function* () {
         const path = yield* certificates
-        const file = `${yield* emptyFolder}/nats.conf`
-        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, tlsBlock(path)))
+        const file = yield* configurationFile(tlsBlock(path))
         const routes = [`nats://127.0.0.1:${yield* freePort}`, `nats://127.0.0.1:${yield* freePort}`] as const
         const member = (own: string, other: string) =>
           server("-c", file, "--cluster_name", "test", "--cluster", own, "--routes", other)
@@ -247,15 +255,13 @@ describe("servers that a NATS cluster advertises", () => {
       live(
         Effect.gen(function* () {
           const path = yield* certificates
-          const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
           const routes = yield* Effect.replicateEffect(
             Effect.map(freePort, (port) => `nats://127.0.0.1:${port}`),
             3
           )
           const member = Effect.fnUntraced(function* (index: number, host: string, certificate: string) {
-            const file = `${folder}/${index}.conf`
             const tls = tlsBlock((name) => path(name.replace("server", certificate)))
-            yield* fs.writeFileString(file, `${tls}authorization { user: ann, password: secret, timeout: 60 }`)
+            const file = yield* configurationFile(`${tls}authorization { user: ann, password: secret, timeout: 60 }`)
             const route = ["--cluster_name", "test", "--cluster", routes[index] ?? "", "--routes", routes.join()]
             return yield* serverAt(host, "-c", file, ...route)
           })

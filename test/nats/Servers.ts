@@ -5,6 +5,7 @@ import { connect, createServer, type Socket } from "node:net"
 import type * as Cause from "effect/Cause"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
 import * as Queue from "effect/Queue"
 import * as Schedule from "effect/Schedule"
@@ -18,7 +19,7 @@ import * as Message from "../../src/node/protocol/Message.ts"
 import { type Value, Values } from "../../src/node/protocol/Value.ts"
 import * as Requests from "../../src/service/nats/Requests.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
-import { linesOf, run as runExecutable, spawn, text } from "../process/Executable.ts"
+import { emptyFolder, linesOf, run as runExecutable, spawn, text } from "../process/Executable.ts"
 
 const address = "127.0.0.1"
 
@@ -99,6 +100,18 @@ export const serverAt = Effect.fnUntraced(function* (host: string, ...args: Read
 
 /** Starts a server at 127.0.0.1. */
 export const server = (...args: ReadonlyArray<string>) => serverAt(address, ...args)
+
+/** Writes the configuration of a server, and returns the file's path. */
+export const configurationFile = Effect.fnUntraced(function* (configuration: string) {
+  const file = `${yield* emptyFolder}/nats.conf`
+  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, configuration))
+  return file
+})
+
+/** Starts a server with this configuration, and returns its URL. */
+export const configured = Effect.fnUntraced(function* (configuration: string) {
+  return (yield* server("-c", yield* configurationFile(configuration))).url
+})
 
 /** A process that answers every request on a subject with the same bytes, as fast as it can. */
 export const echo = Effect.fnUntraced(function* (url: string, subject: string) {

@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { emptyFolder } from "../process/Executable.ts"
-import { freePort, server } from "./Servers.ts"
+import { freePort } from "./Servers.ts"
 
 const script = String.raw`
 new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -30,18 +30,6 @@ export const certificates = Effect.gen(function* () {
   const made = yield* ChildProcess.make("sh", ["-ec", script], { cwd: folder })
   assert.equal(Number(yield* made.exitCode), 0)
   return (name: string) => `${folder}/${name}`
-})
-
-/** Writes the configuration of a server, and returns the file's path. */
-export const configurationFile = Effect.fnUntraced(function* (configuration: string) {
-  const file = `${yield* emptyFolder}/nats.conf`
-  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, configuration))
-  return file
-})
-
-/** Starts a server with this configuration, and returns its URL. */
-export const configured = Effect.fnUntraced(function* (configuration: string) {
-  return (yield* server("-c", yield* configurationFile(configuration))).url
 })
 
 /** The part of a server's configuration that turns TLS on. */

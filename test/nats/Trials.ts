@@ -18,8 +18,17 @@ import { join } from "../../src/promises.ts"
 import type { NatsError } from "../../src/service/nats/Connection.ts"
 import { emptyFolder } from "../process/Executable.ts"
 import { median, quantile } from "../tools/Results.ts"
-import { client, echo, node, partitionableServers, pollSchedule, server, servers } from "./Servers.ts"
-import { certificates, configurationFile, tlsBlock } from "./Tls.ts"
+import {
+  client,
+  configurationFile,
+  echo,
+  node,
+  partitionableServers,
+  pollSchedule,
+  server,
+  servers
+} from "./Servers.ts"
+import { certificates, tlsBlock } from "./Tls.ts"
 
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index)
 

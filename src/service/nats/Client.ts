@@ -285,7 +285,7 @@ const handshake = async (
     if (asked.serverError !== undefined) throw explainServerError()
     // The client has dropped the server's error, and the socket has not shown it either. So ask that server again.
     if (serversDialled > 1 && overrides === undefined) {
-      return await handshake(asked.endpoint, options, signal, stopAtFirstError)
+      return handshake(asked.endpoint, options, signal, stopAtFirstError)
     }
     throw (await probeIfUnclear(error, attempt, asked, signal)) ?? Diagnosis.explain(error, attempt)
   }
