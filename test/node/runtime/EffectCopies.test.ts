@@ -1,4 +1,4 @@
-/** Parts whose request schemas come from a second copy of `effect`. */
+/** Parts whose message schemas come from a second copy of `effect`. */
 import { compileFunction } from "node:vm"
 import { assert, it } from "@effect/vitest"
 import { buildSync } from "esbuild"
@@ -7,7 +7,7 @@ import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
-import { body, type MessageSchema, union } from "../../../src/node/protocol/Message.ts"
+import { type Bodies, body, type MessageSchema, union } from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import { assertEachMentions } from "../../Mentions.ts"
@@ -34,17 +34,24 @@ const Echo = Handler.layer({
 const layerCluster = (parts: Parts, log: Array<string>) =>
   Layer.provide(TestCluster.layer(parts, { nodes: 3, seed: 1 }), layerLog(log))
 
-const requests = union(body("go", { value: Other.Json }))
+const goOfOther = body("go", { value: Other.Json })
+const [ownCopy, otherCopy] = [union(body("go", {})), union(goOfOther)]
+
+const componentOf = (schemas: Partial<Record<"requests" | "returns" | "sends", Bodies>>) =>
+  Component.layer({ name: "c", requests: ownCopy, sends: ownCopy, ...schemas, initial: 0, step: (n) => [n, []] })
 
 it.effect.each<[string, Parts]>([
-  ["a handler's field", handlerOf(body("go", { value: Other.Json }))],
+  ["a field of a handler's request", handlerOf(goOfOther)],
   ["a handler's whole request", handlerOf(Other.Struct({ type: Other.tag("go") }))],
   ["an array", handlerOf(body("go", { values: Other.Array(Schema.Json) }))],
-  ["a field of a nested message", handlerOf(body("batch", { first: requests }))],
+  ["a field of a nested message", handlerOf(body("batch", { first: otherCopy }))],
   [
-    "a component's field",
-    Component.layer({ name: "c", requests, sends: requests, initial: 0, step: (state) => [state, []] })
-  ]
+    "a field of a handler's reply",
+    Handler.layer({ request: body("ask", {}), sends: [goOfOther], handle: () => Effect.void })
+  ],
+  ["a field of a component's request", componentOf({ requests: otherCopy })],
+  ["a field that a component sends", componentOf({ sends: otherCopy })],
+  ["a field of the reply to a component's call", componentOf({ returns: otherCopy })]
 ])("a cluster warns once of two copies of effect if the second has made %s", ([, parts]) =>
   Effect.gen(function* () {
     const log: Array<string> = []
@@ -57,7 +64,7 @@ it.effect("two parts from a second copy of effect get one warning, and a handler
   Effect.gen(function* () {
     const log: Array<string> = []
     const answer = yield* TestCluster.use(({ ask }) => ask("n0", { type: "echo", text: "hi" })).pipe(
-      Effect.provide(layerCluster(Layer.merge(Echo, handlerOf(body("go", { value: Other.Json }))), log))
+      Effect.provide(layerCluster(Layer.merge(Echo, handlerOf(goOfOther)), log))
     )
     assert.deepInclude(answer, { type: "echo_ok", text: "hi" })
     assert.lengthOf(log, 1)

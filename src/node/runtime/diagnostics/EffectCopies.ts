@@ -1,9 +1,9 @@
 /**
- * Warns if a request's schema was made by another copy of `effect` than the one that this library has loaded. That
+ * Warns if a message's schema was made by a different copy of `effect` from the one that this library has loaded. That
  * happens after `npm install ../maelstrom-gossip`, which only links the folder.
  *
  * Some schemas, such as `Schema.Json`, report "the input is unchanged" with a sentinel that is private to their copy.
- * The other copy's decoder takes that sentinel for the decoded value. Most schemas work, so the node still starts.
+ * The other copy takes that sentinel for the decoded or encoded value. Most schemas work, so the node still starts.
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
@@ -12,14 +12,14 @@ import type { BodySchema } from "../../protocol/Message.ts"
 import * as SetupLog from "./SetupLog.ts"
 
 const warning =
-  "this program has loaded two copies of effect: a request's schema comes from one, and maelstrom-gossip uses the " +
-  "other. Messages can then be decoded wrongly without an error; for example, a Schema.Json field arrives as a " +
-  "symbol. Do not install or link the folder of maelstrom-gossip: run `npm pack` in that folder, and install the " +
-  "tarball. `npm ls effect` lists the copies"
+  "this program has loaded two copies of effect: a message's schema comes from one, and maelstrom-gossip uses the " +
+  "other. Messages can then be corrupted without an error; for example, a Schema.Json field arrives as a symbol, " +
+  "and is sent as null. Do not install or link the folder of maelstrom-gossip: run `npm pack` in that folder, and " +
+  "install the tarball. `npm ls effect` lists the copies"
 
 /**
- * All AST classes of one copy extend the same base class, which is not exported. To look up `SchemaAST[ast._tag]`
- * instead would keep that whole module in every bundle.
+ * The prototype of the unexported base class of this copy's AST nodes. An AST node of another copy does not inherit
+ * from it. Looking up each class by its tag would prevent tree shaking of `SchemaAST`.
  */
 const ownAstPrototype: object = Object.getPrototypeOf(SchemaAST.Objects.prototype)
 
@@ -31,5 +31,5 @@ const usesOtherCopy: (ast: SchemaAST.AST) => boolean = memoize((ast: SchemaAST.A
 })
 
 /** Logs the warning, once, if any of these schemas uses another copy. */
-export const warn = (requests: ReadonlyArray<BodySchema>): Effect.Effect<void> =>
-  requests.some(({ ast }) => usesOtherCopy(ast)) ? SetupLog.warn(warning) : Effect.void
+export const warn = (schemas: ReadonlyArray<BodySchema>): Effect.Effect<void> =>
+  schemas.some(({ ast }) => usesOtherCopy(ast)) ? SetupLog.warn(warning) : Effect.void

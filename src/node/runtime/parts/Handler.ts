@@ -20,6 +20,7 @@ import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
 import { type Env, type Part, Registry } from "../contract/Registry.ts"
 import { type Refusal, RequestError } from "../contract/RequestError.ts"
+import * as EffectCopies from "../diagnostics/EffectCopies.ts"
 import * as SetupLog from "../diagnostics/SetupLog.ts"
 
 /**
@@ -118,6 +119,7 @@ export const layer = <
       const providedRandom = yield* PartRandom.provided
       const type = typeOf(request)
       yield* DuplicateSends.warn(type, sends)
+      yield* EffectCopies.warn(sends)
       const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
       const constructors = Output.of<Sends[number]["Type"]>()
       const onIgnoredResult = sends.length === 0 ? Effect.void : warnOfIgnoredResult(type)
