@@ -254,15 +254,16 @@ const handshake = async (
       return null
     }
   }
-  const abort = () => void disconnect(socket, connection)
-  // Keep the listener after a success. A caller that aborts just then never gets the session, so the abort closes it.
-  signal.addEventListener("abort", abort)
+  const disconnectCurrent = () => void disconnect(socket, connection)
+  // Never remove this listener. If the abort comes after the connection is made, but before the caller has received the
+  // session, nobody else would close the session.
+  signal.addEventListener("abort", disconnectCurrent)
   try {
     // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
     connection = await Sockets.observe(
       () => connect(isTlsFirst ? openTlsFirst(endpoint, settings) : settings),
       (next) => {
-        abort()
+        disconnectCurrent()
         isAccepted = false
         greeting = undefined
         socket = next.once("connect", () => {
@@ -270,9 +271,10 @@ const handshake = async (
           asked ??= watchAsked(endpoint, next)
           if (!isTlsFirst) Greeting.listen(next, (read) => (greeting = read))
         })
-        if (signal.aborted) abort()
+        if (signal.aborted) disconnectCurrent()
       }
     )
+    // An abort during the handshake had no client to close yet.
     if (signal.aborted) await disconnect(socket, connection)
     const { tls_available, tls_required } = greeting ?? connection.info ?? {}
     const isEncrypted = endpoint.requiresTls || Boolean(tls_required) || tls_available === true

@@ -14,8 +14,8 @@ import type { NatsConnection } from "@nats-io/transport-node"
  * them. It may be called at any moment, and more than once.
  */
 export const disconnect = async (tcpSocket: Socket | undefined, connection?: NatsConnection): Promise<void> => {
-  // The caller may run inside a read of the socket, or just after a write whose error is still to be emitted. Both are
-  // over in the next turn of the event loop. By then, the client has also written the last published messages.
+  // Wait one turn of the event loop. By then, a read in progress has returned, a failed write has emitted its error,
+  // and the client has written the last published messages.
   await setImmediate()
   if (tcpSocket?.destroyed === false) {
     // Destroy the TLS socket first. If it outlives its TCP socket, it writes to a closed file descriptor (EBADF), or

@@ -20,8 +20,8 @@ export const observe = async <A>(dial: () => Promise<A>, onSocket: (socket: Sock
   const isDialing = new AsyncLocalStorage<true>()
   const listener = (event: unknown): void => {
     const socket = typeof event === "object" && event !== null && "socket" in event ? event.socket : undefined
-    // Node reports a socket just before it connects, and connecting would undo a `destroy`. So `onSocket`, which may
-    // destroy the socket, is called a moment later.
+    // The NATS client's `connect` listener removes all other listeners. Call `onSocket` after the client has added that
+    // listener, so that a `connect` listener of `onSocket` runs after it, and can add listeners that stay.
     if (isDialing.getStore() && socket instanceof Socket) queueMicrotask(() => onSocket(socket))
   }
   subscribe(channel, listener)
