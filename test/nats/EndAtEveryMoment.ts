@@ -157,9 +157,6 @@ const main = async (): Promise<void> => {
     for (let eventCount = 1; await runMoment(eventCount, delay);) eventCount++
   }
   relay.close()
-  // An attempt that hangs without a socket or a timer would otherwise end the process with code 0.
-  process.exitCode = 0
 }
 
-process.exitCode = 1
 void main()

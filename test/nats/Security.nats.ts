@@ -72,7 +72,8 @@ describe("TLS and logins", () => {
     live(
       Effect.gen(function* () {
         const path = yield* certificates
-        const servers = yield* tlsFirstProxy(path, yield* configured(`${tlsBlock(path)}allow_non_tls: true`))
+        // Without the option, a second attempt is made only if the proxy hangs up before the first has timed out.
+        const servers = yield* tlsFirstProxy(path, yield* configured(`${tlsBlock(path)}allow_non_tls: true`), 2000)
         const tls = { ca: path("ca.pem") }
         yield* assertConnects({ servers, tls, tlsFirst: true })
         yield* assertFails({ servers, tlsFirst: true }, "not trusted", "--tlsca")

@@ -37,15 +37,19 @@ export const tlsBlock = (path: (name: string) => string, more = "") =>
   `tls { cert_file: "${path("server.pem")}", key_file: "${path("server.key")}", timeout: 60, ${more} }\n`
 
 /**
- * A proxy that ends TLS, and gives up on a client that has not begun the handshake within two seconds. Clients see the
- * same at a server with `handshake_first`, which Debian's version does not have.
+ * A proxy that ends TLS, and gives up on a client that has not finished the handshake in time. Clients see the same at
+ * a server with `handshake_first`, which Debian's version does not have.
  */
-export const tlsFirstProxy = Effect.fnUntraced(function* (path: (name: string) => string, url: string) {
+export const tlsFirstProxy = Effect.fnUntraced(function* (
+  path: (name: string) => string,
+  url: string,
+  handshakeTimeoutMs = 60_000
+) {
   const fs = yield* FileSystem.FileSystem
   const [cert, key] = [yield* fs.readFileString(path("server.pem")), yield* fs.readFileString(path("server.key"))]
   const port = yield* freePort
   const sockets: Array<Socket> = []
-  const proxy = createServer({ cert, key, handshakeTimeout: 2000, noDelay: true }, (near) => {
+  const proxy = createServer({ cert, key, handshakeTimeout: handshakeTimeoutMs, noDelay: true }, (near) => {
     const far = connect(Number(new URL(url).port), "127.0.0.1").setNoDelay()
     for (const socket of [near, far]) sockets.push(socket.on("error", () => socket.destroy()))
     near.pipe(far)
