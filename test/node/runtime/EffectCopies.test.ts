@@ -90,3 +90,12 @@ it.effect("with one copy of effect, no kind of schema gets the warning of two co
     assert.isEmpty(log)
   })
 )
+
+it.effect("the check for two copies of effect lets a JavaScript component with lists for unused schemas start", () =>
+  Effect.gen(function* () {
+    const list = [] as unknown as Bodies
+    const log: Array<string> = []
+    yield* Layer.build(layerCluster(componentOf({ sends: list, returns: list }), log))
+    assert.isEmpty(log)
+  })
+)

@@ -7,8 +7,8 @@
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
+import * as Schema from "effect/Schema"
 import * as SchemaAST from "effect/SchemaAST"
-import type { BodySchema } from "../../protocol/Message.ts"
 import * as SetupLog from "./SetupLog.ts"
 
 const warning =
@@ -30,6 +30,9 @@ const usesOtherCopy: (ast: SchemaAST.AST) => boolean = memoize((ast: SchemaAST.A
   return ast._tag === "Union" && ast.types.some(usesOtherCopy)
 })
 
-/** Logs the warning, once, if any of these schemas uses another copy. */
-export const warn = (schemas: ReadonlyArray<BodySchema>): Effect.Effect<void> =>
-  schemas.some(({ ast }) => usesOtherCopy(ast)) ? SetupLog.warn(warning) : Effect.void
+/**
+ * Logs the warning, once, if any of these schemas uses another copy. Other values are ignored: in plain JavaScript, a
+ * component that sends nothing may have `sends: []`.
+ */
+export const warn = (schemas: ReadonlyArray<unknown>): Effect.Effect<void> =>
+  schemas.some((schema) => Schema.isSchema(schema) && usesOtherCopy(schema.ast)) ? SetupLog.warn(warning) : Effect.void

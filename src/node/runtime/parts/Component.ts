@@ -18,7 +18,7 @@ import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Compiled from "../../protocol/Compiled.ts"
-import type { Bodies, BodySchema, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
+import type { Bodies, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
 import * as PartRandom from "../environment/PartRandom.ts"
 import { SharesSteps } from "../loop/Batcher.ts"
@@ -422,10 +422,10 @@ export const register = Effect.fnUntraced(function* <
   const ref = yield* NodeState
   const self = yield* Self
   const journal = yield* Journal
-  const { recover = identity<State>, returns, sends } = component
+  const { recover = identity<State> } = component
   const persistence = persistenceOf(component)
   if (persistence !== undefined) yield* SetupWarnings.declare(journalCheck)
-  yield* EffectCopies.warn([...Object.values<BodySchema>(sends.cases), ...(returns ? [returns] : [])])
+  yield* EffectCopies.warn([component.sends, component.returns])
   const onRegister = yield* OnRegister
   onRegister(component)
   // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
