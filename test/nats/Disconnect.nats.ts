@@ -38,7 +38,8 @@ describe.concurrent("the end of a connection", () => {
           env: { NODE_EXTRA_CA_CERTS: path("ca.pem") }
         })
         assert.strictEqual(exitCode, 0, `at ${lines.at(-1)}: ${stderr}`)
-        // A sweep that has stopped early would find nothing. So it must reach the end of any TLS handshake in it.
+        // A program that tried too few moments would pass without testing anything. With TLS, the moments must include
+        // the end of the handshake, except in `session`, whose moments begin after the handshake.
         assert.isAbove(lines.length, 10)
         if (mode !== "none" && scenario !== "session") assert.include(lines.join(), "secureConnect")
       })

@@ -20,8 +20,9 @@ export const observe = async <A>(dial: () => Promise<A>, onSocket: (socket: Sock
   const isDialing = new AsyncLocalStorage<true>()
   const listener = (event: unknown): void => {
     const socket = typeof event === "object" && event !== null && "socket" in event ? event.socket : undefined
-    // The NATS client's `connect` listener removes all other listeners. Call `onSocket` after the client has added that
-    // listener, so that a `connect` listener of `onSocket` runs after it, and can add listeners that stay.
+    // The NATS client's `connect` listener removes all listeners from the socket. Later `connect` listeners still run,
+    // because `emit` has copied the list. So call `onSocket` after the client has added its listener. The listeners
+    // that `onSocket` adds on `connect` then stay.
     if (isDialing.getStore() && socket instanceof Socket) queueMicrotask(() => onSocket(socket))
   }
   subscribe(channel, listener)

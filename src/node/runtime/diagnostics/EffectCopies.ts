@@ -3,7 +3,7 @@
  * happens after `npm install ../maelstrom-gossip`, which only links the folder.
  *
  * Some schemas, such as `Schema.Json`, report "the input is unchanged" with a sentinel that is private to their copy.
- * The other copy takes that sentinel for the decoded or encoded value. Most schemas work, so the node still starts.
+ * The library's copy takes that sentinel for the decoded or encoded value. Most schemas work, so the node still starts.
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
@@ -13,9 +13,9 @@ import * as SetupLog from "./SetupLog.ts"
 
 const warning =
   "this program has loaded two copies of effect: a message's schema comes from one, and maelstrom-gossip uses the " +
-  "other. Messages can then be corrupted without an error; for example, a Schema.Json field arrives as a symbol, " +
-  "and is sent as null. Do not install or link the folder of maelstrom-gossip: run `npm pack` in that folder, and " +
-  "install the tarball. `npm ls effect` lists the copies"
+  "other. Messages can then be corrupted without an error; for example, a Schema.Json field becomes a symbol in a " +
+  "received message, and null in a sent message. Do not install or link the folder of maelstrom-gossip: run " +
+  "`npm pack` in that folder, and install the tarball. `npm ls effect` lists the copies"
 
 /**
  * The prototype of the unexported base class of this copy's AST nodes. An AST node of another copy does not inherit
