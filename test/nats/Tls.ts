@@ -54,8 +54,8 @@ export const tlsFirstProxy = Effect.fnUntraced(function* (
     for (const socket of [near, far]) sockets.push(socket.on("error", () => socket.destroy()))
     near.pipe(far)
     far.pipe(near)
-    // Hang up as the server does, so that a later write of the client fails.
-    far.on("end", () => near.end(() => near.destroy()))
+    // Hang up as the server does, so that a later write of the client fails. After a reset, there is no `end` event.
+    far.on("close", () => near.end(() => near.destroy()))
   })
   proxy.on("tlsClientError", (_, socket) => socket.destroy()).listen(port, "127.0.0.1")
   yield* Effect.addFinalizer(() =>
