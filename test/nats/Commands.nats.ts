@@ -12,8 +12,8 @@ import * as Node from "../../src/node/runtime/loop/Node.ts"
 import * as Handler from "../../src/node/runtime/parts/Handler.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import * as NatsTransport from "../../src/service/nats/NatsTransport.ts"
-import { emptyFolder, live, run as runExecutable, start } from "../process/Executable.ts"
-import { client, cluster, node, pollSchedule, run, server } from "./Servers.ts"
+import { live, run as runExecutable, start } from "../process/Executable.ts"
+import { client, cluster, configurationFile, node, pollSchedule, run, server } from "./Servers.ts"
 
 const broadcastLines = (url: string, input: string) =>
   runExecutable(input, { args: ["broadcast", "--nats", url, "--cluster", cluster, "-"] })
@@ -129,8 +129,7 @@ describe.concurrent("broadcast, read and watch", () => {
   it.live("after max_payload was lowered, watch reports a larger value once, and prints all others", () =>
     live(
       Effect.gen(function* () {
-        const file = `${yield* emptyFolder}/nats.conf`
-        writeFileSync(file, "")
+        const file = yield* configurationFile("")
         const { kill, start: restart, url } = yield* server("-c", file)
         const [, requests] = yield* Effect.all([node(url, "a"), client(url)])
         for (const value of ["before", "x".repeat(200_000), "after"]) yield* requests.add(value, "a")

@@ -8,7 +8,7 @@ import * as Stream from "effect/Stream"
 import * as ChildProcess from "effect/process/ChildProcess"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { freePort, server, servers } from "./Servers.ts"
+import { configurationFile, freePort, server, servers } from "./Servers.ts"
 
 /** Waits for a change after which a condition holds. */
 const until = (connection: Connection.Connection, holds: () => boolean) =>
@@ -23,9 +23,8 @@ const inbox = Effect.fnUntraced(function* (connection: Connection.Connection, su
 const write = (file: string, text: string) => FileSystem.FileSystem.use((fs) => fs.writeFileString(file, text))
 
 /** A server with a configuration that a test may change before a restart or a reload. */
-const configured = Effect.fnUntraced(function* (configuration: string) {
-  const file = `${yield* emptyFolder}/nats.conf`
-  yield* write(file, configuration)
+const reconfigurableServer = Effect.fnUntraced(function* (configuration: string) {
+  const file = yield* configurationFile(configuration)
   return { ...(yield* server("-c", file)), configure: (text: string) => write(file, text) }
 })
 
@@ -37,7 +36,9 @@ const withCertificate = Effect.fnUntraced(function* (name: string) {
     cwd: folder
   })
   yield* made.exitCode
-  const { url } = yield* configured(`tls { cert_file: "${folder}/cert", key_file: "${folder}/key", timeout: 60 }`)
+  const { url } = yield* reconfigurableServer(
+    `tls { cert_file: "${folder}/cert", key_file: "${folder}/key", timeout: 60 }`
+  )
   return { servers: url.replace("nats:", "tls:"), tls: { ca: `${folder}/cert` } }
 })
 
@@ -69,7 +70,7 @@ describe.concurrent("a connection to NATS", () => {
   it.live("a connection opened without a server subscribes when one starts, and adopts its max_payload", () =>
     live(
       Effect.gen(function* () {
-        const { configure, kill, start, url } = yield* configured("")
+        const { configure, kill, start, url } = yield* reconfigurableServer("")
         yield* kill
         const connection = yield* Connection.open({ servers: url }, { waitForServer: false })
         const [kept, cancelled] = yield* Effect.all([inbox(connection, "a"), inbox(connection, "a")])
@@ -139,8 +140,8 @@ describe.concurrent("a connection to NATS", () => {
       Effect.gen(function* () {
         const login = (url: string, password: string) => url.replace("//", `//ann:${password}@`)
         const [one, two] = yield* Effect.all([
-          configured("authorization { user: ann, password: one, timeout: 60 }"),
-          configured("authorization { user: ann, password: two, timeout: 60 }")
+          reconfigurableServer("authorization { user: ann, password: one, timeout: 60 }"),
+          reconfigurableServer("authorization { user: ann, password: two, timeout: 60 }")
         ])
         yield* two.kill
         const connection = yield* Connection.open({ servers: [login(one.url, "one"), login(two.url, "two")] })

@@ -7,9 +7,9 @@ import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
-import { assertRefused, emptyFolder, live, run as runExecutable, start, text } from "../process/Executable.ts"
+import { assertRefused, live, run as runExecutable, start, text } from "../process/Executable.ts"
 import { eventually, libraryNode, mapClient } from "./Keys.ts"
-import { cluster, freePort, node, run, server } from "./Servers.ts"
+import { cluster, configurationFile, freePort, node, run, server } from "./Servers.ts"
 
 /** A server with these nodes, all current. */
 const clusterOf = Effect.fnUntraced(function* (names: ReadonlyArray<string>, ...flags: ReadonlyArray<string>) {
@@ -222,9 +222,8 @@ describe.concurrent("put, get, remove, list and watch", () => {
   it.live("after max_payload was lowered, a larger value is named, holds up no other key, and can be removed", () =>
     live(
       Effect.gen(function* () {
-        const file = `${yield* emptyFolder}/nats.conf`
+        const file = yield* configurationFile("")
         const configure = (line: string) => FileSystem.FileSystem.use((fs) => fs.writeFileString(file, line))
-        yield* configure("")
         const { kill, start: restart, url } = yield* server("-c", file)
         const requests = yield* Effect.andThen(node(url, "a"), mapClient(url))
         yield* requests.ready("a")

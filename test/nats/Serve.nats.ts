@@ -9,7 +9,7 @@ import * as Stream from "effect/Stream"
 import { BroadcastOk } from "../../src/node/protocol/Broadcast.ts"
 import { emptyFolder, live, start } from "../process/Executable.ts"
 import { omitJsonParseWarning } from "../process/JsonParseWarning.ts"
-import { client, cluster, node, run, server } from "./Servers.ts"
+import { client, cluster, configurationFile, node, run, server } from "./Servers.ts"
 
 /** Two nodes that know each other, and a client. */
 const pair = Effect.gen(function* () {
@@ -164,10 +164,9 @@ describe.concurrent("a node on NATS", () => {
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
-        const file = `${yield* emptyFolder}/nats.conf`
-        const accept = (password: string) =>
-          fs.writeFileString(file, `authorization { user: a, password: "${password}", timeout: 60 }`)
-        yield* accept("right")
+        const authorization = (password: string) => `authorization { user: a, password: "${password}", timeout: 60 }`
+        const file = yield* configurationFile(authorization("right"))
+        const accept = (password: string) => fs.writeFileString(file, authorization(password))
         const { kill, start: restart, url } = yield* server("-c", file)
         const known = url.replace("//", "//a:right@")
         const { log, while: during } = yield* node(known, "a")
