@@ -7,6 +7,7 @@
  */
 import { strict as assert } from "node:assert"
 import { subscribe } from "node:diagnostics_channel"
+import dns from "node:dns"
 import { once } from "node:events"
 import { writeSync } from "node:fs"
 import { type AddressInfo, createServer, Socket } from "node:net"
@@ -14,6 +15,7 @@ import { setImmediate as nextTurn } from "node:timers/promises"
 import tls from "node:tls"
 import * as Client from "../../src/service/nats/Client.ts"
 import type { Endpoint } from "../../src/service/nats/Endpoints.ts"
+import { lookupOf } from "./Dns.ts"
 
 const [, , scenario = "", mode, address = "", ca] = process.argv
 
@@ -64,9 +66,12 @@ const hangUp = (): void => {
   }
 }
 
+/** With TLS first, the moments include those of the lookup, and of a first address that refuses. */
+const host = mode === "tls-first" ? "localhost" : "127.0.0.1"
+
 const endpoint = (): Endpoint => ({
-  address: `127.0.0.1:${(relay.address() as AddressInfo).port}`,
-  tlsNames: ["127.0.0.1"],
+  address: `${host}:${(relay.address() as AddressInfo).port}`,
+  tlsNames: [host],
   requiresTls: mode === "required" || mode === "tls-first",
   login: undefined
 })
@@ -147,9 +152,14 @@ const main = async (): Promise<void> => {
     const { socket } = event as { readonly socket: Socket }
     if (!links.has(socket)) watch(socket)
   })
+  await once(relay.listen(0, "127.0.0.1"), "listening")
+  const lookup = lookupOf(["127.0.0.2", "127.0.0.1"])
+  Reflect.set(dns, "lookup", (...args: Parameters<typeof lookup>) => {
+    onEvent?.("lookup")
+    lookup(...args)
+  })
   const { connect } = tls
   Reflect.set(tls, "connect", (...args: Array<unknown>) => watch(Reflect.apply(connect, tls, args)))
-  await once(relay.listen(0, "127.0.0.1"), "listening")
   // Exit before the test times out, so that it can name the moment. An unreferenced timer is no active resource.
   setTimeout(() => assert.fail("the scenario hangs"), 300_000).unref()
   for (const delay of delays) {

@@ -18,6 +18,8 @@ for name in server client; do
 done
 $new -subj /CN=second -addext subjectAltName=IP:127.0.0.2 -addext basicConstraints=CA:FALSE \
   -CA ca.pem -CAkey ca.key -keyout second.key -out second.pem
+$new -subj /CN=named -addext subjectAltName=DNS:nats.test -addext basicConstraints=CA:FALSE \
+  -CA ca.pem -CAkey ca.key -keyout named.key -out named.pem
 openssl x509 -in ca.pem -outform DER -out ca.der
 openssl pkey -in client.key -aes256 -passout pass:secret -out encrypted.key
 cat client.key client.pem > both.pem

@@ -10,13 +10,14 @@ import * as ClientPackage from "./ClientPackage.ts"
 import { readCredentials, readTlsFiles } from "./Credentials.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import { disconnect } from "./Disconnect.ts"
-import type { Endpoint, Login } from "./Endpoints.ts"
+import type { Endpoint, HostAndPort, Login } from "./Endpoints.ts"
 import * as Greeting from "./Greeting.ts"
 import type { Options } from "./Options.ts"
 import * as ServerError from "./ServerError.ts"
 import type { Session, Trust } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
 import * as TlsCheck from "./TlsCheck.ts"
+import * as TlsFirst from "./TlsFirst.ts"
 
 export { load } from "./ClientPackage.ts"
 export { isMisconfiguration, isTransientServerError } from "./Diagnosis.ts"
@@ -49,7 +50,6 @@ const identityOptions = ({ tlsNames }: Endpoint) => {
 }
 
 const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Options): Promise<ConnectionOptions> => ({
-  servers: endpoint.address,
   authenticator: [
     ...(credentials === undefined ? [] : [await readCredentials(credentials)]),
     ...(endpoint.login === undefined ? [] : [await authenticatorOf(endpoint.login)])
@@ -78,7 +78,7 @@ const isNoResponders = (message: Msg): boolean => {
   }
 }
 
-const hostAndPortOf = ({ address }: Endpoint): { readonly host: string; readonly port: number } => {
+const hostAndPortOf = ({ address }: Endpoint): HostAndPort => {
   const { hostname: name, port } = new URL(`nats://${address}`)
   return { host: name.replaceAll(/[[\]]/g, ""), port: Number(port) }
 }
@@ -173,17 +173,6 @@ const toSession = (
   }
 }
 
-/**
- * Opens a socket, and returns the options with which the client begins a TLS handshake on it. The client must not open
- * the socket itself, because Node 20 does not report a socket that `tls.connect` opens to `Sockets.observe`.
- */
-const openTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): ConnectionOptions => {
-  const socket = createConnection({ ...hostAndPortOf(endpoint), noDelay: true })
-  // Errors of the plain socket are ignored: the TLS socket that the client wraps around it reports them too.
-  const tls = { ...options.tls, handshakeFirst: true, socket: socket.on("error", () => undefined) }
-  return { ...options, resolve: false, tls }
-}
-
 /** The server that an attempt has asked: the first address of the endpoint that accepted the connection. */
 interface Asked {
   readonly endpoint: Endpoint
@@ -226,11 +215,14 @@ const stopAtFirstError: object = { waitOnFirstConnect: () => false }
 /**
  * Connects, or fails with the error of the endpoint's own server. After a failed handshake, the client from version 3.5
  * dials the servers that the greeting has advertised, and reports only the last error.
+ *
+ * `prepare` returns the client's settings. With TLS first, it also opens the socket that the client is to use.
  */
 const handshake = async (
   endpoint: Endpoint,
   options: Options,
   signal: AbortSignal,
+  prepare: () => Promise<ConnectionOptions>,
   overrides?: object
 ): Promise<Session> => {
   const { connect } = await ClientPackage.load()
@@ -242,11 +234,11 @@ const handshake = async (
   let serversDialled = 0
   const isTlsFirst = options.tlsFirst === true
   const explainServerError = () => Diagnosis.explain(asked?.serverError, { endpoint, options, bytesRead: undefined })
-  const settings: ConnectionOptions = {
-    ...(await clientOptions(endpoint, options)),
+  const dialling: ConnectionOptions = {
+    servers: endpoint.address,
     ...overrides,
     // The client calls this before it dials a server, and gives up if it throws. Another server may have room if this
-    // one is full. But a refused login must be reported without delay, and `openTlsFirst` has only one socket.
+    // one is full. But a refused login must be reported without delay, and TLS first has only one socket.
     reconnectToServer: () => {
       if (++serversDialled > 1 && (isTlsFirst || Diagnosis.isMisconfiguration(explainServerError()))) {
         throw new Error("no other server is dialled")
@@ -255,13 +247,13 @@ const handshake = async (
     }
   }
   const disconnectCurrent = () => void disconnect(socket, connection)
-  // Never remove this listener. If the abort comes after the connection is made, but before the caller has received the
-  // session, nobody else would close the session.
+  // This listener stays after a success. If the abort comes after the connection is made, but before the caller has
+  // received the session, nobody else would close the session.
   signal.addEventListener("abort", disconnectCurrent)
   try {
     // The client tries the addresses of a host name one after the other, so each new socket replaces the previous one.
     connection = await Sockets.observe(
-      () => connect(isTlsFirst ? openTlsFirst(endpoint, settings) : settings),
+      async () => connect({ ...(await prepare()), ...dialling }),
       (next) => {
         disconnectCurrent()
         isAccepted = false
@@ -283,14 +275,25 @@ const handshake = async (
     const attempt = { endpoint, options, bytesRead: isAccepted ? socket?.bytesRead : undefined }
     // Close this socket before the retry or the probe below. It could take the last of the server's `max_connections`.
     await disconnect(socket)
+    // The addresses of a host name share the signal, and Node warns of a leak at the eleventh listener.
+    signal.removeEventListener("abort", disconnectCurrent)
     if (asked === undefined || signal.aborted) throw Diagnosis.explain(error, attempt)
     if (asked.serverError !== undefined) throw explainServerError()
     // The client has dropped the server's error, and the socket has not shown it either. So ask that server again.
     if (serversDialled > 1 && overrides === undefined) {
-      return handshake(asked.endpoint, options, signal, stopAtFirstError)
+      return handshake(asked.endpoint, options, signal, prepare, stopAtFirstError)
     }
     throw (await probeIfUnclear(error, attempt, asked, signal)) ?? Diagnosis.explain(error, attempt)
   }
+}
+
+/** Tries the addresses of the endpoint's host name. Unless TLS comes first, the NATS client does that by itself. */
+const connectTo = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+  const settings = await clientOptions(endpoint, options)
+  if (options.tlsFirst !== true) return handshake(endpoint, options, signal, async () => settings)
+  return TlsFirst.tryEachAddress(hostAndPortOf(endpoint), settings, handshakeTimeoutMs, signal, (openSocket) =>
+    handshake(endpoint, options, signal, openSocket)
+  )
 }
 
 /**
@@ -299,12 +302,14 @@ const handshake = async (
  */
 export const open = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
   try {
-    return await handshake(endpoint, options, signal)
+    return await connectTo(endpoint, options, signal)
   } catch (error) {
     if (signal.aborted) throw error
     if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedInSilence) {
       // The server may have waited for the TLS handshake to come first.
-      return handshake(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
+      return connectTo(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
+        // That guess was wrong, which is not the user's mistake. For example, the server is just back from an outage.
+        if (second instanceof Diagnosis.NotTlsFirst) throw error
         throw Diagnosis.isMisconfiguration(second) || Diagnosis.isTransientServerError(second) ? second : error
       })
     }

@@ -13,6 +13,9 @@ export class Misconfiguration extends Error {}
 /** The server's certificate is for another name. */
 export class WrongName extends Misconfiguration {}
 
+/** The attempt began with the TLS handshake, and the server answered with unencrypted text. */
+export class NotTlsFirst extends Misconfiguration {}
+
 /** The server accepted the connection, and closed it without having sent a byte. */
 export class ClosedInSilence extends Error {}
 
@@ -30,7 +33,8 @@ export interface Attempt {
   readonly bytesRead: number | undefined
 }
 
-const codeOf = (error: unknown): string => {
+/** The code of an error or of its cause, such as `ECONNREFUSED`. It is empty if there is none. */
+export const codeOf = (error: unknown): string => {
   if (!(error instanceof Error)) return ""
   return "code" in error ? String(error.code) : codeOf(error.cause)
 }
@@ -96,7 +100,7 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (isNotTls(error)) {
     // Without `tlsFirst`, the greeting has offered TLS. The text was then an `-ERR`, whose cause may pass.
     return options.tlsFirst === true
-      ? new Misconfiguration("the server does not begin with a TLS handshake; leave out --tlsfirst and NATS_TLSFIRST")
+      ? new NotTlsFirst("the server does not begin with a TLS handshake; leave out --tlsfirst and NATS_TLSFIRST")
       : new Error(`the TLS handshake has failed: ${text}`)
   }
   if (/CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(code))

@@ -23,6 +23,12 @@ export interface Endpoint {
   readonly login: Login | undefined
 }
 
+/** An address as `node:net` takes it: an IPv6 address has no brackets. */
+export interface HostAndPort {
+  readonly host: string
+  readonly port: number
+}
+
 /** The list in which a NATS server advertises the servers of its cluster. */
 export interface Advertised {
   /** Each as `host:port`. */

@@ -129,6 +129,16 @@ describe.concurrent("a NATS server that advertises another", () => {
   )
 })
 
+it.live("if a server returns between a hang-up and the automatic attempt with TLS first, no flag is blamed", () =>
+  Effect.gen(function* () {
+    const server = yield* mock((socket: Socket) => socket.end(), admits(info({ tls_required: true })))
+    const message = yield* errorOf({ servers: server.address, tls: {} })
+    assert.isAbove(server.connectionCount(), 1)
+    assertMentions(message, "sends nothing")
+    assert.notInclude(message, "leave out")
+  })
+)
+
 describe.concurrent("a NATS server at its connection limit", () => {
   const tlsInfo = info({ tls_required: true })
 

@@ -1,0 +1,116 @@
+/**
+ * Opens the TCP sockets of connections that begin with the TLS handshake (`--tlsfirst`).
+ *
+ * The NATS client must not open such a socket itself, because Node 20 does not report a socket that `tls.connect` opens
+ * to `Sockets.observe`. Two rules apply to the socket that the client gets instead:
+ *
+ * - It is connected. If TLS wraps a socket that is still connecting, and Node then moves on to another address of the
+ *   host name, the process dies of a segmentation fault.
+ * - It is dialled by IP address. Given a host name, Node stays with the first address that accepts the connection, even
+ *   if that address then hangs up. And Node 20 gives up on a healthy first address after 250 ms.
+ */
+/* oxlint-disable no-restricted-globals -- like Client.ts, this module is in a bundle without Effect and its Clock */
+import dns from "node:dns"
+import { once } from "node:events"
+import { createConnection, isIP } from "node:net"
+import type { ConnectionOptions } from "@nats-io/transport-node"
+import * as Diagnosis from "./Diagnosis.ts"
+import type { HostAndPort } from "./Endpoints.ts"
+
+/** The lookup or the TCP connection took too long. It reads like the NATS client's error for a slow handshake. */
+class ConnectTimeout extends Error {
+  override readonly name = "TimeoutError"
+  override readonly message = "timeout"
+}
+
+/** Starts `work`, and waits for it until the timeout or an abort. It leaves no timer behind. */
+const runWithTimeout = async <A>(work: () => Promise<A>, timeoutMs: number, signal: AbortSignal): Promise<A> => {
+  signal.throwIfAborted()
+  let reject: (reason: unknown) => void
+  const onAbort = (): void => reject(signal.reason)
+  const timer = setTimeout(() => reject(new ConnectTimeout()), timeoutMs)
+  try {
+    return await new Promise<A>((onSuccess, onFailure) => {
+      reject = onFailure
+      signal.addEventListener("abort", onAbort)
+      work().then(onSuccess, onFailure)
+    })
+  } finally {
+    clearTimeout(timer)
+    signal.removeEventListener("abort", onAbort)
+  }
+}
+
+/** The IP addresses of a host, in the resolver's order. Like `node:net`, it uses `dns.lookup` even if that is patched. */
+const lookUp = (host: string): Promise<ReadonlyArray<string>> =>
+  new Promise((resolve, reject) => {
+    if (isIP(host) !== 0) return resolve([host])
+    dns.lookup(host, { all: true }, (error, found) =>
+      error ? reject(error) : resolve(found.map((one) => one.address))
+    )
+  })
+
+/**
+ * Connects a socket, and returns the settings with which the NATS client begins TLS on it. The client's handshake gets
+ * what is left of `timeoutMs`. The caller closes the socket, which it learns of through `Sockets.observe`.
+ */
+const openSocket = async (
+  address: HostAndPort,
+  settings: ConnectionOptions,
+  timeoutMs: number,
+  signal: AbortSignal
+): Promise<ConnectionOptions> => {
+  signal.throwIfAborted()
+  const deadlineMs = performance.now() + timeoutMs
+  // Later errors of the TCP socket are ignored: the TLS socket that the client wraps around it reports them too.
+  const socket = createConnection({ ...address, noDelay: true }).on("error", () => undefined)
+  await runWithTimeout(() => once(socket, "connect"), timeoutMs, signal)
+  const tls = { ...settings.tls, handshakeFirst: true, socket }
+  return { ...settings, resolve: false, timeout: remainingMs(deadlineMs), tls }
+}
+
+/** At least 1, because the NATS client takes a timeout of 0 for its default of 20 s. */
+const remainingMs = (deadlineMs: number): number => Math.max(1, Math.ceil(deadlineMs - performance.now()))
+
+const isConnectError = (error: unknown): boolean =>
+  error instanceof ConnectTimeout || (error instanceof Error && "syscall" in error && error.syscall === "connect")
+
+/**
+ * If all addresses fail, the reported error is of the first of these kinds that has occurred. So a wrong password at
+ * one address is not hidden by a refused connection at another, nor that by an IPv6 address without a route.
+ */
+const errorPrecedence: ReadonlyArray<(error: unknown) => boolean> = [
+  Diagnosis.isMisconfiguration,
+  Diagnosis.isTransientServerError,
+  (error) => !isConnectError(error),
+  (error) => Diagnosis.codeOf(error) === "ECONNREFUSED"
+]
+
+/**
+ * Looks the host up once, and calls `handshake` for one of its IP addresses after the other, until a call succeeds.
+ * `handshake` gets the function that opens a socket to that address.
+ *
+ * At each address, the lookup, the TCP connection and the handshake together may take `timeoutMs`.
+ */
+export const tryEachAddress = async <A>(
+  { host, port }: HostAndPort,
+  settings: ConnectionOptions,
+  timeoutMs: number,
+  signal: AbortSignal,
+  handshake: (openSocket: () => Promise<ConnectionOptions>) => Promise<A>
+): Promise<A> => {
+  const deadlineMs = performance.now() + timeoutMs
+  const ips = await runWithTimeout(() => lookUp(host), timeoutMs, signal)
+  const addressTimeoutMs = remainingMs(deadlineMs)
+  const errors: Array<unknown> = []
+  for (const ip of ips) {
+    try {
+      // oxlint-disable-next-line no-await-in-loop -- an address is dialled only if the previous one has failed
+      return await handshake(() => openSocket({ host: ip, port }, settings, addressTimeoutMs, signal))
+    } catch (error) {
+      if (signal.aborted) throw error
+      errors.push(error)
+    }
+  }
+  throw errorPrecedence.flatMap((isOfKind) => errors.filter(isOfKind))[0] ?? errors[0]
+}

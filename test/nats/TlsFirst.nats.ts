@@ -1,0 +1,123 @@
+/** Connections that begin with TLS, to a host name with several addresses. Only 127.0.0.1 leads to a NATS server. */
+import { createServer, type Socket } from "node:net"
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import * as Effect from "effect/Effect"
+import * as Connection from "../../src/service/nats/Connection.ts"
+import { assertMentions } from "../Mentions.ts"
+import { live, run } from "../process/Executable.ts"
+import { bundle } from "./Programs.ts"
+import { configured, freePort, pollSchedule } from "./Servers.ts"
+import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
+
+/** Makes one attempt in a child process, which must exit cleanly. Returns `connected`, or the reason of the failure. */
+const openByName = Effect.fnUntraced(function* (ips: ReadonlyArray<string>, options: Connection.Options) {
+  const program = yield* bundle("OpenByName")
+  const { exitCode, stderr, stdout } = yield* run("", { ...program, args: [ips.join(), JSON.stringify(options)] })
+  assert.deepStrictEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" })
+  return stdout
+})
+
+/** A NATS server behind a proxy that ends TLS. By default, its certificate is for `nats.test` and for no IP address. */
+const proxiedServer = Effect.fnUntraced(function* (configuration = "", certificate = "named") {
+  const path = yield* certificates
+  const url = yield* configured(`${configuration}\n${tlsBlock(path)}allow_non_tls: true`)
+  const address = yield* tlsFirstProxy((name) => path(name.replace("server", certificate)), url)
+  const port = Number(address.split(":")[1])
+  return { url, port, options: { servers: `nats.test:${port}`, tls: { ca: path("ca.pem") }, tlsFirst: true } }
+})
+
+/** Accepts connections at 127.0.0.2 until the scope closes. */
+const listenAtSecondIp = Effect.fnUntraced(function* (port: number, onSocket: (socket: Socket) => void) {
+  const server = createServer((socket) => onSocket(socket.on("error", () => undefined).resume()))
+  yield* Effect.callback<void>((resume) => void server.listen(port, "127.0.0.2", () => resume(Effect.void)))
+  yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
+})
+
+const hangUp = (socket: Socket) => socket.destroy()
+
+const faults = [
+  { fault: "refuses", onSocket: undefined, reason: "ECONNREFUSED" },
+  { fault: "hangs up", onSocket: hangUp, reason: "sends nothing" },
+  { fault: "is silent", onSocket: () => undefined, reason: "timed out" },
+  {
+    fault: "is full",
+    onSocket: (socket: Socket) => socket.end("-ERR 'maximum connections exceeded'\r\n"),
+    reason: "maximum connections exceeded"
+  },
+  { fault: "does not begin with TLS", onSocket: (socket: Socket) => socket.end("INFO {}\r\n"), reason: "--tlsfirst" }
+]
+
+/** Puts an address between two at which nothing listens. */
+const betweenRefusals = (ip: string) => ["127.0.0.3", ip, "127.0.0.4"]
+
+describe.concurrent("TLS first, to a host name with several addresses", () => {
+  it.live.each(faults)(
+    "if the first address $fault, the second is reached; without a healthy address, that fault is reported",
+    ({ onSocket, reason }) =>
+      live(
+        Effect.gen(function* () {
+          const { options, port } = yield* proxiedServer()
+          if (onSocket !== undefined) yield* listenAtSecondIp(port, onSocket)
+          const [withHealthy, withoutHealthy] = yield* Effect.forEach(
+            [["127.0.0.2", "127.0.0.1"], betweenRefusals("127.0.0.2")],
+            (ips) => openByName(ips, options),
+            { concurrency: 2 }
+          )
+          assert.strictEqual(withHealthy, "connected")
+          assertMentions(withoutHealthy, reason)
+        })
+      )
+  )
+
+  it.live("the last of twenty addresses is reached, without a warning of Node about too many listeners", () =>
+    live(
+      Effect.gen(function* () {
+        const ips = Arr.makeBy(20, (index) => `127.0.0.${20 - index}`)
+        assert.strictEqual(yield* openByName(ips, (yield* proxiedServer()).options), "connected")
+      })
+    )
+  )
+
+  it.live("a certificate for the IP address alone is refused, and the error does not blame an advertised address", () =>
+    live(
+      Effect.gen(function* () {
+        const reason = yield* openByName(betweenRefusals("127.0.0.1"), (yield* proxiedServer("", "server")).options)
+        assertMentions(reason, "another name", "nats.test")
+        assert.notInclude(reason, "INFO")
+      })
+    )
+  )
+
+  it.live("a wrong password and a full server are named although an earlier address hangs up", () =>
+    live(
+      Effect.gen(function* () {
+        const guarded = yield* proxiedServer("authorization { user: ann, password: right, timeout: 60 }")
+        const full = yield* proxiedServer("max_connections: 1")
+        yield* Effect.retry(Connection.open({ servers: full.url, tls: full.options.tls }), pollSchedule)
+        for (const [{ options, port }, reason] of [
+          [guarded, "Authorization Violation"],
+          [full, "maximum connections exceeded"]
+        ] as const) {
+          yield* listenAtSecondIp(port, hangUp)
+          const login = { user: "ann", password: "wrong" }
+          assertMentions(yield* openByName(["127.0.0.2", "127.0.0.1"], { ...options, ...login }), reason)
+        }
+      })
+    )
+  )
+
+  it.live(
+    "the automatic attempt with TLS first survives an address that refuses, before a balancer that hangs up",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const port = yield* freePort
+          yield* listenAtSecondIp(port, hangUp)
+          // The client keeps the order of the addresses of localhost. So the hang-up comes last, and causes that attempt.
+          const reason = yield* openByName(["127.0.0.3", "127.0.0.2"], { servers: `tls://localhost:${port}` })
+          assertMentions(reason, "sends nothing")
+        })
+      )
+  )
+})
