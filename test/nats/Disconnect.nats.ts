@@ -2,9 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
-import { build } from "esbuild"
 import * as Connection from "../../src/service/nats/Connection.ts"
-import { emptyFolder, live, root, run } from "../process/Executable.ts"
+import { live, run } from "../process/Executable.ts"
+import { bundle } from "./Programs.ts"
 import { configured } from "./Servers.ts"
 import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
 
@@ -25,14 +25,8 @@ describe.concurrent("the end of a connection", () => {
         const isTlsFirst = mode === "tls-first"
         const url = yield* configured(mode === "none" ? "" : `${tlsBlock(path)}allow_non_tls: ${isTlsFirst}`)
         const address = isTlsFirst ? yield* tlsFirstProxy(path, url) : new URL(url).host
-        const [folder, file] = [yield* emptyFolder, "EndAtEveryMoment.cjs"]
-        const entryPoints = [`${root}test/nats/EndAtEveryMoment.ts`]
-        yield* Effect.promise(() =>
-          build({ entryPoints, bundle: true, platform: "node", outfile: `${folder}/${file}` })
-        )
         const { exitCode, lines, stderr } = yield* run("", {
-          folder,
-          file,
+          ...(yield* bundle("EndAtEveryMoment")),
           args: [scenario, mode, address, path("ca.pem")],
           // A client that does not require TLS has no option for a CA.
           env: { NODE_EXTRA_CA_CERTS: path("ca.pem") }
@@ -42,6 +36,16 @@ describe.concurrent("the end of a connection", () => {
         // the end of the handshake, except in `session`, whose moments begin after the handshake.
         assert.isAbove(lines.length, 10)
         if (mode !== "none" && scenario !== "session") assert.include(lines.join(), "secureConnect")
+      })
+    )
+  )
+
+  it.live("close() resolves although node:timers/promises was first imported under the mock timers of node:test", () =>
+    live(
+      Effect.gen(function* () {
+        const program = { folder: "test/nats", file: "AfterMockTimers.mjs", args: [yield* configured("")] }
+        const { exitCode, stderr } = yield* run("", program)
+        assert.strictEqual(exitCode, 0, stderr)
       })
     )
   )

@@ -6,7 +6,6 @@
  * Instead, the socket is ended at a moment and in an order that leave it no error to emit.
  */
 import type { Socket } from "node:net"
-import { setImmediate } from "node:timers/promises"
 import type { NatsConnection } from "@nats-io/transport-node"
 
 /**
@@ -16,7 +15,8 @@ import type { NatsConnection } from "@nats-io/transport-node"
 export const disconnect = async (tcpSocket: Socket | undefined, connection?: NatsConnection): Promise<void> => {
   // Wait one turn of the event loop. By then, a read in progress has returned, a failed write has emitted its error,
   // and the client has written the last published messages.
-  await setImmediate()
+  // oxlint-disable-next-line no-restricted-globals -- an import would keep a test's mock timers after their reset
+  await new Promise((resolve) => setImmediate(resolve))
   if (tcpSocket?.destroyed === false) {
     // Destroy the TLS socket first. If it outlives its TCP socket, it writes to a closed file descriptor (EBADF), or
     // Node 20 segfaults. The client does not expose the TLS socket, but Node destroys it when the TCP socket emits
