@@ -99,3 +99,20 @@ it.effect("the check for two copies of effect lets a JavaScript component with l
     assert.isEmpty(log)
   })
 )
+
+it.effect.each([
+  { where: "a struct", field: Number },
+  { where: "a union", field: Schema.Union([Schema.String, Number as never]) }
+])("a declared reply with a non-schema in $where stops no node, and hides no second copy of effect", ({ field }) =>
+  Effect.gen(function* () {
+    const logOf = Effect.fnUntraced(function* (value: typeof Schema.Json) {
+      const log: Array<string> = []
+      const sends = [body("busy", { retry_ms: field as never, value })]
+      const handler = Handler.layer({ request: body("go", {}), sends, handle: () => Effect.void })
+      yield* Layer.build(layerCluster(handler, log))
+      return log
+    })
+    assert.isEmpty(yield* logOf(Schema.Json))
+    assertEachMentions(yield* logOf(Other.Json), ["two copies of effect"])
+  })
+)

@@ -24,11 +24,14 @@ const warning =
 const ownAstPrototype: object = Object.getPrototypeOf(SchemaAST.Objects.prototype)
 
 /** `Message.body` and `Message.union` wrap a user's schemas in structs and unions of this copy, so look inside both. */
-const usesOtherCopy: (ast: SchemaAST.AST) => boolean = memoize((ast: SchemaAST.AST): boolean => {
+const astUsesOtherCopy: (ast: SchemaAST.AST) => boolean = memoize((ast: SchemaAST.AST): boolean => {
   if (!ownAstPrototype.isPrototypeOf(ast)) return true
   if (ast._tag === "Objects") return ast.propertySignatures.some(({ type }) => usesOtherCopy(type))
   return ast._tag === "Union" && ast.types.some(usesOtherCopy)
 })
+
+/** In plain JavaScript, a field may be no schema, such as `Number`. Such a field has no AST, and is ignored. */
+const usesOtherCopy = (ast: unknown): boolean => SchemaAST.isAST(ast) && astUsesOtherCopy(ast)
 
 /**
  * Logs the warning, once, if any of these schemas uses another copy. Other values are ignored: in plain JavaScript, a
