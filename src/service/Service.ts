@@ -7,7 +7,7 @@ import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import { Gossip, type LocalNode } from "../node/api/Gossip.ts"
 import * as Parts from "../node/api/Parts.ts"
-import { droppedCounts } from "../node/api/Replicas.ts"
+import { droppedCounts, undrainedCount } from "../node/api/Replicas.ts"
 import * as Node from "../node/runtime/loop/Node.ts"
 import { Undelivered } from "../node/runtime/loop/Shutdown.ts"
 import { NodeState } from "../node/runtime/step/State.ts"
@@ -47,8 +47,15 @@ const transportOf = ({ journal, nats, node }: Options) =>
     ? StandaloneTransport.layer(node ?? StandaloneTransport.defaultName)
     : NatsTransport.layer({ ...nats, node, waitForServer: nats.waitForServer ?? journal === undefined })
 
-const logDropped = Effect.gen(function* () {
-  const { keys, values } = droppedCounts(yield* Ref.get(yield* NodeState))
+/**
+ * Logs what a node without a journal loses as it ends. A graceful shutdown has already logged its undelivered writes.
+ * There is no such shutdown if the transport ends the node, because NATS denies it access or its name is taken.
+ */
+const logLoss = Effect.gen(function* () {
+  const state = yield* Ref.get(yield* NodeState)
+  const count = undrainedCount(state)
+  if (count > 0) yield* Effect.logError(new Undelivered({ count }).message)
+  const { keys, values } = droppedCounts(state)
   if (keys + values === 0) return
   const data = `${keys} ${keys === 1 ? "key" : "keys"} and ${values} ${values === 1 ? "value" : "values"}`
   yield* Effect.logInfo(`this node drops ${data}: it has no data folder, and knows of no complete peer that stays`)
@@ -67,7 +74,7 @@ export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Laye
       (error) => Effect.fail(NatsTransport.reasonOf(error))
     )
   )
-  if (options.journal === undefined) return yield* Effect.ensuring(node, logDropped)
+  if (options.journal === undefined) return yield* Effect.ensuring(node, logLoss)
   const withJournal = FileJournal.keepIn({ ...options.journal, hasDefaultName: options.node === undefined })
   yield* Effect.provide(withJournal(node), files)
 })

@@ -4,6 +4,7 @@
  */
 import { name as setName } from "../gossip/Component.ts"
 import type { State } from "../gossip/State.ts"
+import * as Delivery from "../gossip/transitions/Delivery.ts"
 import * as LastCopy from "../gossip/transitions/LastCopy.ts"
 import * as Protocol from "../gossip/transitions/Protocol.ts"
 import * as Slices from "../runtime/contract/Slices.ts"
@@ -36,7 +37,11 @@ export const unconfirmedCount = (node: Node): number =>
 export const lagMs = (node: Node, nowMs: number): number =>
   Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))
 
-/** For a node that has shut down: how many keys and values it drops that may exist nowhere else. */
+/** For a node that has ended without a disk: how many writes may be lost because it could not shut down gracefully. */
+export const undrainedCount = (node: Node): number =>
+  replicasIn(node).reduce((sum, state) => sum + Delivery.undrainedCount(state), 0)
+
+/** For a node that has ended without a disk: how many keys and values it drops that may exist nowhere else. */
 export const droppedCounts = (node: Node): { readonly keys: number; readonly values: number } => {
   const peerCount = (node.identity?.nodes.length ?? 1) - 1
   const count = (state: State | undefined): number =>

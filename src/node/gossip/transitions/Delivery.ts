@@ -371,6 +371,16 @@ const undeliveredCount = (state: State): number =>
 export const pendingCount = (state: State): number =>
   state.delivery.expectsPeersSinceMs === undefined ? 0 : undeliveredCount(state)
 
+/**
+ * For a node without a disk that has ended without a drain: how many writes may be lost. These are the writes that a
+ * drain without a connection would have left undelivered. After a drain it is 0, because the drain reports its own.
+ */
+export const undrainedCount = (state: State): number => {
+  const { drain, unacknowledged } = state.delivery
+  if (drain !== undefined) return 0
+  return Math.max(Unacknowledged.size(unacknowledged), LastCopy.isNeededByJoiner(state) ? state.store.size : 0)
+}
+
 /** Since when the oldest unacknowledged write has waited, in ms of `Env.now`; infinite if there is none. */
 export const pendingSinceMs = ({ delivery }: State): number =>
   Math.max(delivery.expectsPeersSinceMs ?? Infinity, Unacknowledged.oldestMs(delivery.unacknowledged))

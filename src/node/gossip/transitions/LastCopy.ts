@@ -35,9 +35,13 @@ export const chooseReceivers = (state: State, env: Env): ReadonlyArray<NodeId> =
   return [ready, joiners].flatMap((candidates) => Outbound.choosePeer(state, candidates, env) ?? [])
 }
 
-/** For a node that has shut down without a disk: whether it knows of no peer that stays and has its data. */
+/**
+ * For a node that has ended without a disk: whether it knows of no peer that stays and has its data. A node that has
+ * ended without a drain has asked no peer, so it knows of none.
+ */
 export const isDropped = (state: State, peerCount: number): boolean => {
   const { delivery, link } = state
+  if (delivery.drain === undefined) return true
   const isCutOff = link?.isConnected !== true || peerCount === 0
-  return delivery.drain?.isDurable === false && (isCutOff || (hasOpenOffer(state) && hasReadyPeer(link) !== true))
+  return !delivery.drain.isDurable && (isCutOff || (hasOpenOffer(state) && hasReadyPeer(link) !== true))
 }

@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
+import * as Delivery from "../../../../src/node/gossip/transitions/Delivery.ts"
 import * as LastCopy from "../../../../src/node/gossip/transitions/LastCopy.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import { setOf } from "../Sets.ts"
@@ -467,6 +468,28 @@ describe("the last complete copy", () => {
     second.receive("n3", JSON.parse(JSON.stringify(keepalive)))
     assert.strictEqual(drainMs(second), 3000)
   })
+
+  it.each([
+    { situation: "no write is pending", joiners: [], nodes: undefined, writes: [], count: 0 },
+    { situation: "a write is pending", joiners: [], nodes: undefined, writes: ["a"], count: 1 },
+    { situation: "it is alone with a write", joiners: [], nodes: ["n1"], writes: ["a"], count: 1 },
+    { situation: "a joiner lacks its data", joiners: ["n3"], nodes: undefined, writes: ["a"], count: 3 }
+  ])(
+    "if $situation, a node that ends without a drain counts the same loss as a drain without a connection",
+    ({ count, joiners, nodes, writes }) => {
+      const node = withJoiners(joiners)
+      node.update({}, nodes)
+      for (const value of writes) node.write(value)
+      assert.strictEqual(Delivery.undrainedCount(node.state), count)
+      assert.isTrue(LastCopy.isDropped(node.state, 2))
+      node.update({ isConnected: false })
+      node.drain()
+      drainMs(node)
+      assert.strictEqual(node.health.undelivered, count)
+      // The drain reports that loss itself.
+      assert.strictEqual(Delivery.undrainedCount(node.state), 0)
+    }
+  )
 
   it("a leaving node counts its data as dropped only if no peer has taken it or is ready", () => {
     const node = withJoiners([])
