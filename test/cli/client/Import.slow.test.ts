@@ -166,6 +166,13 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
     JSON.stringify({ date: "12/2026", prefixes: [{ ip_prefix: "192.0.2.0/24" }], v6: ["2001:db8::/32"] }),
     { "192.0.2.0/24": true, "2001:db8::/32": true }
   ],
+  ["cloud", '["192.0.2.0/24", "a note"]', { "192.0.2.0/24": true }],
+  ["JSON array", '\uFEFF[\r\n  "a.example",\r\n  "b.example"\r\n]\r\n', domains],
+  [
+    "JSON array",
+    '["192.0.2.0/24","192.0.3.1","a.example"]',
+    { "192.0.2.0/24": true, "192.0.3.1": true, "a.example": true }
+  ],
   [
     "range",
     '# c\nfirst,last\n192.0.2.0,192.0.2.3,XX\r\n"2001:db8::","2001:db8::1","XX"\n',

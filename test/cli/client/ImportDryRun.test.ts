@@ -66,6 +66,16 @@ it.live("a compressed list is refused with the command that unpacks it", () =>
   })
 )
 
+it.live.each([
+  { how: "without --value", flags: [] },
+  { how: "with --value", flags: ["--value", "1"] }
+])("$how, a JSON array of domains is refused with its format and a jq command", ({ flags }) =>
+  Effect.map(dryRun('["a.example","b.example"]', flags), ({ exitCode, stderr }) => {
+    assert.strictEqual(exitCode, 2)
+    assertMentions(stderr, "JSON array", "domains", "jq", "FILE")
+  })
+)
+
 it.live.each<readonly [string, Buffer | string]>([
   ["a row that allows", "-d a.example\n+d b.example"],
   ["two entries in one rule", "ALL: a.example\nALL: b.example c.example"],
@@ -76,6 +86,10 @@ it.live.each<readonly [string, Buffer | string]>([
   ["leading zeros in a domain too", "192.000.002.001\n007.example"],
   ["only forwarded domains", "server=/a.example/192.0.2.1"],
   ["rules in UTF-16", Buffer.from("\uFEFF||a.example^\n", "utf16le")],
+  ["a JSON array of words", '["spam","scanner","a.example"]'],
+  ["an object in a JSON array of domains", '["a.example","b.example",{"allow":["c.example"]}]'],
+  ["a line break in a JSON array of domains", String.raw`["a.example","b.example","not\nc.example"]`],
+  ["a JSON array of domains that is cut off", '["a.example","b.example","c.exa'],
   ["allowed networks in JSON", '{"deny":["192.0.2.0/24"],"allow":["192.0.2.0/28"]}'],
   ["addresses and their networks in JSON", '[{"ip":"192.0.2.1","route":"192.0.2.0/24"}]']
 ])("import refuses a file with %s, and suggests no command to convert it", ([, input]) =>

@@ -45,7 +45,9 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
   if (list?.layout.format === "html") return html
   const bytes = yield* headOf(source)
   const head = bytes.toString()
-  if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) return Json.forDump(head) ?? (yield* Json.forNetworks(source))
+  if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) {
+    return Json.forDump(head) ?? (yield* Json.forAddressArray(source, head)) ?? (yield* Json.forNetworks(source))
+  }
   if (list === undefined) return undefined
   const table = yield* Tables.adviseColumn(list.table)
   // The user has said that it is a table, so other formats are out of the question.

@@ -1,5 +1,6 @@
 /**
- * Advice for JSON that has no entries: the dumps of other stores, and the networks that cloud providers publish.
+ * Advice for JSON that has no entries: the dumps of other stores, arrays of addresses, and the networks that cloud
+ * providers publish.
  */
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
@@ -7,7 +8,9 @@ import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../../Process.ts"
 import * as Actions from "../Actions.ts"
-import { isNetwork } from "../Addresses.ts"
+import { isAddress, isNetwork } from "../Addresses.ts"
+import { JsonArray, type Parsed } from "../JsonArray.ts"
+import { maxLineLength } from "../Lines.ts"
 import type { Source } from "../Source.ts"
 import type { Advice } from "./Adviser.ts"
 
@@ -36,6 +39,37 @@ export const forDump = (head: string): Advice | undefined => {
   if (/"kvs":\s*\[/.test(head)) return etcd
   return /^\s*\[/.test(head) && /"key":/i.test(head) && /"flags":\s*\d/i.test(head) ? consul : undefined
 }
+
+const isCidr = (text: string): boolean => text.includes("/") && isNetwork(text)
+
+/**
+ * The advice for an array that mostly has addresses, such as `["a.example", "b.example"]`. Its command prints each
+ * element as a line, so `import` will report the elements that are no addresses. An array whose addresses are all CIDR
+ * networks is left to {@link forNetworks}.
+ */
+export const forAddressArray = Effect.fnUntraced(function* (
+  source: Source,
+  head: string
+): Effect.fn.Return<Advice | undefined, Process.UsageError> {
+  if (!/^\s*\[\s*"/.test(head)) return undefined
+  const array = new JsonArray({ bytes: maxLineLength, source: "a line of a list" })
+  let [elementCount, addressCount, cidrCount] = [0, 0, 0]
+  let badPlace: string | undefined
+  const count = ({ place, value }: Parsed): void => {
+    const text = Result.getOrUndefined(value)
+    elementCount++
+    if (!Predicate.isString(text) || /[\r\n]/.test(text)) return void (badPlace ??= place)
+    if (isAddress(text.trim())) addressCount++
+    if (isCidr(text)) cidrCount++
+  }
+  yield* Stream.runForEach(source, (chunk) => Effect.sync(() => array.push(chunk).forEach(count)))
+  array.end().forEach(count)
+  if (2 * addressCount <= elementCount || cidrCount === addressCount) return undefined
+  const format = "a JSON array of domains or other addresses"
+  return badPlace === undefined
+    ? { format, remedy: "import the output of this with --value", command: "jq -r '.[]' FILE" }
+    : { format, remedy: `mend it at ${badPlace}, so that it is valid JSON with one address in each string` }
+})
 
 const networks: Advice = {
   format: "JSON with networks, as cloud providers publish it",
