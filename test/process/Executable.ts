@@ -58,6 +58,8 @@ type Bytes = Stream.Stream<Uint8Array, PlatformError.PlatformError>
 /** Options for starting an executable. */
 export interface Options {
   readonly args?: ReadonlyArray<string>
+  /** Flags for Node.js itself, such as the V8 flags that `NODE_OPTIONS` does not allow. */
+  readonly execArgv?: ReadonlyArray<string>
   readonly env?: Record<string, string>
   readonly cwd?: string
   /** The folder of the executable. Default: the project's `dist`. */
@@ -93,7 +95,7 @@ export const spawn = Effect.fnUntraced(function* (input: Bytes, options: Options
   const folder = options.folder ?? (yield* dist)
   return yield* ChildProcess.make(
     process.execPath,
-    [path.join(folder, options.file ?? fileName), ...(options.args ?? [])],
+    [...(options.execArgv ?? []), path.join(folder, options.file ?? fileName), ...(options.args ?? [])],
     {
       env: options.env ?? {},
       extendEnv: true,

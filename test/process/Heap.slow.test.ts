@@ -15,10 +15,10 @@ const heapOf = (oldMb: number, semiSpaceMb = 64) => ({
 })
 
 /** Judges a history of reads, each of which takes about 0.4 MB of the heap. */
-const judge = (reads: number, env: Record<string, string>) => {
+const judge = (reads: number, env: Record<string, string>, execArgv: ReadonlyArray<string> = []) => {
   const member = gzipSync(ok(0, "read", "nil", `[${"[] ".repeat(10_000)}]`))
   const history = Buffer.concat(Array.from({ length: reads }, () => member))
-  return run(Stream.succeed(history), { args: ["judge", "-"], env })
+  return run(Stream.succeed(history), { args: ["judge", "-"], env, execArgv })
 }
 
 it.live.each([
@@ -50,8 +50,10 @@ it.live.each([
 ] as const)("judge gives its verdict on %d reads that fill most of an old generation of %d MB", ([reads, oldMb]) =>
   live(
     Effect.gen(function* () {
-      // About 78 reads fit into 40 MB.
-      const { exitCode, stderr, stdout } = yield* judge(reads, heapOf(oldMb))
+      // About 78 reads fit into 40 MB. But by default, V8 gives up on an old generation that is over 80 % full if
+      // collections take most of the time, which depends on timing. Without that rule, only the size of the heap decides.
+      const execArgv = ["--no-detect-ineffective-gcs-near-heap-limit"]
+      const { exitCode, stderr, stdout } = yield* judge(reads, heapOf(oldMb), execArgv)
       assert.strictEqual(exitCode, 1, stderr)
       assert.include(stdout, "verdict")
     })
