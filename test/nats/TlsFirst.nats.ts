@@ -114,7 +114,7 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
         Effect.gen(function* () {
           const port = yield* freePort
           yield* listenAtSecondIp(port, hangUp)
-          // The client keeps the order of the addresses of localhost. So the hang-up comes last, and causes that attempt.
+          // For localhost, the client keeps the order. So the hang-up comes last, and causes that attempt.
           const reason = yield* openByName(["127.0.0.3", "127.0.0.2"], { servers: `tls://localhost:${port}` })
           assertMentions(reason, "sends nothing")
         })

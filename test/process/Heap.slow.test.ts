@@ -51,7 +51,7 @@ it.live.each([
   live(
     Effect.gen(function* () {
       // About 78 reads fit into 40 MB. But by default, V8 gives up on an old generation that is over 80 % full if
-      // collections take most of the time, which depends on timing. Without that rule, only the size of the heap decides.
+      // collections take most of the time, which depends on timing. With this flag, only the heap's size decides.
       const execArgv = ["--no-detect-ineffective-gcs-near-heap-limit"]
       const { exitCode, stderr, stdout } = yield* judge(reads, heapOf(oldMb), execArgv)
       assert.strictEqual(exitCode, 1, stderr)

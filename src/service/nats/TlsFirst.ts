@@ -41,7 +41,10 @@ const runWithTimeout = async <A>(work: () => Promise<A>, timeoutMs: number, sign
   }
 }
 
-/** The IP addresses of a host, in the resolver's order. Like `node:net`, it uses `dns.lookup` even if that is patched. */
+/**
+ * The IP addresses of a host, in the resolver's order. A program may replace `dns.lookup`, for example with a cache. A
+ * named import or `dns/promises` would miss that.
+ */
 const lookUp = (host: string): Promise<ReadonlyArray<string>> =>
   new Promise((resolve, reject) => {
     if (isIP(host) !== 0) return resolve([host])
