@@ -1,11 +1,13 @@
 /** Connections that begin with TLS, to a host name with several addresses. Only 127.0.0.1 leads to a NATS server. */
-import { createServer, type Socket } from "node:net"
-import { assert, describe, it } from "@effect/vitest"
+import dns from "node:dns"
+import { connect, createServer, type Socket } from "node:net"
+import { assert, describe, it, vi } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
 import { live, run } from "../process/Executable.ts"
+import { lookupOf } from "./Dns.ts"
 import { bundle } from "./Programs.ts"
 import { configured, freePort, pollSchedule } from "./Servers.ts"
 import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
@@ -33,6 +35,8 @@ const listenAtSecondIp = Effect.fnUntraced(function* (port: number, onSocket: (s
   yield* Effect.callback<void>((resume) => void server.listen(port, "127.0.0.2", () => resume(Effect.void)))
   yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
 })
+
+const authorization = "authorization { user: ann, password: right, timeout: 60 }"
 
 const hangUp = (socket: Socket) => socket.destroy()
 
@@ -70,6 +74,22 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
       )
   )
 
+  it.live("an address with an untrusted certificate does not hide a healthy later address", () =>
+    live(
+      Effect.gen(function* () {
+        const { options, port } = yield* proxiedServer()
+        // Each server has a CA of its own.
+        const untrusted = yield* proxiedServer()
+        yield* listenAtSecondIp(port, (near) => {
+          const far = connect(untrusted.port, "127.0.0.1").on("error", () => near.destroy())
+          near.pipe(far)
+          far.pipe(near)
+        })
+        assert.strictEqual(yield* openByName(["127.0.0.2", "127.0.0.1"], options), "connected")
+      })
+    )
+  )
+
   it.live("the last of twenty addresses is reached, without a warning of Node about too many listeners", () =>
     live(
       Effect.gen(function* () {
@@ -92,7 +112,7 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
   it.live("a wrong password and a full server are named although an earlier address hangs up", () =>
     live(
       Effect.gen(function* () {
-        const guarded = yield* proxiedServer("authorization { user: ann, password: right, timeout: 60 }")
+        const guarded = yield* proxiedServer(authorization)
         const full = yield* proxiedServer("max_connections: 1")
         yield* Effect.retry(Connection.open({ servers: full.url, tls: full.options.tls }), pollSchedule)
         for (const [{ options, port }, reason] of [
@@ -113,11 +133,33 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
       live(
         Effect.gen(function* () {
           const port = yield* freePort
-          yield* listenAtSecondIp(port, hangUp)
+          let attempts = 0
+          yield* listenAtSecondIp(port, (socket) => {
+            attempts++
+            hangUp(socket)
+          })
           // For localhost, the client keeps the order. So the hang-up comes last, and causes that attempt.
           const reason = yield* openByName(["127.0.0.3", "127.0.0.2"], { servers: `tls://localhost:${port}` })
           assertMentions(reason, "sends nothing")
+          assert.strictEqual(attempts, 2)
         })
       )
   )
 })
+
+it.live("a node with a data folder does not start with a wrong password, although a later address is silent", () =>
+  live(
+    Effect.gen(function* () {
+      const { options, port } = yield* proxiedServer(authorization)
+      yield* listenAtSecondIp(port, () => undefined)
+      yield* Effect.acquireRelease(
+        Effect.sync(() => vi.spyOn(dns, "lookup").mockImplementation(lookupOf(["127.0.0.1", "127.0.0.2"]) as never)),
+        (spy) => Effect.sync(() => spy.mockRestore())
+      )
+      const start = Connection.open({ ...options, user: "ann", password: "wrong" }, { waitForServer: false })
+      // On a busy machine, the refusal may take longer than `open` waits.
+      const { message } = yield* Effect.retry(Effect.flip(Effect.scoped(start)), { times: 30 })
+      assertMentions(message, "Authorization Violation")
+    })
+  )
+)

@@ -288,27 +288,42 @@ const handshake = async (
 }
 
 /** Tries the addresses of the endpoint's host name. Unless TLS comes first, the NATS client does that by itself. */
-const connectTo = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+const connectTo = async (
+  endpoint: Endpoint,
+  options: Options,
+  signal: AbortSignal,
+  onAddressError?: (error: unknown) => void
+): Promise<Session> => {
   const settings = await clientOptions(endpoint, options)
   if (options.tlsFirst !== true) return handshake(endpoint, options, signal, async () => settings)
-  return TlsFirst.tryEachAddress(hostAndPortOf(endpoint), settings, handshakeTimeoutMs, signal, (openSocket) =>
-    handshake(endpoint, options, signal, openSocket)
+  return TlsFirst.tryEachAddress(hostAndPortOf(endpoint), settings, handshakeTimeoutMs, signal, (prepare) =>
+    handshake(endpoint, options, signal, prepare).catch((error: unknown) => {
+      onAddressError?.(error)
+      throw error
+    })
   )
 }
 
 /**
  * Makes one attempt to connect. It reads all files and resolves the server's name again. `signal` belongs to this one
  * attempt: it aborts the attempt, or closes the session if the attempt has already succeeded.
+ *
+ * With the option `tlsFirst`, `onAddressError` gets the error of each address of the server's name as it fails.
  */
-export const open = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+export const open = async (
+  endpoint: Endpoint,
+  options: Options,
+  signal: AbortSignal,
+  onAddressError?: (error: unknown) => void
+): Promise<Session> => {
   try {
-    return await connectTo(endpoint, options, signal)
+    return await connectTo(endpoint, options, signal, onAddressError)
   } catch (error) {
     if (signal.aborted) throw error
     if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedInSilence) {
       // The server may have waited for the TLS handshake to come first.
       return connectTo(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
-        // That guess was wrong, which is not the user's mistake. For example, the server is just back from an outage.
+        // The user has not given --tlsfirst, so do not advise leaving it out. The server may be back from an outage.
         if (second instanceof Diagnosis.NotTlsFirst) throw error
         throw Diagnosis.isMisconfiguration(second) || Diagnosis.isTransientServerError(second) ? second : error
       })

@@ -176,6 +176,8 @@ export const open = Effect.fnUntraced(function* (
   const Client = yield* client
   const state = yield* Reconnect.makeState
   const failures = new Map<Endpoints.Endpoint, Reconnect.Failure>()
+  /** While an attempt waits for a silent address of a host name, a password that another has refused must count. */
+  const addressFailures: Array<Reconnect.Failure> = []
   const allFailed = yield* Deferred.make<void>()
   const stopwatch = yield* RunningTime.makeStopwatch
   const attempt = Effect.fnUntraced(function* (endpoint: Endpoints.Endpoint) {
@@ -185,14 +187,18 @@ export const open = Effect.fnUntraced(function* (
       if (state.connects === 0 && !isExcused) failures.set(endpoint, failure)
       return failures.size === endpoints.length ? Deferred.succeed(allFailed, undefined) : Effect.void
     }
+    const toFailure = (error: unknown): Reconnect.Failure => ({
+      endpoint,
+      reason: reasonOf(error),
+      isMisconfiguration: Client.isMisconfiguration(error),
+      isTransientServerError: Client.isTransientServerError(error)
+    })
+    const onAddressError = (error: unknown): void => {
+      if (!state.hasLoggedOutage) addressFailures.push(toFailure(error))
+    }
     const opened = Effect.tryPromise({
-      try: (signal) => Client.open(endpoint, options, signal),
-      catch: (error) => ({
-        endpoint,
-        reason: reasonOf(error),
-        isMisconfiguration: Client.isMisconfiguration(error),
-        isTransientServerError: Client.isTransientServerError(error)
-      })
+      try: (signal) => Client.open(endpoint, options, signal, onAddressError),
+      catch: toFailure
     })
     return yield* Effect.tapError(
       Effect.acquireRelease(opened, (session) => Effect.promise(session.close), { interruptible: true }),
@@ -211,7 +217,7 @@ export const open = Effect.fnUntraced(function* (
     stopwatch.run(waitForServer ? Infinity : startTimeoutMs)
   ])
   if (state.connects > 0) return fromState(state)
-  const all = [...failures.values()]
+  const all = [...failures.values(), ...addressFailures]
   const failure =
     all.find(({ isMisconfiguration }) => isMisconfiguration) ??
     all.find(({ isTransientServerError }) => isTransientServerError) ??

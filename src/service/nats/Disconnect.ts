@@ -15,7 +15,8 @@ import type { NatsConnection } from "@nats-io/transport-node"
 export const disconnect = async (tcpSocket: Socket | undefined, connection?: NatsConnection): Promise<void> => {
   // Wait one turn of the event loop. By then, a read in progress has returned, a failed write has emitted its error,
   // and the client has written the last published messages.
-  // oxlint-disable-next-line no-restricted-globals -- an import would keep a test's mock timers after their reset
+  // If `node:timers/promises` is first imported under a test's mock timers, its named exports stay mocked for ever.
+  // oxlint-disable-next-line no-restricted-globals -- the global is looked up at each call
   await new Promise((resolve) => setImmediate(resolve))
   if (tcpSocket?.destroyed === false) {
     // Destroy the TLS socket first. If it outlives its TCP socket, it writes to a closed file descriptor (EBADF), or

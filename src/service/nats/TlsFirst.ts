@@ -23,23 +23,22 @@ class ConnectTimeout extends Error {
   override readonly message = "timeout"
 }
 
-/** Starts `work`, and waits for it until the timeout or an abort. It leaves no timer behind. */
-const runWithTimeout = async <A>(work: () => Promise<A>, timeoutMs: number, signal: AbortSignal): Promise<A> => {
-  signal.throwIfAborted()
-  let reject: (reason: unknown) => void
-  const onAbort = (): void => reject(signal.reason)
-  const timer = setTimeout(() => reject(new ConnectTimeout()), timeoutMs)
-  try {
-    return await new Promise<A>((onSuccess, onFailure) => {
-      reject = onFailure
-      signal.addEventListener("abort", onAbort)
-      work().then(onSuccess, onFailure)
-    })
-  } finally {
-    clearTimeout(timer)
-    signal.removeEventListener("abort", onAbort)
-  }
-}
+/** Waits for `work` until the timeout or an abort. It leaves no timer behind. */
+const withTimeout = <A>(work: Promise<A>, timeoutMs: number, signal: AbortSignal): Promise<A> =>
+  new Promise((resolve, reject) => {
+    const timer = setTimeout(() => fail(new ConnectTimeout()), timeoutMs)
+    const onAbort = (): void => fail(signal.reason)
+    const cleanUp = (): void => {
+      clearTimeout(timer)
+      signal.removeEventListener("abort", onAbort)
+    }
+    const fail = (reason: unknown): void => {
+      cleanUp()
+      reject(reason)
+    }
+    signal.addEventListener("abort", onAbort)
+    work.finally(cleanUp).then(resolve, reject)
+  })
 
 /**
  * The IP addresses of a host, in the resolver's order. A program may replace `dns.lookup`, for example with a cache. A
@@ -67,7 +66,7 @@ const openSocket = async (
   const deadlineMs = performance.now() + timeoutMs
   // Later errors of the TCP socket are ignored: the TLS socket that the client wraps around it reports them too.
   const socket = createConnection({ ...address, noDelay: true }).on("error", () => undefined)
-  await runWithTimeout(() => once(socket, "connect"), timeoutMs, signal)
+  await withTimeout(once(socket, "connect"), timeoutMs, signal)
   const tls = { ...settings.tls, handshakeFirst: true, socket }
   return { ...settings, resolve: false, timeout: remainingMs(deadlineMs), tls }
 }
@@ -79,31 +78,34 @@ const isConnectError = (error: unknown): boolean =>
   error instanceof ConnectTimeout || (error instanceof Error && "syscall" in error && error.syscall === "connect")
 
 /**
- * If all addresses fail, the reported error is of the first of these kinds that has occurred. So a wrong password at
- * one address is not hidden by a refused connection at another, nor that by an IPv6 address without a route.
+ * The most useful of the addresses' errors. For example, a wrong password at one address says more than a hang-up at
+ * another, and a refused connection says more than an IPv6 address without a route. `NotTlsFirst` ranks below the
+ * answers of addresses that do begin with TLS.
  */
-const errorPrecedence: ReadonlyArray<(error: unknown) => boolean> = [
-  Diagnosis.isMisconfiguration,
-  Diagnosis.isTransientServerError,
-  (error) => !isConnectError(error),
-  (error) => Diagnosis.codeOf(error) === "ECONNREFUSED"
-]
+const chooseError = (errors: ReadonlyArray<unknown>): unknown =>
+  errors.find((error) => Diagnosis.isMisconfiguration(error) && !(error instanceof Diagnosis.NotTlsFirst)) ??
+  errors.find(Diagnosis.isTransientServerError) ??
+  errors.find(Diagnosis.isMisconfiguration) ??
+  errors.find((error) => !isConnectError(error)) ??
+  errors.find((error) => Diagnosis.codeOf(error) === "ECONNREFUSED") ??
+  errors[0]
 
 /**
  * Looks the host up once, and calls `handshake` for one of its IP addresses after the other, until a call succeeds.
- * `handshake` gets the function that opens a socket to that address.
+ * `handshake` gets the function `prepare`, which opens a socket to that address and returns the client's settings.
  *
- * At each address, the lookup, the TCP connection and the handshake together may take `timeoutMs`.
+ * Each address gets `timeoutMs`, minus the time of the lookup, to connect and complete the handshake.
  */
 export const tryEachAddress = async <A>(
   { host, port }: HostAndPort,
   settings: ConnectionOptions,
   timeoutMs: number,
   signal: AbortSignal,
-  handshake: (openSocket: () => Promise<ConnectionOptions>) => Promise<A>
+  handshake: (prepare: () => Promise<ConnectionOptions>) => Promise<A>
 ): Promise<A> => {
+  signal.throwIfAborted()
   const deadlineMs = performance.now() + timeoutMs
-  const ips = await runWithTimeout(() => lookUp(host), timeoutMs, signal)
+  const ips = await withTimeout(lookUp(host), timeoutMs, signal)
   const addressTimeoutMs = remainingMs(deadlineMs)
   const errors: Array<unknown> = []
   for (const ip of ips) {
@@ -115,5 +117,5 @@ export const tryEachAddress = async <A>(
       errors.push(error)
     }
   }
-  throw errorPrecedence.flatMap((isOfKind) => errors.filter(isOfKind))[0] ?? errors[0]
+  throw chooseError(errors)
 }

@@ -1,7 +1,9 @@
-/** The deadline and the abort of a connection that begins with TLS. TlsFirst.nats.ts has the real handshakes. */
+/** The deadline, the abort and the error of a connection that begins with TLS. See also TlsFirst.nats.ts. */
 import dns from "node:dns"
 import { Socket } from "node:net"
 import { afterEach, assert, beforeEach, it, vi } from "@effect/vitest"
+import { Misconfiguration, NotTlsFirst } from "../../../src/service/nats/Diagnosis.ts"
+import { ServerError } from "../../../src/service/nats/ServerError.ts"
 import { tryEachAddress } from "../../../src/service/nats/TlsFirst.ts"
 import { lookupOf } from "../../nats/Dns.ts"
 
@@ -61,3 +63,28 @@ it.each([
     assert.strictEqual(vi.getTimerCount(), 0)
   }
 )
+
+it("with TLS first, the most useful error of two addresses is reported, whichever of them comes first", async () => {
+  vi.useRealTimers()
+  vi.spyOn(dns, "lookup").mockImplementation(lookupOf(["127.0.0.2", "127.0.0.3"]) as never)
+  const reportOf = (...errors: Array<Error>) =>
+    tryEachAddress({ host: "nats.test", port: 4222 }, {}, 60_000, new AbortController().signal, () =>
+      Promise.reject(errors.shift())
+    ).catch((error: unknown) => error)
+  const mostUsefulFirst = [
+    new Misconfiguration("Authorization Violation"),
+    new ServerError("maximum connections exceeded"),
+    new NotTlsFirst("leave out --tlsfirst"),
+    new Error("a hang-up"),
+    ...["ECONNREFUSED", "ENETUNREACH"].map((code) => Object.assign(new Error(code), { code, syscall: "connect" }))
+  ]
+  const pairs = mostUsefulFirst.flatMap((better, at) =>
+    mostUsefulFirst.slice(at + 1).map((worse) => ({ better, worse }))
+  )
+  await Promise.all(
+    pairs.map(async ({ better, worse }) => {
+      assert.strictEqual(await reportOf(better, worse), better)
+      assert.strictEqual(await reportOf(worse, better), better)
+    })
+  )
+})
