@@ -64,7 +64,10 @@ describe.concurrent("a node that NATS denies access", () => {
           Effect.sync(() => vi.spyOn(console, "error").mockReturnValue()),
           (spy) => Effect.sync(() => spy.mockRestore())
         )
-        const gossip = yield* Effect.promise(() => join({ servers: as("node"), cluster, node: "a" }))
+        const gossip = yield* Effect.acquireRelease(
+          Effect.promise(() => join({ servers: as("node"), cluster, node: "a" })),
+          ({ close }) => Effect.ignore(Effect.tryPromise(close))
+        )
         yield* Effect.promise(() => gossip.add(1))
         yield* withdraw
         yield* Effect.promise(() => rejects(gossip.closed(), /does not let this process listen/).then(gossip.close))

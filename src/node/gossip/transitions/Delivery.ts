@@ -373,7 +373,7 @@ export const pendingCount = (state: State): number =>
 
 /**
  * For a node without a disk that has ended without a drain: how many writes may be lost. These are the writes that a
- * drain without a connection would have left undelivered. After a drain it is 0, because the drain reports its own.
+ * drain without a connection would have left undelivered. After a drain it is 0, because Shutdown.ts has logged them.
  */
 export const undrainedCount = (state: State): number => {
   const { drain, unacknowledged } = state.delivery

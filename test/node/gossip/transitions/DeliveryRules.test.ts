@@ -3,9 +3,13 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
+import { droppedCounts } from "../../../../src/node/api/Replicas.ts"
+import { name } from "../../../../src/node/gossip/Component.ts"
 import * as Delivery from "../../../../src/node/gossip/transitions/Delivery.ts"
 import * as LastCopy from "../../../../src/node/gossip/transitions/LastCopy.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
+import * as Slices from "../../../../src/node/runtime/contract/Slices.ts"
+import * as State from "../../../../src/node/runtime/step/State.ts"
 import { setOf } from "../Sets.ts"
 import {
   caughtUp,
@@ -490,6 +494,19 @@ describe("the last complete copy", () => {
       assert.strictEqual(Delivery.undrainedCount(node.state), 0)
     }
   )
+
+  it("a node that is ended in the middle of its drain counts its data as dropped, although a peer was ready", () => {
+    const node = withJoiners([])
+    const droppedValues = () => {
+      const slices = Slices.set(Slices.empty, { name, initial: node.state }, node.state)
+      const identity = { self: "n1", nodes: ["n1", "n2", "n3"] }
+      return droppedCounts({ ...State.initial, identity, slices, health: node.health }).values
+    }
+    node.drain()
+    assert.strictEqual(droppedValues(), 2)
+    drainMs(node)
+    assert.strictEqual(droppedValues(), 0)
+  })
 
   it("a leaving node counts its data as dropped only if no peer has taken it or is ready", () => {
     const node = withJoiners([])
