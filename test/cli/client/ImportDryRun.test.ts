@@ -67,6 +67,14 @@ it.live("a compressed list is refused with the command that unpacks it", () =>
 )
 
 it.live.each([
+  { flaw: "is cut off", input: '["a.example","b.example"', fact: "line 1" },
+  { flaw: "has a null", input: '["a.example","b.example",null]', fact: "entry 3" },
+  { flaw: "has a network and many notes", input: '["192.0.2.0/24","a.example","note","note"]', fact: ".[]" }
+])("the refusal of a JSON array of domains that $flaw still names the format", ({ fact, input }) =>
+  Effect.map(dryRun(input), ({ stderr }) => assertMentions(stderr, "JSON array", "domains", fact))
+)
+
+it.live.each([
   { how: "without --value", flags: [] },
   { how: "with --value", flags: ["--value", "1"] }
 ])("$how, a JSON array of domains is refused with its format and a jq command", ({ flags }) =>

@@ -44,8 +44,8 @@ const isCidr = (text: string): boolean => text.includes("/") && isNetwork(text)
 
 /**
  * The advice for an array that mostly has addresses, such as `["a.example", "b.example"]`. Its command prints each
- * element as a line, so `import` will report the elements that are no addresses. An array whose addresses are all CIDR
- * networks is left to {@link forNetworks}.
+ * element as a line, so `import` will report the elements that are no addresses. An array with CIDR networks is left to
+ * {@link forNetworks} only if it has no other address, because the command for networks would lose that address.
  */
 export const forAddressArray = Effect.fnUntraced(function* (
   source: Source,
@@ -57,18 +57,19 @@ export const forAddressArray = Effect.fnUntraced(function* (
   let badPlace: string | undefined
   const count = ({ place, value }: Parsed): void => {
     const text = Result.getOrUndefined(value)
-    elementCount++
+    if (text !== undefined) elementCount++
     if (!Predicate.isString(text) || /[\r\n]/.test(text)) return void (badPlace ??= place)
     if (isAddress(text.trim())) addressCount++
     if (isCidr(text)) cidrCount++
   }
   yield* Stream.runForEach(source, (chunk) => Effect.sync(() => array.push(chunk).forEach(count)))
   array.end().forEach(count)
-  if (2 * addressCount <= elementCount || cidrCount === addressCount) return undefined
+  const isList = 2 * addressCount > elementCount || cidrCount > 0
+  if (!isList || cidrCount === addressCount) return undefined
   const format = "a JSON array of domains or other addresses"
   return badPlace === undefined
     ? { format, remedy: "import the output of this with --value", command: "jq -r '.[]' FILE" }
-    : { format, remedy: `mend it at ${badPlace}, so that it is valid JSON with one address in each string` }
+    : { format, remedy: `mend it at ${badPlace}: it must be complete, and each element a string with one address` }
 })
 
 const networks: Advice = {
