@@ -147,15 +147,31 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
   )
 })
 
+/** Mocks the resolver of this process until the scope closes. */
+const resolveTo = (...ips: ReadonlyArray<string>) =>
+  Effect.acquireRelease(
+    Effect.sync(() => vi.spyOn(dns, "lookup").mockImplementation(lookupOf(ips) as never)),
+    (spy) => Effect.sync(() => spy.mockRestore())
+  )
+
+it.live("a connection reports a full server rather than another address that does not begin with TLS", () =>
+  live(
+    Effect.gen(function* () {
+      const { options, port, url } = yield* proxiedServer("max_connections: 1")
+      yield* Effect.retry(Connection.open({ servers: url, tls: options.tls }), pollSchedule)
+      yield* listenAtSecondIp(port, (socket) => socket.end("INFO {}\r\n"))
+      yield* resolveTo("127.0.0.1", "127.0.0.2")
+      assertMentions((yield* Effect.flip(Connection.open(options))).message, "maximum connections exceeded")
+    })
+  )
+)
+
 it.live("a node with a data folder does not start with a wrong password, although a later address is silent", () =>
   live(
     Effect.gen(function* () {
       const { options, port } = yield* proxiedServer(authorization)
       yield* listenAtSecondIp(port, () => undefined)
-      yield* Effect.acquireRelease(
-        Effect.sync(() => vi.spyOn(dns, "lookup").mockImplementation(lookupOf(["127.0.0.1", "127.0.0.2"]) as never)),
-        (spy) => Effect.sync(() => spy.mockRestore())
-      )
+      yield* resolveTo("127.0.0.1", "127.0.0.2")
       const start = Connection.open({ ...options, user: "ann", password: "wrong" }, { waitForServer: false })
       // On a busy machine, the refusal may take longer than `open` waits.
       const { message } = yield* Effect.retry(Effect.flip(Effect.scoped(start)), { times: 30 })

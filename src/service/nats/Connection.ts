@@ -217,7 +217,8 @@ export const open = Effect.fnUntraced(function* (
     stopwatch.run(waitForServer ? Infinity : startTimeoutMs)
   ])
   if (state.connects > 0) return fromState(state)
-  const all = [...failures.values(), ...addressFailures]
+  // An attempt that has ended has already chosen among the errors of its addresses.
+  const all = [...failures.values(), ...addressFailures.filter(({ endpoint }) => !failures.has(endpoint))]
   const failure =
     all.find(({ isMisconfiguration }) => isMisconfiguration) ??
     all.find(({ isTransientServerError }) => isTransientServerError) ??
