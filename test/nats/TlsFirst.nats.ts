@@ -30,7 +30,7 @@ const proxiedServer = Effect.fnUntraced(function* (configuration = "", certifica
 })
 
 /** Accepts connections at 127.0.0.2 until the scope closes. */
-const listenAtSecondIp = Effect.fnUntraced(function* (port: number, onSocket: (socket: Socket) => void) {
+const listenAtFaultyIp = Effect.fnUntraced(function* (port: number, onSocket: (socket: Socket) => void) {
   const server = createServer((socket) => onSocket(socket.on("error", () => undefined).resume()))
   yield* Effect.callback<void>((resume) => void server.listen(port, "127.0.0.2", () => resume(Effect.void)))
   yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
@@ -62,7 +62,7 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
       live(
         Effect.gen(function* () {
           const { options, port } = yield* proxiedServer()
-          if (onSocket !== undefined) yield* listenAtSecondIp(port, onSocket)
+          if (onSocket !== undefined) yield* listenAtFaultyIp(port, onSocket)
           const [withHealthy, withoutHealthy] = yield* Effect.forEach(
             [["127.0.0.2", "127.0.0.1"], betweenRefusals("127.0.0.2")],
             (ips) => openByName(ips, options),
@@ -80,7 +80,7 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
         const { options, port } = yield* proxiedServer()
         // Each server has a CA of its own.
         const untrusted = yield* proxiedServer()
-        yield* listenAtSecondIp(port, (near) => {
+        yield* listenAtFaultyIp(port, (near) => {
           const far = connect(untrusted.port, "127.0.0.1").on("error", () => near.destroy())
           near.pipe(far)
           far.pipe(near)
@@ -119,7 +119,7 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
           [guarded, "Authorization Violation"],
           [full, "maximum connections exceeded"]
         ] as const) {
-          yield* listenAtSecondIp(port, hangUp)
+          yield* listenAtFaultyIp(port, hangUp)
           const login = { user: "ann", password: "wrong" }
           assertMentions(yield* openByName(["127.0.0.2", "127.0.0.1"], { ...options, ...login }), reason)
         }
@@ -134,7 +134,7 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
         Effect.gen(function* () {
           const port = yield* freePort
           let attempts = 0
-          yield* listenAtSecondIp(port, (socket) => {
+          yield* listenAtFaultyIp(port, (socket) => {
             attempts++
             hangUp(socket)
           })
@@ -159,7 +159,7 @@ it.live("a connection reports a full server rather than another address that doe
     Effect.gen(function* () {
       const { options, port, url } = yield* proxiedServer("max_connections: 1")
       yield* Effect.retry(Connection.open({ servers: url, tls: options.tls }), pollSchedule)
-      yield* listenAtSecondIp(port, (socket) => socket.end("INFO {}\r\n"))
+      yield* listenAtFaultyIp(port, (socket) => socket.end("INFO {}\r\n"))
       yield* resolveTo("127.0.0.1", "127.0.0.2")
       assertMentions((yield* Effect.flip(Connection.open(options))).message, "maximum connections exceeded")
     })
@@ -170,7 +170,7 @@ it.live("a node with a data folder does not start with a wrong password, althoug
   live(
     Effect.gen(function* () {
       const { options, port } = yield* proxiedServer(authorization)
-      yield* listenAtSecondIp(port, () => undefined)
+      yield* listenAtFaultyIp(port, () => undefined)
       yield* resolveTo("127.0.0.1", "127.0.0.2")
       const start = Connection.open({ ...options, user: "ann", password: "wrong" }, { waitForServer: false })
       // On a busy machine, the refusal may take longer than `open` waits.

@@ -44,7 +44,7 @@ export const undrainedCount = (node: Node): number =>
 /** For a node that has ended without a disk: how many keys and values it drops that may exist nowhere else. */
 export const droppedCounts = (node: Node): { readonly keys: number; readonly values: number } => {
   const peerCount = (node.identity?.nodes.length ?? 1) - 1
-  // If the transport has ended the node in the middle of its drain, the last news of its peers says nothing.
+  // If the transport has ended the node in the middle of its drain, a peer that looked ready may not have the data.
   const isDrainCutShort = node.health?.isDraining === true
   const count = (state: State | undefined): number =>
     state !== undefined && (isDrainCutShort || LastCopy.isDropped(state, peerCount)) ? state.store.size : 0

@@ -176,7 +176,10 @@ export const open = Effect.fnUntraced(function* (
   const Client = yield* client
   const state = yield* Reconnect.makeState
   const failures = new Map<Endpoints.Endpoint, Reconnect.Failure>()
-  /** While an attempt waits for a silent address of a host name, a password that another has refused must count. */
+  /**
+   * The failures of single addresses of a host name. If one address refuses the password and the next is silent, the
+   * attempt outlasts `startTimeoutMs`, and only this list has the refusal.
+   */
   const addressFailures: Array<Reconnect.Failure> = []
   const allFailed = yield* Deferred.make<void>()
   const stopwatch = yield* RunningTime.makeStopwatch
