@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto"
 import { createSocket } from "node:dgram"
 import { connect, createServer, type Socket } from "node:net"
 import type * as Cause from "effect/Cause"
+import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -66,12 +67,16 @@ export const serverMinorVersion = Effect.gen(function* () {
   return Number((yield* text(stdout)).split(".")[1])
 })
 
+/** The executable with which servers are started. */
+export const ServerExecutable = Context.Reference("test/ServerExecutable", { defaultValue: () => "nats-server" })
+
 /** Starts a server at an address of loopback. It can be killed and started again there. */
 export const serverAt = Effect.fnUntraced(function* (host: string, ...args: ReadonlyArray<string>) {
+  const executable = yield* ServerExecutable
   const port = yield* freePort
   const url = `nats://${host}:${port}`
   const begin = Effect.gen(function* () {
-    const child = yield* ChildProcess.make("nats-server", ["-a", host, "-p", String(port), ...args], {
+    const child = yield* ChildProcess.make(executable, ["-a", host, "-p", String(port), ...args], {
       forceKillAfter: "1 second"
     })
     const log = yield* linesOf(child.stderr)

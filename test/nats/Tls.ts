@@ -20,6 +20,7 @@ $new -subj /CN=second -addext subjectAltName=IP:127.0.0.2 -addext basicConstrain
   -CA ca.pem -CAkey ca.key -keyout second.key -out second.pem
 $new -subj /CN=named -addext subjectAltName=DNS:nats.test -addext basicConstraints=CA:FALSE \
   -CA ca.pem -CAkey ca.key -keyout named.key -out named.pem
+openssl req -x509 -newkey rsa:512 -nodes -subj /CN=weak -keyout weak.key -out weak.pem
 openssl x509 -in ca.pem -outform DER -out ca.der
 openssl pkey -in client.key -aes256 -passout pass:secret -out encrypted.key
 cat client.key client.pem > both.pem
@@ -39,8 +40,8 @@ export const tlsBlock = (path: (name: string) => string, more = "") =>
   `tls { cert_file: "${path("server.pem")}", key_file: "${path("server.key")}", timeout: 60, ${more} }\n`
 
 /**
- * A proxy that ends TLS, and gives up on a client that has not finished the handshake in time. Clients see the same at
- * a server with `handshake_first`, which Debian's version does not have.
+ * A proxy that ends TLS, and gives up on a client that has not finished the handshake in time. Unlike a server with
+ * `handshake_first: auto`, it never greets in plain text. HandshakeFirst.nats.ts tests against such a server.
  */
 export const tlsFirstProxy = Effect.fnUntraced(function* (
   path: (name: string) => string,

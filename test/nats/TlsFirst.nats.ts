@@ -4,21 +4,14 @@ import { connect, createServer, type Socket } from "node:net"
 import { assert, describe, it, vi } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
+import * as Stream from "effect/Stream"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
-import { live, run } from "../process/Executable.ts"
+import { emptyFolder, live } from "../process/Executable.ts"
 import { lookupOf } from "./Dns.ts"
-import { bundle } from "./Programs.ts"
-import { configured, freePort, pollSchedule } from "./Servers.ts"
+import { openByName, preloadFlags } from "./Programs.ts"
+import { configured, freePort, node, pollSchedule } from "./Servers.ts"
 import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
-
-/** Makes one attempt in a child process, which must exit cleanly. Returns `connected`, or the reason of the failure. */
-const openByName = Effect.fnUntraced(function* (ips: ReadonlyArray<string>, options: Connection.Options) {
-  const program = yield* bundle("OpenByName")
-  const { exitCode, stderr, stdout } = yield* run("", { ...program, args: [ips.join(), JSON.stringify(options)] })
-  assert.deepStrictEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" })
-  return stdout
-})
 
 /** A NATS server behind a proxy that ends TLS. By default, its certificate is for `nats.test` and for no IP address. */
 const proxiedServer = Effect.fnUntraced(function* (configuration = "", certificate = "named") {
@@ -146,6 +139,95 @@ describe.concurrent("TLS first, to a host name with several addresses", () => {
       )
   )
 })
+
+it.live(
+  "with TLS first, a node with a data folder logs the DNS lookup that hangs, and connects after the next lookup",
+  () =>
+    live(
+      Effect.gen(function* () {
+        const { servers, tls } = (yield* proxiedServer()).options
+        const preload = yield* preloadFlags(`const dns = require("dns"), real = dns.lookup
+          let lookups = 0
+          dns.lookup = (_, ...rest) => ++lookups > 1 && real("127.0.0.1", ...rest)`)
+        const flags = ["--tlsfirst", "--tlsca", tls.ca, "--data", yield* emptyFolder]
+        const { log } = yield* node(servers, "a", ...flags, { NODE_OPTIONS: preload.join(" ") })
+        const lines = yield* Stream.fromQueue(log).pipe(
+          Stream.takeUntil((line) => line.includes("connected to NATS")),
+          Stream.runCollect
+        )
+        assertMentions(lines.join("\n"), "DNS lookup of nats.test", "12 s")
+      })
+    ),
+  { concurrent: true }
+)
+
+describe.concurrent("the TLS context of a connection with TLS first", () => {
+  it.live("a CA that a program adds by wrapping tls.createSecureContext is trusted", () =>
+    live(
+      Effect.gen(function* () {
+        const { servers, tls } = (yield* proxiedServer()).options
+        const addCa = `const tls = require("tls"), real = tls.createSecureContext
+          tls.createSecureContext = (options) =>
+            real({ ...options, ca: require("fs").readFileSync(${JSON.stringify(tls.ca)}) })`
+        assert.strictEqual(yield* openByName(["127.0.0.1"], { servers, tlsFirst: true }, addCa), "connected")
+      })
+    )
+  )
+
+  it.live("a certificate below the security level that a program sets in tls.DEFAULT_CIPHERS is refused", () =>
+    live(
+      Effect.gen(function* () {
+        const { options } = yield* proxiedServer()
+        // Level 4 demands 192 bits of security, and the curve P-256 has 128.
+        const raiseLevel = `require("tls").DEFAULT_CIPHERS = "DEFAULT:@SECLEVEL=4"`
+        assert.notStrictEqual(yield* openByName(["127.0.0.1"], options, raiseLevel), "connected")
+      })
+    )
+  )
+
+  it.live("a client key from which no context can be built is reported as a failed handshake", () =>
+    live(
+      Effect.gen(function* () {
+        const [{ options }, path] = [yield* proxiedServer(), yield* certificates]
+        const tls = { ...options.tls, certificate: path("weak.pem"), key: path("weak.key") }
+        assertMentions(yield* openByName(["127.0.0.1"], { ...options, tls }), "TLS handshake", "key too small")
+      })
+    )
+  )
+})
+
+/** A preload that checks the SNI name, and the name that reaches the mock resolver of the program. */
+const checkFinalDots = `const assert = require("assert"), dns = require("dns"), { TLSSocket } = require("tls")
+  const seen = new Set(), { setServername } = TLSSocket.prototype
+  TLSSocket.prototype.setServername = function (name) { seen.add("SNI " + name); setServername.call(this, name) }
+  let mock
+  Object.defineProperty(dns, "lookup", {
+    set: (lookup) => (mock = lookup),
+    get: () => (name, ...rest) => (seen.add("lookup " + name), mock(name, ...rest))
+  })
+  process.on("exit", () => assert.deepStrictEqual([...seen], ["lookup nats.test.", "SNI nats.test"]))`
+
+describe.concurrent.each([{ tlsFirst: true }, { tlsFirst: false }])(
+  "a host name with a final dot (TLS first: $tlsFirst)",
+  ({ tlsFirst }) => {
+    const openAbsoluteName = Effect.fnUntraced(function* (certificate: string) {
+      const path = yield* certificates
+      const presented = (name: string) => path(name.replace("server", certificate))
+      const url = yield* configured(`${tlsBlock(presented)}allow_non_tls: ${tlsFirst}`)
+      const port = (tlsFirst ? yield* tlsFirstProxy(presented, url) : url).split(":").at(-1)
+      const options = { servers: `tls://nats.test.:${port}`, tls: { ca: path("ca.pem") }, tlsFirst }
+      return yield* openByName(["127.0.0.1"], options, checkFinalDots)
+    })
+
+    it.live("is looked up with the dot, and sent in SNI without it", () =>
+      live(Effect.map(openAbsoluteName("named"), (outcome) => assert.strictEqual(outcome, "connected")))
+    )
+
+    it.live("is refused if the certificate is for another name", () =>
+      live(Effect.map(openAbsoluteName("server"), (reason) => assertMentions(reason, "another name", "nats.test")))
+    )
+  }
+)
 
 /** Mocks the resolver of this process until the scope closes. */
 const resolveTo = (...ips: ReadonlyArray<string>) =>

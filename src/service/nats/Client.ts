@@ -20,7 +20,7 @@ import * as TlsCheck from "./TlsCheck.ts"
 import * as TlsFirst from "./TlsFirst.ts"
 
 export { load } from "./ClientPackage.ts"
-export { isMisconfiguration, isTransientServerError } from "./Diagnosis.ts"
+export { hasKnownCause, isMisconfiguration, isTransientServerError } from "./Diagnosis.ts"
 
 /** The name of this machine. */
 export const host = hostname
@@ -40,8 +40,8 @@ const identityOptions = ({ tlsNames }: Endpoint) => {
   const isLoopback = tlsNames[0] === "127.0.0.1" || tlsNames[0] === "::1"
   const names = isLoopback ? [...tlsNames, "localhost"] : tlsNames
   return {
-    // SNI cannot carry an IP address.
-    servername: tlsNames.find((name) => isIP(name) === 0) ?? "",
+    // SNI can carry neither an IP address nor the final dot of an absolute name (RFC 6066).
+    servername: tlsNames.map((name) => name.replace(/\.$/, "")).find((name) => isIP(name) === 0) ?? "",
     checkServerIdentity: (_: string, certificate: PeerCertificate): Error | undefined => {
       const errors = names.map((name) => checkServerIdentity(name, certificate))
       return errors.includes(undefined) ? undefined : errors[0]
@@ -296,11 +296,13 @@ const connectTo = async (
 ): Promise<Session> => {
   const settings = await clientOptions(endpoint, options)
   if (options.tlsFirst !== true) return handshake(endpoint, options, signal, async () => settings)
-  return TlsFirst.tryEachAddress(hostAndPortOf(endpoint), settings, handshakeTimeoutMs, signal, (prepare) =>
-    handshake(endpoint, options, signal, prepare).catch((error: unknown) => {
-      onAddressError?.(error)
-      throw error
-    })
+  return TlsFirst.tryEachAddress(
+    hostAndPortOf(endpoint),
+    settings,
+    handshakeTimeoutMs,
+    signal,
+    (prepare) => handshake(endpoint, options, signal, prepare),
+    onAddressError
   )
 }
 

@@ -26,10 +26,10 @@ export type { Connection, Message } from "./ConnectionShape.ts"
 /** Loads NATS's client. */
 export const client = Effect.tryPromise({
   try: async () => {
-    const { host, isMisconfiguration, isTransientServerError, load, open } = await import("./Client.ts")
+    const { hasKnownCause, host, isMisconfiguration, isTransientServerError, load, open } = await import("./Client.ts")
     // A missing package must fail here. In an attempt to connect, it would be retried like an outage.
     await load()
-    return { host, isMisconfiguration, isTransientServerError, open }
+    return { hasKnownCause, host, isMisconfiguration, isTransientServerError, open }
   },
   catch: (error) =>
     new NatsError({
@@ -193,6 +193,7 @@ export const open = Effect.fnUntraced(function* (
     const toFailure = (error: unknown): Reconnect.Failure => ({
       endpoint,
       reason: reasonOf(error),
+      hasKnownCause: Client.hasKnownCause(error),
       isMisconfiguration: Client.isMisconfiguration(error),
       isTransientServerError: Client.isTransientServerError(error)
     })

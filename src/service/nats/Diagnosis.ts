@@ -19,11 +19,20 @@ export class NotTlsFirst extends Misconfiguration {}
 /** The server accepted the connection, and closed it without having sent a byte. */
 export class ClosedInSilence extends Error {}
 
+/** The resolver has not answered the lookup of the server's host name in time. */
+export class LookupTimeout extends Error {
+  override readonly name = "LookupTimeout"
+}
+
 /** Whether an attempt failed because of the configuration. */
 export const isMisconfiguration = (error: unknown): boolean => error instanceof Misconfiguration
 
 /** Whether the server refused an attempt for a reason that may pass, such as its connection limit. */
 export const isTransientServerError = (error: unknown): boolean => error instanceof ServerError
+
+/** Whether an error says more than that the server is unreachable. */
+export const hasKnownCause = (error: unknown): boolean =>
+  isMisconfiguration(error) || isTransientServerError(error) || error instanceof LookupTimeout
 
 /** An attempt that has failed. */
 export interface Attempt {

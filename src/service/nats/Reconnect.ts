@@ -68,6 +68,8 @@ export const makeState: Effect.Effect<State> = Effect.gen(function* () {
 export interface Failure {
   readonly endpoint: Endpoints.Endpoint
   readonly reason: string
+  /** Whether the reason says more than that the server is unreachable. */
+  readonly hasKnownCause: boolean
   /** Whether the cause is a file, a password or a certificate. Waiting is unlikely to help. */
   readonly isMisconfiguration: boolean
   /** Whether the server has given a reason that may pass, such as its connection limit. */
@@ -129,8 +131,7 @@ export const run = Effect.fnUntraced(function* (
   const logOnce = (failure: Failure) => {
     const text = describe(failure)
     // An unreachable server is not logged, because the warning about the outage says as much.
-    const hasKnownCause = failure.isMisconfiguration || failure.isTransientServerError
-    if (!state.hasLoggedOutage || !hasKnownCause || state.loggedFailures.has(text)) return Effect.void
+    if (!state.hasLoggedOutage || !failure.hasKnownCause || state.loggedFailures.has(text)) return Effect.void
     state.loggedFailures.add(text)
     return Effect.logWarning(text)
   }

@@ -8,25 +8,35 @@
  *   host name, the process dies of a segmentation fault.
  * - It is dialled by IP address. Given a host name, Node stays with the first address that accepts the connection, even
  *   if that address then hangs up. And Node 20 gives up on a healthy first address after 250 ms.
+ *
+ * Once the socket is connected, the handshake must begin quickly. A NATS server with `handshake_first: auto` waits only
+ * 50 ms for it, and then greets in plain text.
  */
 /* oxlint-disable no-restricted-globals -- like Client.ts, this module is in a bundle without Effect and its Clock */
 import dns from "node:dns"
 import { once } from "node:events"
 import { createConnection, isIP } from "node:net"
+import tls from "node:tls"
 import type { ConnectionOptions } from "@nats-io/transport-node"
 import * as Diagnosis from "./Diagnosis.ts"
 import type { HostAndPort } from "./Endpoints.ts"
 
-/** The lookup or the TCP connection took too long. It reads like the NATS client's error for a slow handshake. */
+/**
+ * If the first name server is down, glibc asks the second after 5 s, and the third after 10 s. A much longer limit
+ * would delay the reconnect after one stuck lookup.
+ */
+const lookupTimeoutMs = 12_000
+
+/** The TCP connection took too long. It reads like the NATS client's error for a slow handshake. */
 class ConnectTimeout extends Error {
   override readonly name = "TimeoutError"
   override readonly message = "timeout"
 }
 
 /** Waits for `work` until the timeout or an abort. It leaves no timer behind. */
-const withTimeout = <A>(work: Promise<A>, timeoutMs: number, signal: AbortSignal): Promise<A> =>
+const withTimeout = <A>(work: Promise<A>, timeoutMs: number, timeoutError: Error, signal: AbortSignal): Promise<A> =>
   new Promise((resolve, reject) => {
-    const timer = setTimeout(() => fail(new ConnectTimeout()), timeoutMs)
+    const timer = setTimeout(() => fail(timeoutError), timeoutMs)
     const onAbort = (): void => fail(signal.reason)
     const cleanUp = (): void => {
       clearTimeout(timer)
@@ -53,6 +63,23 @@ const lookUp = (host: string): Promise<ReadonlyArray<string>> =>
   })
 
 /**
+ * Adds the TLS context to the client's settings. Otherwise `tls.connect` would build it on the connected socket, and the
+ * first context of a process takes about 45 ms.
+ */
+const withSecureContext = (settings: ConnectionOptions): ConnectionOptions => {
+  try {
+    // A program may wrap `createSecureContext` to add its CA, which a named import would miss. It may also set
+    // `DEFAULT_CIPHERS`, which only `tls.connect` applies by itself.
+    const secureContext = tls.createSecureContext({ ciphers: tls.DEFAULT_CIPHERS, ...settings.tls })
+    const tlsOptions = { ...settings.tls, secureContext }
+    return { ...settings, tls: tlsOptions }
+  } catch {
+    // For example, the key is too weak. The handshake then fails with the same error, and `Diagnosis` explains it.
+    return settings
+  }
+}
+
+/**
  * Connects a socket, and returns the settings with which the NATS client begins TLS on it. The client's handshake gets
  * what is left of `timeoutMs`. The caller closes the socket, which it learns of through `Sockets.observe`.
  */
@@ -66,9 +93,9 @@ const openSocket = async (
   const deadlineMs = performance.now() + timeoutMs
   // Later errors of the TCP socket are ignored: the TLS socket that the client wraps around it reports them too.
   const socket = createConnection({ ...address, noDelay: true }).on("error", () => undefined)
-  await withTimeout(once(socket, "connect"), timeoutMs, signal)
-  const tls = { ...settings.tls, handshakeFirst: true, socket }
-  return { ...settings, resolve: false, timeout: remainingMs(deadlineMs), tls }
+  await withTimeout(once(socket, "connect"), timeoutMs, new ConnectTimeout(), signal)
+  const tlsOptions = { ...settings.tls, handshakeFirst: true, socket }
+  return { ...settings, resolve: false, timeout: remainingMs(deadlineMs), tls: tlsOptions }
 }
 
 /** At least 1, because the NATS client takes a timeout of 0 for its default of 20 s. */
@@ -94,26 +121,36 @@ const chooseError = (errors: ReadonlyArray<unknown>): unknown =>
  * Looks the host up once, and calls `handshake` for one of its IP addresses after the other, until a call succeeds.
  * `handshake` gets the function `prepare`, which opens a socket to that address and returns the client's settings.
  *
- * Each address gets `timeoutMs`, minus the time of the lookup, to connect and complete the handshake.
+ * Each address gets `timeoutMs` to connect and complete the handshake. `onAddressError` gets the error of each address
+ * that is given up.
  */
 export const tryEachAddress = async <A>(
   { host, port }: HostAndPort,
   settings: ConnectionOptions,
   timeoutMs: number,
   signal: AbortSignal,
-  handshake: (prepare: () => Promise<ConnectionOptions>) => Promise<A>
+  handshake: (prepare: () => Promise<ConnectionOptions>) => Promise<A>,
+  onAddressError?: (error: unknown) => void
 ): Promise<A> => {
   signal.throwIfAborted()
-  const deadlineMs = performance.now() + timeoutMs
-  const ips = await withTimeout(lookUp(host), timeoutMs, signal)
-  const addressTimeoutMs = remainingMs(deadlineMs)
+  const lookupTimeout = new Diagnosis.LookupTimeout(
+    `the DNS lookup of ${host} timed out after ${lookupTimeoutMs / 1000} s; check the name servers`
+  )
+  const ips = await withTimeout(lookUp(host), lookupTimeoutMs, lookupTimeout, signal)
+  const settingsWithContext = withSecureContext(settings)
+  const dial = (ip: string): Promise<A> =>
+    handshake(() => openSocket({ host: ip, port }, settingsWithContext, timeoutMs, signal))
   const errors: Array<unknown> = []
   for (const ip of ips) {
     try {
       // oxlint-disable-next-line no-await-in-loop -- an address is dialled only if the previous one has failed
-      return await handshake(() => openSocket({ host: ip, port }, settings, addressTimeoutMs, signal))
+      return await dial(ip).catch((error: unknown) =>
+        // A busy machine can miss the 50 ms of `handshake_first: auto`, so one greeting in plain text proves nothing.
+        error instanceof Diagnosis.NotTlsFirst ? dial(ip) : Promise.reject(error)
+      )
     } catch (error) {
       if (signal.aborted) throw error
+      onAddressError?.(error)
       errors.push(error)
     }
   }

@@ -29,9 +29,9 @@ const dial = (delays: { readonly lookupMs?: number; readonly connectMs?: number 
 
 it.each([
   {
-    rule: "a slow address is not given up, and its handshake gets the rest of the 5 s",
-    delays: { lookupMs: 1000, connectMs: 3000 },
-    expected: { handshakeTimeoutMs: 1000, atMs: 4000, dialled: 1 }
+    rule: "a slow address is not given up, and its handshake gets the rest of the 5 s, however slow the lookup was",
+    delays: { lookupMs: 11_000, connectMs: 3000 },
+    expected: { handshakeTimeoutMs: 2000, atMs: 14_000, dialled: 1 }
   },
   {
     rule: "each address that never accepts the connection is given up at its own deadline",
@@ -39,9 +39,9 @@ it.each([
     expected: { error: "TimeoutError", atMs: 10_000, dialled: 2 }
   },
   {
-    rule: "a lookup that hangs is given up after 5 s",
+    rule: "a lookup that hangs is given up after 12 s",
     delays: {},
-    expected: { error: "TimeoutError", atMs: 5000, dialled: 0 }
+    expected: { error: "LookupTimeout", atMs: 12_000, dialled: 0 }
   }
 ])("with TLS first, $rule", async ({ delays, expected }) => {
   const outcome = dial(delays)
@@ -64,13 +64,52 @@ it.each([
   }
 )
 
-it("with TLS first, the most useful error of two addresses is reported, whichever of them comes first", async () => {
+/** Tries the addresses that are the keys of `outcomes`. Each dial of an address takes its next outcome. */
+const tryWithOutcomes = async (outcomes: Record<string, Array<Error | "connected">>) => {
   vi.useRealTimers()
-  vi.spyOn(dns, "lookup").mockImplementation(lookupOf(["127.0.0.2", "127.0.0.3"]) as never)
-  const reportOf = (...errors: Array<Error>) =>
-    tryEachAddress({ host: "nats.test", port: 4222 }, {}, 60_000, new AbortController().signal, () =>
-      Promise.reject(errors.shift())
-    ).catch((error: unknown) => error)
+  vi.spyOn(dns, "lookup").mockImplementation(lookupOf(Object.keys(outcomes)) as never)
+  const dialled: Array<string> = []
+  vi.spyOn(Socket.prototype, "connect").mockImplementation(function (this: Socket, args: unknown) {
+    // `createConnection` passes its arguments as one array.
+    dialled.push((args as [{ host: string }])[0].host)
+    setImmediate(() => this.emit("connect"))
+    return this
+  })
+  const handshake = async (openSocket: () => Promise<unknown>) => {
+    await openSocket()
+    const next = outcomes[dialled.at(-1) ?? ""]?.shift()
+    return next === "connected" ? next : Promise.reject(next)
+  }
+  const reported: Array<unknown> = []
+  const { signal } = new AbortController()
+  const outcome = await tryEachAddress({ host: "nats.test", port: 4222 }, {}, 60_000, signal, handshake, (error) =>
+    reported.push(error)
+  ).catch((error: unknown) => error)
+  return { outcome, dialled, reported }
+}
+
+const [plainGreeting, wrongPassword] = [new NotTlsFirst("leave out --tlsfirst"), new Misconfiguration("wrong password")]
+
+it("with TLS first, an address that has greeted in plain text once is dialled again, and reports no error", async () => {
+  assert.deepStrictEqual(await tryWithOutcomes({ "127.0.0.2": [plainGreeting, "connected"], "127.0.0.3": [] }), {
+    outcome: "connected",
+    dialled: ["127.0.0.2", "127.0.0.2"],
+    reported: []
+  })
+})
+
+it("with TLS first, an address is given up after its second greeting in plain text, or any other error", async () => {
+  const outcomes = { "127.0.0.2": [plainGreeting, plainGreeting], "127.0.0.3": [wrongPassword] }
+  assert.deepStrictEqual(await tryWithOutcomes(outcomes), {
+    outcome: wrongPassword,
+    dialled: ["127.0.0.2", "127.0.0.2", "127.0.0.3"],
+    reported: [plainGreeting, wrongPassword]
+  })
+})
+
+it("with TLS first, the most useful error of two addresses is reported, whichever of them comes first", async () => {
+  const reportOf = (first: Error, second: Error) =>
+    tryWithOutcomes({ "127.0.0.2": [first, first], "127.0.0.3": [second, second] }).then(({ outcome }) => outcome)
   const mostUsefulFirst = [
     new Misconfiguration("Authorization Violation"),
     new ServerError("maximum connections exceeded"),
@@ -81,10 +120,8 @@ it("with TLS first, the most useful error of two addresses is reported, whicheve
   const pairs = mostUsefulFirst.flatMap((better, at) =>
     mostUsefulFirst.slice(at + 1).map((worse) => ({ better, worse }))
   )
-  await Promise.all(
-    pairs.map(async ({ better, worse }) => {
-      assert.strictEqual(await reportOf(better, worse), better)
-      assert.strictEqual(await reportOf(worse, better), better)
-    })
-  )
+  for (const { better, worse } of pairs) {
+    // oxlint-disable-next-line no-await-in-loop -- the attempts share the mock of the socket
+    assert.deepStrictEqual([await reportOf(better, worse), await reportOf(worse, better)], [better, better])
+  }
 })
