@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { live, run } from "../process/Executable.ts"
-import { bundle } from "./Programs.ts"
+import { bundle, preloadFlags } from "./Programs.ts"
 import { configured } from "./Servers.ts"
 import { certificates, tlsBlock, tlsFirstProxy } from "./Tls.ts"
 
@@ -44,6 +44,17 @@ describe.concurrent("the end of a connection", () => {
     live(
       Effect.gen(function* () {
         const program = { folder: "test/nats", file: "AfterMockTimers.mjs", args: [yield* configured("")] }
+        const { exitCode, stderr } = yield* run("", program)
+        assert.strictEqual(exitCode, 0, stderr)
+      })
+    )
+  )
+
+  it.live("close() resolves without a global setImmediate, as in the jsdom environment of jest", () =>
+    live(
+      Effect.gen(function* () {
+        const execArgv = yield* preloadFlags("delete globalThis.setImmediate")
+        const program = { folder: "test/nats", file: "JoinAndClose.mjs", args: [yield* configured("")], execArgv }
         const { exitCode, stderr } = yield* run("", program)
         assert.strictEqual(exitCode, 0, stderr)
       })

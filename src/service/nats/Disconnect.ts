@@ -6,6 +6,7 @@
  * Instead, the socket is ended at a moment and in an order that leave it no error to emit.
  */
 import type { Socket } from "node:net"
+import timers from "node:timers"
 import type { NatsConnection } from "@nats-io/transport-node"
 
 /**
@@ -15,9 +16,9 @@ import type { NatsConnection } from "@nats-io/transport-node"
 export const disconnect = async (tcpSocket: Socket | undefined, connection?: NatsConnection): Promise<void> => {
   // Wait one turn of the event loop. By then, a read in progress has returned, a failed write has emitted its error,
   // and the client has written the last published messages.
-  // If `node:timers/promises` is first imported under a test's mock timers, its named exports stay mocked for ever.
-  // oxlint-disable-next-line no-restricted-globals -- the global is looked up at each call
-  await new Promise((resolve) => setImmediate(resolve))
+  // `setImmediate` is looked up in the module at each call. A named import would stay mocked for ever if it was first
+  // imported under a test's mock timers, and jest's jsdom environment has no global `setImmediate`.
+  await new Promise((resolve) => timers.setImmediate(resolve))
   if (tcpSocket?.destroyed === false) {
     // Destroy the TLS socket first. If it outlives its TCP socket, it writes to a closed file descriptor (EBADF), or
     // Node 20 segfaults. The client does not expose the TLS socket, but Node destroys it when the TCP socket emits
