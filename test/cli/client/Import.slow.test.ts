@@ -149,6 +149,17 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
   ["column 2", "ALL: a.example\nALL: b.example\n", domains],
   ["nginx", "allow c.example;\ndeny a.example; # why\ndeny b.example;\ndeny all;\n", domains],
   [
+    "Apache",
+    "# c\n\n<RequireAll>\n  Require all granted\n  Require not ip 192.0.2.0/24\n  Require not ip ::2\n</RequireAll>\n",
+    { "192.0.2.0/24": true, "::2": true }
+  ],
+  [
+    "Apache",
+    "\uFEFF<Files login.php>\r\nOrder allow,deny\r\nAllow from c.example\r\nDeny from a.example\r\n</Files>\r\n" +
+      "<Limit GET POST>\r\ndeny from b.example\r\n</Limit>\r\n<Files config.php>\r\nDeny from all\r\n</Files>\r\n",
+    domains
+  ],
+  [
     "Adblock",
     "\uFEFFa.example\n||B.example^$doc,popup\n||c.example^\n||x.c.example^\n" +
       "@@||c.example^\n||d.example/x^$all\nads.js\n",

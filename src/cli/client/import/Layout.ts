@@ -7,11 +7,15 @@ import * as Stream from "effect/Stream"
 import * as ActionColumn from "./ActionColumn.ts"
 import * as Actions from "./Actions.ts"
 import { isAddress, isLocal, kindOf, p2pRangeOf } from "./Addresses.ts"
+import * as Apache from "./Apache.ts"
 import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
-/** The format of a list. `p2p` is PeerGuardian's format, and `drop` is Spamhaus's DROP as JSON. */
-export type Format = "plain" | "hosts" | "p2p" | "drop" | "html"
+/**
+ * The format of a list. `p2p` is PeerGuardian's format, and `drop` is Spamhaus's DROP as JSON. `apache` and `html` begin
+ * with a tag, and are refused as a whole.
+ */
+export type Format = "plain" | "hosts" | "p2p" | "drop" | "apache" | "html"
 
 /** What holds for all lines of a list. */
 export interface Layout {
@@ -92,13 +96,13 @@ const areStrays = (count: Count, first: Line | undefined): boolean => {
   return count("remark") >= hostsLines || count("mapping") - machines > maxMappings
 }
 
-/** Whether the first line of an input begins a page of HTML. */
-export const beginsHtml = (text: string): boolean => /^<[!?a-z]/i.test(text)
+/** Whether the first line of an input begins with a tag: of HTML, or of a section of Apache's configuration. */
+export const beginsWithTag = (text: string): boolean => /^<[!?a-z]/i.test(text)
 
 const formatOf = (count: Count, first: Line | undefined): Format => {
   const [blocks, own] = [count("block"), count("own")]
   const isUsual = (lines: number): boolean => lines > 0 && 2 * lines >= count("line") - count("idleSink")
-  if (beginsHtml(first?.text ?? "")) return "html"
+  if (first !== undefined && beginsWithTag(first.text)) return Apache.opensSection(first.text) ? "apache" : "html"
   if (count("csvBlock") > 1 && isUsual(count("csvBlock"))) return "hosts"
   if (blocks > 0 && !areStrays(count, first) && (blocks + own > 1 || isUsual(blocks + count("machine")))) return "hosts"
   if (isUsual(own) && (own === count("line") || count("preamble") > 0)) return "hosts"
@@ -154,6 +158,7 @@ const names: Record<Format, string> = {
   hosts: "a hosts file",
   p2p: "ranges in the P2P format",
   drop: "Spamhaus's DROP as JSON",
+  apache: "a configuration of Apache",
   html: "a page of HTML"
 }
 

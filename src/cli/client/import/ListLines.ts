@@ -167,8 +167,9 @@ const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
 
 const readAnyForm = (line: Line, layout: Layout): Outcome => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
-  // Refuse every line of an HTML page, even a line that happens to be just an address.
+  // Refuse every line of these formats, even a line that happens to be just an address.
   if (layout.format === "html") return refuse(text, "HTML")
+  if (layout.format === "apache") return refuse(text, "part of a configuration of Apache")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
   if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
   for (const form of forms) {

@@ -9,7 +9,7 @@ import type * as Process from "../../../Process.ts"
 import * as Lines from "../Lines.ts"
 import type { List } from "../List.ts"
 import type { Source } from "../Source.ts"
-import type { Advice, Awk } from "./Adviser.ts"
+import type { Advice, Adviser, Awk } from "./Adviser.ts"
 import * as Json from "./Json.ts"
 import * as Rules from "./Rules.ts"
 import * as Tables from "./Tables.ts"
@@ -36,6 +36,16 @@ const awkFor =
       String.raw`{ sub(/ *\r?$/, "") } ${program}' FILE`
     ].join("")
 
+const addLines = (source: Source, advisers: ReadonlyArray<Adviser>): Effect.Effect<void, Process.UsageError> =>
+  Stream.runForEach(Lines.read(source), (lines) => Effect.sync(() => advisers.forEach(({ add }) => lines.forEach(add))))
+
+/** Replaces an awk command if awk cannot read the lines of an input that begins with `head`. */
+const ifReadableByAwk = (advice: Advice | undefined, head: Buffer): Advice | undefined => {
+  const isReadable = Lines.encodingOf(head) === "utf-8" && !/\r[^\n]/.test(head.toString())
+  if (advice?.command === undefined || isReadable) return advice
+  return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
+}
+
 /** The advice for a compressed input, whose lines are not worth reading. */
 export const forCompressed = (source: Source): Found =>
   Effect.map(headOf(source), (head) => (head.toString("hex", 0, 2) === "1f8b" ? gzip : undefined))
@@ -49,24 +59,24 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
     return Json.forDump(head) ?? (yield* Json.forAddressArray(source, head)) ?? (yield* Json.forNetworks(source))
   }
   if (list === undefined) return undefined
+  const awk = awkFor(head)
+  if (list.layout.format === "apache") {
+    const apache = Rules.makeApacheAdviser()
+    yield* addLines(source, [apache])
+    return ifReadableByAwk(apache.advise(awk), bytes)
+  }
   const table = yield* Tables.adviseColumn(list.table)
   // The user has said that it is a table, so other formats are out of the question.
   if (list.table.column !== undefined && list.table.shape.width > 1) return table
   const [rules, ranges, words] = [Rules.makeAdvisers(), Rules.makeRangeAdviser(), Tables.makeWordAdviser()]
-  yield* Stream.runForEach(Lines.read(source), (lines) =>
-    Effect.sync(() => [...rules, ranges, words].forEach(({ add }) => lines.forEach(add)))
-  )
-  const awk = awkFor(head)
+  yield* addLines(source, [...rules, ranges, words])
   const byWords = words.advise(awk)
   // If tabs only align the columns, or alternate with spaces, awk finds the addresses and `--column` does not.
   const byColumn = byWords?.command !== undefined && !table?.fitsAllRows ? undefined : table
   // If every line is a range, `--column` would import only one end of each.
   const byRanges = ranges.advise(awk)
   const forTable = byRanges?.command === undefined ? (byColumn ?? byRanges ?? byWords) : byRanges
-  const advice = rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? forTable
-  const isReadableByAwk = Lines.encodingOf(bytes) === "utf-8" && !/\r[^\n]/.test(head)
-  if (advice?.command === undefined || isReadableByAwk) return advice
-  return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
+  return ifReadableByAwk(rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? forTable, bytes)
 })
 
 /** A command comes last, so that it can be copied. */

@@ -5,6 +5,7 @@
 import { isIP } from "node:net"
 import * as Actions from "../Actions.ts"
 import { addressLike, isAddress, isRange } from "../Addresses.ts"
+import * as Apache from "../Apache.ts"
 import * as Hosts from "../Hosts.ts"
 import type { Line } from "../Lines.ts"
 import { cosmeticRule } from "../ListLines.ts"
@@ -92,13 +93,32 @@ const unbound: Converter = {
     "END { for (n in zones) if (!(n in served)) print n }"
 }
 
+const hasAddress = ({ fields, text }: Line): boolean => addressLike.test(text) || fields.some(isAddress)
+
 const denial = /^[ \t]*([Dd]eny|Require not)[ \t][^#]*[.:]/
+
+/** Matches an access rule with one argument, and captures that argument. */
+const accessRule = /^(?:(?:[Aa]llow|[Dd]eny)(?:\s+from)?|Require(?: not)? (?:ip|host))\s+["']?([^\s;"']+)["']?;?$/
+
+/**
+ * Matches the lines with which a web server can deny clients. Not all of them show an address: `Deny from 10` denies a
+ * network, `<RequireNone>` denies what its rules would allow, and `Require not env bad` denies by a variable.
+ */
+const mayDeny =
+  /^(?:deny|require\s+(?:not|expr)|include(?:Optional)?|<RequireNone|<(?:Else)?If)[\s>]|remote_(?:addr|host)/i
 
 const webServer: Converter = {
   format: "a list of access rules, as of nginx or Apache",
   remedy: "import what it denies",
-  isRule: ({ text }) => /^(?:(?:[Aa]llow|[Dd]eny)(?:\s+from)?|Require(?: not)? (?:ip|host))\s+[^\s;]+;?$/.test(text),
+  isRule: ({ text }) => accessRule.test(text),
   isTaken: matches(denial),
+  isMisread: (line) => {
+    const [, argument] = accessRule.exec(line.text) ?? []
+    if (mayDeny.test(line.text)) return !isAddress(argument ?? "") && !/^deny(?:\s+from)?\s+all;?$/i.test(line.text)
+    // The argument of a section, as in `<Files login.php>`, only looks like a domain.
+    const isLoneTag = Apache.opensSection(line.text) && /^[^>]*>$/.test(line.text)
+    return argument === undefined && !isLoneTag && hasAddress(line)
+  },
   program: `${toAwk(denial)} { sub(/[;#].*/, ""); print $NF }`
 }
 
@@ -132,10 +152,10 @@ const twoAddresses: Converter = {
   program: String.raw`/^[ \t"\047]*[0-9a-fA-F]*[.:]/ { gsub(/[,;|"\047]/, " "); print $1 "-" $2 }`
 }
 
-const makeAdviser = (converter: Converter): Adviser => {
+/** Unless `isFormatKnown`, the adviser gives advice only if enough lines are rules of its format. */
+const makeAdviser = (converter: Converter, { isFormatKnown = false } = {}): Adviser => {
   const { format, isRule, isTaken = isRule, program, remedy, separator } = converter
-  const { isMisread = (line) => !isRule(line) && (addressLike.test(line.text) || line.fields.some(isAddress)) } =
-    converter
+  const { isMisread = (line) => !isRule(line) && hasAddress(line) } = converter
   let [ruleCount, unknownCount, misreadCount, takesAny] = [0, 0, 0, false]
   let firstMisread: number | undefined
   return {
@@ -148,7 +168,7 @@ const makeAdviser = (converter: Converter): Adviser => {
       firstMisread ??= line.number
     },
     advise: (awk) => {
-      if (ruleCount === 0 || ruleCount < Math.max(unknownCount, misreadCount)) return undefined
+      if (!isFormatKnown && ruleCount < Math.max(1, unknownCount, misreadCount)) return undefined
       if (firstMisread !== undefined)
         return { format, remedy: `no known command is right for its line ${firstMisread}` }
       if (!takesAny) return { format, remedy: "none of its lines clearly blocks a whole host" }
@@ -159,7 +179,10 @@ const makeAdviser = (converter: Converter): Adviser => {
 
 /** An adviser for each format. */
 export const makeAdvisers = (): ReadonlyArray<Adviser> =>
-  [adblock, dnsmasq, unbound, webServer, zeroPadded].map(makeAdviser)
+  [adblock, dnsmasq, unbound, webServer, zeroPadded].map((converter) => makeAdviser(converter))
+
+/** The adviser for a file that begins with a section of Apache's configuration. It always has advice. */
+export const makeApacheAdviser = (): Adviser => makeAdviser(webServer, { isFormatKnown: true })
 
 /** The adviser for lines that begin with two addresses, which may also be two columns of a table. */
 export const makeRangeAdviser = (): Adviser => makeAdviser(twoAddresses)

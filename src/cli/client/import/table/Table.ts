@@ -169,8 +169,8 @@ export const open = Effect.fnUntraced(function* (
 ): Effect.fn.Return<List, Process.UsageError> {
   const names = [query.column ?? [], query.conditions.map(({ name }) => name)].flat()
   const shape = yield* Shape.detect(source, names, query.column)
-  // The line reader refuses an HTML page as HTML, which helps more than an error about a missing column.
-  if (Layout.beginsHtml(shape.firstRow?.raw.trim() ?? "")) return yield* LineList.open(source)
+  // The line reader names HTML and Apache's rules, which helps more than an error about a missing column.
+  if (Layout.beginsWithTag(shape.firstRow?.raw.trim() ?? "")) return yield* LineList.open(source)
   const allRows = Shape.readRows(source, shape)
   const column = query.column === undefined ? undefined : yield* locate(shape, allRows, "--column", query.column)
   const conditions = yield* Effect.forEach(query.conditions, (condition) =>
