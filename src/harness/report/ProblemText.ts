@@ -2,11 +2,12 @@
  * Formats what a checker found for the terminal: its problems, and the evidence for the first of them.
  */
 import * as Arr from "effect/Array"
-import { plural } from "../../node/text/Words.ts"
+import { number, plural, shortList } from "../../node/text/Words.ts"
 import type { Report } from "../checker/Report.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import type { Finding, Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
+import { isTimedOut } from "../history/OperationCause.ts"
 import * as Evidence from "./evidence/Evidence.ts"
 import * as EvidenceText from "./EvidenceText.ts"
 import { logTail, shortenSentence } from "./PlainText.ts"
@@ -46,13 +47,35 @@ export const stormAndCaveats = (report: Report): ReadonlyArray<string> => {
   return [...(isUnnamed ? [`message storm: ${storm}`] : []), ...caveats(report)]
 }
 
+/**
+ * Says how many requests to a node timed out, and of which types: "3 requests to n1 timed out: 2 add and 1 read". That
+ * may be the only reason why a report shows the node's log. Undefined if no request timed out there.
+ */
+export const describeTimeouts = ({ operations }: History, node: string): string | undefined => {
+  const timedOut = operations.filter((operation) => operation.node === node && isTimedOut(operation))
+  if (timedOut.length === 0) return undefined
+  const types = Object.entries(Arr.groupBy(timedOut, ({ f }) => f)).map(([f, { length }]) => `${number(length)} ${f}`)
+  return `${plural(timedOut.length, "request", "requests")} to ${node} timed out: ${shortList(types)}`
+}
+
 const maxLogs = 2
+
+interface LogOptions {
+  /** The text after the count of the logs that are left out. Default: none. */
+  readonly hint?: string
+  /** Whether each log comes after a line on its node's timeouts. Default: false. */
+  readonly showsTimeouts?: boolean
+}
 
 /**
  * Formats the log tails of the nodes that failed or did not reply. The node that failed first comes first, because it
- * may have caused the other failures. `hint` follows the count of the logs that are left out.
+ * may have caused the other failures.
  */
-export const logs = ({ history: { failures = [], nodes }, verdict }: Report, hint = ""): ReadonlyArray<string> => {
+export const logs = (
+  { history, verdict }: Report,
+  { hint = "", showsTimeouts = false }: LogOptions = {}
+): ReadonlyArray<string> => {
+  const { failures = [], nodes } = history
   const tails = new Map(Object.entries(verdict.logs ?? {}))
   const all = [...new Set([...failures.map(({ node }) => node), ...nodes])]
     .map((node) => [node, tails.get(node) ?? []] as const)
@@ -63,6 +86,7 @@ export const logs = ({ history: { failures = [], nodes }, verdict }: Report, hin
       .slice(0, maxLogs)
       .flatMap(([node, lines]) => [
         "",
+        ...(showsTimeouts ? Terminal.paragraph(describeTimeouts(history, node) ?? "") : []),
         `the last lines of ${node} on standard error:`,
         ...logTail(lines).map((line) => `  ${line}`)
       ]),

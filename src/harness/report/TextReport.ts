@@ -401,7 +401,10 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),
     ...evidence(report, options),
-    ...ProblemText.logs(report, options.flags === true ? " (--json lists them all)" : ""),
+    ...ProblemText.logs(report, {
+      hint: options.flags === true ? " (--json lists them all)" : "",
+      showsTimeouts: true
+    }),
     "",
     ...ProblemText.stormWarning(report).flatMap((text) => entry("warning       ", text)),
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),

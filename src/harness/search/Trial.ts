@@ -167,6 +167,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
       ...EvidenceText.format(evidence, { isBrief: true }).slice(1),
       ...EvidenceText.format(further, { isBrief: true }),
       ...ErrorSummary.summarize(history).flatMap((text) => ["", ...Terminal.paragraph(`errors: ${text}`)]),
+      // Without `showsTimeouts`, because programs read these lines in the field `evidence` of `search --json`.
       ...logs(report),
       // A run has either the warning of a storm, or a storm that it failed with.
       ...[...stormWarning(report), ...stormAndCaveats(report)].flatMap((text) => [

@@ -76,6 +76,30 @@ describe("a failed run", () => {
     }
   })
 
+  it("a node's log comes with the number and the types of the requests that timed out at that node", () => {
+    const [add, read] = [{ type: "add", element: 7 }, { type: "read" }]
+    const report = new Script()
+      .ask("n1", add, undefined, [1, 50])
+      .ask("n1", add, undefined, [51, 100])
+      .ask("n1", add, { type: "error", code: 11, text: "busy" }, [101, 102])
+      .ask("n1", read, undefined, [103, 150])
+      .ask("n2", read, undefined, [1, 50])
+      .report(gSet, { logs: { n1: ["first log"], n2: ["second log"] } })
+    for (const text of [textOf(report), page(report)]) {
+      assert.match(text, /3 requests to n1 timed out\D+2 add\D+1 read\b[^]{0,60}first log/)
+      assert.match(text, /1 request to n2 timed out\D+1 read\b[^]{0,60}second log/)
+    }
+  })
+
+  it("the log of a node at which no request timed out comes without a line on timeouts", () => {
+    const failures = [{ node: "n0", at: 30, text: "exited with code 1", hasRun: true }]
+    const report = new Script()
+      .ask("n1", { type: "generate" }, undefined, [1, 20])
+      .report(uniqueIds, { failures, logs: { n0: ["boom"] } })
+    assertMentions(textOf(report), "boom")
+    assert.notInclude(textOf(report), "n0 timed out")
+  })
+
   it("if a custom checker lists 10,000 problems, the report stays short, and the page shows the first", () => {
     const problems = Array.from({ length: 10_000 }, (_, index) => `n0 doubled ${index} to 1`)
     const check = () => ({ valid: false, complete: true, problems, figures: {} })

@@ -74,6 +74,12 @@ it("two failures of one kind count as different if a node's output was ignored i
   assert.isFalse(ignored && heard && isSame(ignored, heard))
 })
 
+it("the evidence of a search, which is also a field of its JSON, has a node's log without the line on timeouts", () => {
+  const evidence = outcomeOf(reportOf({ logs: { n1: ["waiting"] } })).failure?.evidence.join("\n")
+  assertMentions(evidence, "waiting")
+  assert.notInclude(evidence, "n1 timed out")
+})
+
 const logs = { n0: ["n0 is fine"], n1: ["n1 refused \u0007 a message"], n2: ["n2 gives up"] }
 
 it.each([

@@ -203,13 +203,13 @@ const viewer = ({ diagrams }: PageData): string =>
 <script type="application/json" id="texts">${JSON.stringify(Embedded.toChunks(diagrams.texts, maxTextBytes))}</script>`
 
 /** The stderr tails of the nodes that failed or did not reply, if the run captured stderr. */
-const logs = ({ verdict }: PageData): string =>
-  verdict.logs === undefined
+const logs = (data: PageData): string =>
+  data.logs === undefined
     ? ""
     : table(
         "Logs of nodes in trouble",
-        ["node", "last lines"],
-        Object.entries(verdict.logs).map(([node, lines]) => [node, logTail(lines).join("\n")]),
+        ["node", "timeouts", "last lines"],
+        data.logs.map(({ lines, node, timeouts }) => [node, timeouts, logTail(lines).join("\n")]),
         "None."
       )
 

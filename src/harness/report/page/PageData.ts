@@ -20,7 +20,7 @@ import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
 import * as LastReads from "../LastReads.ts"
-import { stormAndCaveats } from "../ProblemText.ts"
+import { describeTimeouts, stormAndCaveats } from "../ProblemText.ts"
 import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
@@ -95,6 +95,14 @@ export interface Diagrams {
   readonly texts: ReadonlyArray<string>
 }
 
+/** The end of a node's log. */
+export interface NodeLog {
+  readonly node: string
+  /** How many requests to the node timed out, and of which types; empty if none did. */
+  readonly timeouts: string
+  readonly lines: ReadonlyArray<string>
+}
+
 /** What the page shows. */
 export interface PageData {
   readonly scenario: Told
@@ -121,6 +129,8 @@ export interface PageData {
   readonly servers: ReadonlyArray<string>
   /** The workload-independent problems. */
   readonly troubles: ReadonlyArray<string>
+  /** The logs of the nodes that failed or did not reply; undefined if the run has not captured stderr. */
+  readonly logs: ReadonlyArray<NodeLog> | undefined
   /** The viewer's data; undefined if it is too large for a page. */
   readonly diagrams: Diagrams | undefined
   readonly charts: Charts
@@ -252,6 +262,10 @@ const problems = (set: SetFigures): ReadonlyArray<Problem> => {
   return [...descriptions].map(([value, what]) => ({ value, what: what.join(", "), nodes: nodesOf.get(value) ?? [] }))
 }
 
+const nodeLogs = ({ history, verdict: { logs } }: Report.Report<Told>): ReadonlyArray<NodeLog> | undefined =>
+  logs &&
+  Object.entries(logs).map(([node, lines]) => ({ node, timeouts: describeTimeouts(history, node) ?? "", lines }))
+
 /** The limit on messages plus carried values in a page: about 20 MB before compression. */
 const maxEntries = 5_000_000
 
@@ -284,6 +298,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     evidence,
     servers: [...history.nodes, ...history.services],
     troubles: troubles(history, scenario.availability),
+    logs: nodeLogs(report),
     diagrams: diagrams(recording, history),
     types: typeCounts(history)
   }
