@@ -174,17 +174,6 @@ describe.concurrent("the TLS context of a connection with TLS first", () => {
     )
   )
 
-  it.live("a certificate below the security level that a program sets in tls.DEFAULT_CIPHERS is refused", () =>
-    live(
-      Effect.gen(function* () {
-        const { options } = yield* proxiedServer()
-        // Level 4 demands 192 bits of security, and the curve P-256 has 128.
-        const raiseLevel = `require("tls").DEFAULT_CIPHERS = "DEFAULT:@SECLEVEL=4"`
-        assert.notStrictEqual(yield* openByName(["127.0.0.1"], options, raiseLevel), "connected")
-      })
-    )
-  )
-
   it.live("a client key from which no context can be built is reported as a failed handshake", () =>
     live(
       Effect.gen(function* () {

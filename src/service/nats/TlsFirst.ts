@@ -68,10 +68,8 @@ const lookUp = (host: string): Promise<ReadonlyArray<string>> =>
  */
 const withSecureContext = (settings: ConnectionOptions): ConnectionOptions => {
   try {
-    // A program may wrap `createSecureContext` to add its CA, which a named import would miss. It may also set
-    // `DEFAULT_CIPHERS`, which only `tls.connect` applies by itself.
-    const secureContext = tls.createSecureContext({ ciphers: tls.DEFAULT_CIPHERS, ...settings.tls })
-    const tlsOptions = { ...settings.tls, secureContext }
+    // A program may wrap `createSecureContext` to add its CA, which a named import would miss.
+    const tlsOptions = { ...settings.tls, secureContext: tls.createSecureContext({ ...settings.tls }) }
     return { ...settings, tls: tlsOptions }
   } catch {
     // For example, the key is too weak. The handshake then fails with the same error, and `Diagnosis` explains it.
