@@ -42,6 +42,8 @@ it.live.each([
   "require not ip @2",
   "Require not ip \\\n@2",
   "Require not env blocked",
+  "Deny from @2 // see abuse.example",
+  "RewriteCond %{HTTP:X-Forwarded-For} ^192\\.0\\.2\\.2$",
   "Include conf/blocked",
   "RewriteCond %{REMOTE_ADDR} ^192\\.0\\.2\\.2$",
   `<If "-R '@2'">\nRequire all denied\n</If>`,
@@ -57,6 +59,7 @@ it.live.each<readonly [string, Buffer | string]>([
   ["only allow", "<RequireAny>\nRequire ip @1\nRequire ip @2\n</RequireAny>\n"],
   ["begin with <RequireNone>", "<RequireNone>\nRequire ip @1\nRequire ip @2\n</RequireNone>\n"],
   ["have <RequireNone> after a directive", "Deny from @1\n<RequireNone>\nRequire ip @2\n</RequireNone>\n"],
+  ["mostly cannot be converted", "Deny from 10\nDeny from @1 @2\nDeny from @3 @4\nAllow from @9\n"],
   ["are in UTF-16", Buffer.from("\uFEFF<Limit GET>\ndeny from 192.0.2.1\n</Limit>\n", "utf16le")]
 ])("Apache's rules that %s are named, and get no command", ([, input]) =>
   Effect.map(refusalOf(input), ({ advice, stderr }) => {
@@ -72,4 +75,10 @@ it.live.each(["<!DOCTYPE html>", "<pre>", '<iframe src="a">', '<files count="1">
       assertMentions(advice, "HTML")
       assert.notInclude(advice, "FILE")
     })
+)
+
+it.live("the rules of nginx keep their command beside a line that only passes the client's address on", () =>
+  Effect.map(refusalOf("deny @1;\nproxy_set_header X-Real-IP $remote_addr;\n"), ({ advice }) =>
+    assertMentions(advice, "access rules", "awk", "FILE")
+  )
 )

@@ -12,8 +12,8 @@ import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
 /**
- * The format of a list. `p2p` is PeerGuardian's format, and `drop` is Spamhaus's DROP as JSON. `apache` and `html` begin
- * with a tag, and are refused as a whole.
+ * The format of a list. `p2p` is PeerGuardian's format, and `drop` is Spamhaus's DROP as JSON. `apache` and `html`
+ * begin with a tag, and are refused as a whole.
  */
 export type Format = "plain" | "hosts" | "p2p" | "drop" | "apache" | "html"
 
@@ -158,7 +158,7 @@ const names: Record<Format, string> = {
   hosts: "a hosts file",
   p2p: "ranges in the P2P format",
   drop: "Spamhaus's DROP as JSON",
-  apache: "a configuration of Apache",
+  apache: "Apache's access rules",
   html: "a page of HTML"
 }
 

@@ -169,7 +169,7 @@ const readAnyForm = (line: Line, layout: Layout): Outcome => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
   // Refuse every line of these formats, even a line that happens to be just an address.
   if (layout.format === "html") return refuse(text, "HTML")
-  if (layout.format === "apache") return refuse(text, "part of a configuration of Apache")
+  if (layout.format === "apache") return refuse(text, "part of Apache's access rules")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
   if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
   for (const form of forms) {

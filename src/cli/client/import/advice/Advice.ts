@@ -40,7 +40,7 @@ const addLines = (source: Source, advisers: ReadonlyArray<Adviser>): Effect.Effe
   Stream.runForEach(Lines.read(source), (lines) => Effect.sync(() => advisers.forEach(({ add }) => lines.forEach(add))))
 
 /** Replaces an awk command if awk cannot read the lines of an input that begins with `head`. */
-const ifReadableByAwk = (advice: Advice | undefined, head: Buffer): Advice | undefined => {
+const replaceIfAwkCannotRead = (advice: Advice | undefined, head: Buffer): Advice | undefined => {
   const isReadable = Lines.encodingOf(head) === "utf-8" && !/\r[^\n]/.test(head.toString())
   if (advice?.command === undefined || isReadable) return advice
   return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
@@ -63,7 +63,7 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
   if (list.layout.format === "apache") {
     const apache = Rules.makeApacheAdviser()
     yield* addLines(source, [apache])
-    return ifReadableByAwk(apache.advise(awk), bytes)
+    return replaceIfAwkCannotRead(apache.advise(awk), bytes)
   }
   const table = yield* Tables.adviseColumn(list.table)
   // The user has said that it is a table, so other formats are out of the question.
@@ -76,7 +76,7 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
   // If every line is a range, `--column` would import only one end of each.
   const byRanges = ranges.advise(awk)
   const forTable = byRanges?.command === undefined ? (byColumn ?? byRanges ?? byWords) : byRanges
-  return ifReadableByAwk(rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? forTable, bytes)
+  return replaceIfAwkCannotRead(rules.flatMap(({ advise }) => advise(awk) ?? [])[0] ?? forTable, bytes)
 })
 
 /** A command comes last, so that it can be copied. */

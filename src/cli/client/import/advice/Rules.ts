@@ -20,6 +20,11 @@ interface Converter {
   readonly isTaken?: (line: Line) => boolean
   /** Whether the awk program would get a line wrong. Default: the line has an address, but is not a rule. */
   readonly isMisread?: (line: Line) => boolean
+  /**
+   * Whether a line may block addresses that the awk program would not print. Unlike a misread line, it is no evidence
+   * against the format. Default: no line does.
+   */
+  readonly isDropped?: (line: Line) => boolean
   readonly program: string
   readonly separator?: string
 }
@@ -101,24 +106,33 @@ const denial = /^[ \t]*([Dd]eny|Require not)[ \t][^#]*[.:]/
 const accessRule = /^(?:(?:[Aa]llow|[Dd]eny)(?:\s+from)?|Require(?: not)? (?:ip|host))\s+["']?([^\s;"']+)["']?;?$/
 
 /**
- * Matches the lines with which a web server can deny clients. Not all of them show an address: `Deny from 10` denies a
- * network, `<RequireNone>` denies what its rules would allow, and `Require not env bad` denies by a variable.
+ * Matches the lines with which a web server may deny clients. Not all of them show an address: `Deny from 10` denies a
+ * network, `<RequireNone>` denies what its rules would allow, and `Require not env bad` denies by a variable. An
+ * included file and the condition of an `<If>` may hold any address.
  */
-const mayDeny =
-  /^(?:deny|require\s+(?:not|expr)|include(?:Optional)?|<RequireNone|<(?:Else)?If)[\s>]|remote_(?:addr|host)/i
+const mayDeny = /^(?:deny|require\s+(?:not|expr)|include(?:Optional)?|<RequireNone|<(?:Else)?If)[\s>]/i
+
+/** Matches a condition of mod_rewrite on the client's address, such as `RewriteCond %{REMOTE_ADDR} ^192\.0\.2\.`. */
+const addressCondition = /^RewriteCond\s.*(?:REMOTE_(?:ADDR|HOST)|\d\\\.\d+\\\.)/i
+
+const deniesAll = /^deny(?:\s+from)?\s+all;?$/i
+
+/** Whether the awk program prints the one address of a denial. It would print the end of a `//` comment instead. */
+const isAddressPrinted = ({ raw, text }: Line): boolean =>
+  isAddress(accessRule.exec(text)?.[1] ?? "") && !/^[^;#]*\s\/\//.test(raw)
+
+/** Whether a line only opens a section. Its argument, as in `<Files login.php>`, may look like a domain. */
+const isLoneTag = ({ text }: Line): boolean => Apache.opensSection(text) && /^[^>]*>$/.test(text)
 
 const webServer: Converter = {
   format: "a list of access rules, as of nginx or Apache",
   remedy: "import what it denies",
   isRule: ({ text }) => accessRule.test(text),
   isTaken: matches(denial),
-  isMisread: (line) => {
-    const [, argument] = accessRule.exec(line.text) ?? []
-    if (mayDeny.test(line.text)) return !isAddress(argument ?? "") && !/^deny(?:\s+from)?\s+all;?$/i.test(line.text)
-    // The argument of a section, as in `<Files login.php>`, only looks like a domain.
-    const isLoneTag = Apache.opensSection(line.text) && /^[^>]*>$/.test(line.text)
-    return argument === undefined && !isLoneTag && hasAddress(line)
-  },
+  isMisread: (line) => !accessRule.test(line.text) && !isLoneTag(line) && hasAddress(line),
+  isDropped: (line) =>
+    addressCondition.test(line.text) ||
+    (mayDeny.test(line.text) && !deniesAll.test(line.text) && !isAddressPrinted(line)),
   program: `${toAwk(denial)} { sub(/[;#].*/, ""); print $NF }`
 }
 
@@ -154,7 +168,7 @@ const twoAddresses: Converter = {
 
 /** Unless `isFormatKnown`, the adviser gives advice only if enough lines are rules of its format. */
 const makeAdviser = (converter: Converter, { isFormatKnown = false } = {}): Adviser => {
-  const { format, isRule, isTaken = isRule, program, remedy, separator } = converter
+  const { format, isDropped, isRule, isTaken = isRule, program, remedy, separator } = converter
   const { isMisread = (line) => !isRule(line) && hasAddress(line) } = converter
   let [ruleCount, unknownCount, misreadCount, takesAny] = [0, 0, 0, false]
   let firstMisread: number | undefined
@@ -163,6 +177,7 @@ const makeAdviser = (converter: Converter, { isFormatKnown = false } = {}): Advi
       takesAny ||= isTaken(line)
       if (isRule(line)) ruleCount++
       else if (addressLike.test(line.text) && !isAddress(line.fields[0] ?? "")) unknownCount++
+      if (isDropped?.(line)) firstMisread ??= line.number
       if (!isMisread(line)) return
       misreadCount++
       firstMisread ??= line.number

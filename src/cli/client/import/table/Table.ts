@@ -169,7 +169,8 @@ export const open = Effect.fnUntraced(function* (
 ): Effect.fn.Return<List, Process.UsageError> {
   const names = [query.column ?? [], query.conditions.map(({ name }) => name)].flat()
   const shape = yield* Shape.detect(source, names, query.column)
-  // The line reader names HTML and Apache's rules, which helps more than an error about a missing column.
+  // The line reader refuses such an input as HTML or as Apache's rules. That helps more than an error about a missing
+  // column.
   if (Layout.beginsWithTag(shape.firstRow?.raw.trim() ?? "")) return yield* LineList.open(source)
   const allRows = Shape.readRows(source, shape)
   const column = query.column === undefined ? undefined : yield* locate(shape, allRows, "--column", query.column)
