@@ -86,7 +86,7 @@ export const logs = (
       .slice(0, maxLogs)
       .flatMap(([node, lines]) => [
         "",
-        ...(showsTimeouts ? Terminal.paragraph(describeTimeouts(history, node) ?? "") : []),
+        ...(showsTimeouts ? Arr.fromNullishOr(describeTimeouts(history, node)) : []),
         `the last lines of ${node} on standard error:`,
         ...logTail(lines).map((line) => `  ${line}`)
       ]),

@@ -97,7 +97,7 @@ describe("a failed run", () => {
       .ask("n1", { type: "generate" }, undefined, [1, 20])
       .report(uniqueIds, { failures, logs: { n0: ["boom"] } })
     assertMentions(textOf(report), "boom")
-    assert.notInclude(textOf(report), "n0 timed out")
+    assert.notMatch(textOf(report), /n0 timed out|\n\n\n/)
   })
 
   it("if a custom checker lists 10,000 problems, the report stays short, and the page shows the first", () => {
