@@ -7,7 +7,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { assertMentions } from "../Mentions.ts"
 import { live } from "../process/Executable.ts"
-import { openByName } from "./Programs.ts"
+import { openByName, preloadFlags } from "./Programs.ts"
 import { configured, node, pollSchedule, run, ServerExecutable } from "./Servers.ts"
 import { certificates, tlsBlock } from "./Tls.ts"
 
@@ -48,18 +48,19 @@ const blockedAfterFirstConnect = `const { Socket } = require("net"), { emit } = 
   }`
 
 describe.skipIf(isTooOld).concurrent("TLS first, against a NATS server with handshake_first", () => {
-  it.live.each(["true", "auto"])("with the value %s, a node serves the write and the read of a command", (value) =>
+  it.live.each(["true", "auto"])("with the value %s, a node with a slow TLS context serves put and get", (value) =>
     live(
       Effect.gen(function* () {
         const { servers, tls } = yield* serverWith(value)
         const flags = ["--tlsfirst", "--tlsca", tls.ca]
+        const env = { NODE_OPTIONS: (yield* preloadFlags(slowContext)).join(" ") }
         const ask = (command: string, ...args: ReadonlyArray<string>) =>
           Effect.retry(
             Effect.filterOrFail(run(servers, command, ...flags, ...args), ({ exitCode }) => exitCode === 0),
             pollSchedule
           )
         // A very busy machine may miss the 50 ms of `auto` twice. The node then exits, and is started again.
-        const { stdout } = yield* Effect.flatMap(node(servers, "a", ...flags), (started) =>
+        const { stdout } = yield* Effect.flatMap(node(servers, "a", ...flags, env), (started) =>
           started.while(Effect.andThen(ask("put", "key", "42"), ask("get", "key")))
         ).pipe(Effect.scoped, Effect.retry({ times: value === "auto" ? 20 : 0 }))
         assert.strictEqual(stdout.trim(), "42")
@@ -76,7 +77,7 @@ describe.skipIf(isTooOld).concurrent("TLS first, against a NATS server with hand
         // With this variable, Node builds the first context as it starts, which hides what that costs.
         assert.isUndefined(NODE_EXTRA_CA_CERTS)
         const options = yield* serverWith("auto")
-        // The preload delays every process, so a client that cannot cope fails each time. A busy machine only fails some.
+        // The preload delays every process, so a faulty client fails each time. A busy machine fails only some.
         const outcome = yield* Effect.repeat(openByName(["127.0.0.1"], options, preload), {
           until: (one) => one === "connected",
           times: 20

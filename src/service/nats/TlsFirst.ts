@@ -63,8 +63,8 @@ const lookUp = (host: string): Promise<ReadonlyArray<string>> =>
   })
 
 /**
- * Adds the TLS context to the client's settings. Otherwise `tls.connect` would build it on the connected socket, and the
- * first context of a process takes about 45 ms.
+ * Adds the TLS context to the client's settings. Otherwise `tls.connect` would build it on the connected socket, and
+ * the first context of a process takes about 45 ms.
  */
 const withSecureContext = (settings: ConnectionOptions): ConnectionOptions => {
   try {

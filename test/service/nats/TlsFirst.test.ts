@@ -90,7 +90,7 @@ const tryWithOutcomes = async (outcomes: Record<string, Array<Error | "connected
 
 const [plainGreeting, wrongPassword] = [new NotTlsFirst("leave out --tlsfirst"), new Misconfiguration("wrong password")]
 
-it("with TLS first, an address that has greeted in plain text once is dialled again, and reports no error", async () => {
+it("with TLS first, an address that greets in plain text once is dialled again, and reports no error", async () => {
   assert.deepStrictEqual(await tryWithOutcomes({ "127.0.0.2": [plainGreeting, "connected"], "127.0.0.3": [] }), {
     outcome: "connected",
     dialled: ["127.0.0.2", "127.0.0.2"],
