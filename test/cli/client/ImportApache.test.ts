@@ -44,6 +44,8 @@ it.live.each([
   "Require not env blocked",
   "Deny from @2 // see abuse.example",
   "RewriteCond %{HTTP:X-Forwarded-For} ^192\\.0\\.2\\.2$",
+  "Deny from all // see abuse.example",
+  "SetEnvIf Remote_Addr ^198 blocked",
   "Include conf/blocked",
   "RewriteCond %{REMOTE_ADDR} ^192\\.0\\.2\\.2$",
   `<If "-R '@2'">\nRequire all denied\n</If>`,
@@ -77,8 +79,8 @@ it.live.each(["<!DOCTYPE html>", "<pre>", '<iframe src="a">', '<files count="1">
     })
 )
 
-it.live("the rules of nginx keep their command beside a line that only passes the client's address on", () =>
-  Effect.map(refusalOf("deny @1;\nproxy_set_header X-Real-IP $remote_addr;\n"), ({ advice }) =>
-    assertMentions(advice, "access rules", "awk", "FILE")
-  )
+it.live.each(["proxy_set_header X-Real-IP $remote_addr;", "RewriteCond %{HTTP_USER_AGENT} Firefox/3\\.6\\.28"])(
+  "access rules keep their command beside %s, which denies no address",
+  (line) =>
+    Effect.map(refusalOf(`deny @1;\n${line}\n`), ({ advice }) => assertMentions(advice, "access rules", "awk", "FILE"))
 )

@@ -112,14 +112,15 @@ const accessRule = /^(?:(?:[Aa]llow|[Dd]eny)(?:\s+from)?|Require(?: not)? (?:ip|
  */
 const mayDeny = /^(?:deny|require\s+(?:not|expr)|include(?:Optional)?|<RequireNone|<(?:Else)?If)[\s>]/i
 
-/** Matches a condition of mod_rewrite on the client's address, such as `RewriteCond %{REMOTE_ADDR} ^192\.0\.2\.`. */
-const addressCondition = /^RewriteCond\s.*(?:REMOTE_(?:ADDR|HOST)|\d\\\.\d+\\\.)/i
+/** Matches a condition on the client's address, such as `RewriteCond %{REMOTE_ADDR} ^192\.0\.2\.`. */
+const addressCondition =
+  /^(?:RewriteCond|SetEnvIf\w*|if)\s.*(?:remote_(?:addr|host)|forwarded.for|(?:real|client|connecting).ip)/i
 
-const deniesAll = /^deny(?:\s+from)?\s+all;?$/i
-
-/** Whether the awk program prints the one address of a denial. It would print the end of a `//` comment instead. */
-const isAddressPrinted = ({ raw, text }: Line): boolean =>
-  isAddress(accessRule.exec(text)?.[1] ?? "") && !/^[^;#]*\s\/\//.test(raw)
+/** Whether the awk program reads a denial right: `deny all`, or one address. It would print a `//` comment's end. */
+const isConvertible = ({ raw, text }: Line): boolean => {
+  const [, argument = ""] = accessRule.exec(text) ?? []
+  return (isAddress(argument) || /^deny(?:\s+from)?\s+all;?$/i.test(text)) && !/^[^;#]*\s\/\//.test(raw)
+}
 
 /** Whether a line only opens a section. Its argument, as in `<Files login.php>`, may look like a domain. */
 const isLoneTag = ({ text }: Line): boolean => Apache.opensSection(text) && /^[^>]*>$/.test(text)
@@ -130,9 +131,7 @@ const webServer: Converter = {
   isRule: ({ text }) => accessRule.test(text),
   isTaken: matches(denial),
   isMisread: (line) => !accessRule.test(line.text) && !isLoneTag(line) && hasAddress(line),
-  isDropped: (line) =>
-    addressCondition.test(line.text) ||
-    (mayDeny.test(line.text) && !deniesAll.test(line.text) && !isAddressPrinted(line)),
+  isDropped: (line) => addressCondition.test(line.text) || (mayDeny.test(line.text) && !isConvertible(line)),
   program: `${toAwk(denial)} { sub(/[;#].*/, ""); print $NF }`
 }
 
