@@ -122,6 +122,7 @@ it("with TLS first, the most useful error of two addresses is reported, whicheve
   )
   for (const { better, worse } of pairs) {
     // oxlint-disable-next-line no-await-in-loop -- the attempts share the mock of the socket
-    assert.deepStrictEqual([await reportOf(better, worse), await reportOf(worse, better)], [better, better])
+    const reports = [await reportOf(better, worse), await reportOf(worse, better)]
+    for (const report of reports) assert.strictEqual(report, better)
   }
 })
