@@ -301,6 +301,24 @@ const noteRepeatedDelivery = (
   )
 }
 
+/**
+ * Whether some message between servers holds a value, even if that message was lost. In the messages that the evidence
+ * shows, every field counts, also one that seems to hold sequence numbers.
+ */
+const isInSomeField = (
+  found: Case,
+  value: Value,
+  addition: Operation,
+  carries: (message: Transmission) => boolean
+): boolean => {
+  const { history } = found.run
+  const isBetweenServers = betweenServers(history)
+  return (
+    found.serverMessagesOf(addition).some(carrying(value, new Set())) ||
+    history.transmissions.some((one) => one.sent >= addition.invoked && isBetweenServers(one) && carries(one))
+  )
+}
+
 /** Gathers the evidence for a value of a set that is lost, missing, duplicated or unexpected. */
 export const analyze = (found: Case, value: Value): void => {
   const { history } = found.run
@@ -332,7 +350,8 @@ export const analyze = (found: Case, value: Value): void => {
   const receivers = [origin, ...arrivals].filter(([node]) => lacking.has(node)).slice(0, maxNodes)
   for (const receiver of receivers) noteReceiver(found, id, addition, receiver, flow)
   if (finalReads.some(({ hasValue, node }) => hasValue && !isReached(node))) {
-    found.notes.push(`the messages do not show how ${id} spread: no field holds it as it is`)
+    const why = isInSomeField(found, value, addition, carries) ? "" : ": no field holds it as it is"
+    found.notes.push(`the messages do not show how ${id} spread${why}`)
     highlightCandidates(found, addition)
     return found.show(found.messagesOf(addition))
   }

@@ -17,6 +17,22 @@ it.each([
   assertMentions(evidenceOf(script.report(broadcast), "lost").notes.join("\n"), ...facts)
 })
 
+it.each([
+  { messages: [7], isHeld: true },
+  { messages: "[7]", isHeld: false }
+])(
+  "a note says that no field holds a value only if that is so: the lost messages have $messages",
+  ({ isHeld, messages }) => {
+    const script = new Script().ask("n0", { type: "broadcast", message: 7 }, { type: "broadcast_ok" }, [10, 11])
+    for (const dest of ["n1", "n2"]) script.send("n0", dest, { type: "share", messages }, 10, lost(10))
+    script.ask("n1", { type: "read" }, { type: "read_ok", messages: [7] }, [900, 901])
+    script.ask("n2", { type: "read" }, { type: "read_ok", messages: [] }, [902, 903])
+    const notes = evidenceOf(script.report(broadcast), "lost").notes.join("\n")
+    assertMentions(notes, "how 7 spread")
+    assert.strictEqual(notes.includes("no field"), !isHeld)
+  }
+)
+
 it("the name of a message without a type has no gap", () => {
   assert.match(nameOf(message("n0", "n1", { type: "" }, 0)), /^the \w+ from n0/)
 })
