@@ -84,6 +84,31 @@ it.live.each([
   })
 )
 
+it.live.each([undefined, 2])(
+  "a JSON array of objects with indent %s is refused with advice that names no field",
+  (indent) =>
+    Effect.map(dryRun(JSON.stringify([{ source: "192.0.2.1" }, { source: "192.0.2.2" }], null, indent)), (result) => {
+      const advice = result.stderr.trim().split("\n").at(-1) ?? ""
+      assert.strictEqual(result.exitCode, 2)
+      assertMentions(advice, "JSON array of objects", "jq")
+      assert.notMatch(advice, /source|FILE/)
+    })
+)
+
+it.live.each(["a", "192.0.2.0/24"])(
+  "with --value, an array of entries with the key %s gets the advice to omit it",
+  (key) =>
+    Effect.map(dryRun(JSON.stringify([{ key, value: 1 }])), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr, "entries", "leave out --value")
+      assert.notInclude(stderr, "jq")
+    })
+)
+
+it.live("a JSON array of objects that has only networks still gets the command that prints them", () =>
+  Effect.map(dryRun('[{"prefix":"192.0.2.0/24"}]'), ({ stderr }) => assertMentions(stderr, "networks", "jq", "FILE"))
+)
+
 it.live.each<readonly [string, Buffer | string]>([
   ["a row that allows", "-d a.example\n+d b.example"],
   ["two entries in one rule", "ALL: a.example\nALL: b.example c.example"],

@@ -32,6 +32,9 @@ export type Placed = typeof Entry.Type & { readonly place: string }
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
 const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error" })
 
+/** Whether a value is a valid entry. */
+export const isEntry = (value: Value): boolean => Result.isSuccess(decodeEntry(value))
+
 /** A result of reading the input. Each message begins with its position, such as `line 7`, except in a `Summary`. */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }

@@ -56,7 +56,12 @@ export const find: (source: Source, list: List | undefined) => Found = Effect.fn
   const bytes = yield* headOf(source)
   const head = bytes.toString()
   if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) {
-    return Json.forDump(head) ?? (yield* Json.forAddressArray(source, head)) ?? (yield* Json.forNetworks(source))
+    return (
+      Json.forDump(head) ??
+      (yield* Json.forAddressArray(source, head)) ??
+      (list && (yield* Json.forObjectArray(source, head))) ??
+      (yield* Json.forNetworks(source))
+    )
   }
   if (list === undefined) return undefined
   const awk = awkFor(head)

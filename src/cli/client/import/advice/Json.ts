@@ -1,6 +1,6 @@
 /**
- * Advice for JSON that has no entries: the dumps of other stores, arrays of addresses, and the networks that cloud
- * providers publish.
+ * Advice for JSON that was refused: the dumps of other stores, arrays of addresses or of objects, and the networks that
+ * cloud providers publish.
  */
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
@@ -9,6 +9,7 @@ import * as Stream from "effect/Stream"
 import type * as Process from "../../../Process.ts"
 import * as Actions from "../Actions.ts"
 import { isAddress, isNetwork } from "../Addresses.ts"
+import { isEntry } from "../Entries.ts"
 import { JsonArray, type Parsed } from "../JsonArray.ts"
 import { maxLineLength } from "../Lines.ts"
 import type { Source } from "../Source.ts"
@@ -40,6 +41,13 @@ export const forDump = (head: string): Advice | undefined => {
   return /^\s*\[/.test(head) && /"key":/i.test(head) && /"flags":\s*\d/i.test(head) ? consul : undefined
 }
 
+/** Visits the elements of an array, and its syntax errors, in bounded memory. */
+const forEachElement = Effect.fnUntraced(function* (source: Source, visit: (element: Parsed) => void) {
+  const array = new JsonArray({ bytes: maxLineLength, source: "a line of a list" })
+  yield* Stream.runForEach(source, (chunk) => Effect.sync(() => array.push(chunk).forEach(visit)))
+  array.end().forEach(visit)
+})
+
 const isCidr = (text: string): boolean => text.includes("/") && isNetwork(text)
 
 /**
@@ -52,7 +60,6 @@ export const forAddressArray = Effect.fnUntraced(function* (
   head: string
 ): Effect.fn.Return<Advice | undefined, Process.UsageError> {
   if (!/^\s*\[\s*"/.test(head)) return undefined
-  const array = new JsonArray({ bytes: maxLineLength, source: "a line of a list" })
   let [elementCount, addressCount, cidrCount] = [0, 0, 0]
   let badPlace: string | undefined
   const count = ({ place, value }: Parsed): void => {
@@ -62,14 +69,40 @@ export const forAddressArray = Effect.fnUntraced(function* (
     if (isAddress(text.trim())) addressCount++
     if (isCidr(text)) cidrCount++
   }
-  yield* Stream.runForEach(source, (chunk) => Effect.sync(() => array.push(chunk).forEach(count)))
-  array.end().forEach(count)
+  yield* forEachElement(source, count)
   const isList = 2 * addressCount > elementCount || cidrCount > 0
   if (!isList || cidrCount === addressCount) return undefined
   const format = "a JSON array of domains or other addresses"
   return badPlace === undefined
     ? { format, remedy: "import the output of this with --value", command: "jq -r '.[]' FILE" }
     : { format, remedy: `mend it at ${badPlace}: it must be complete, and each element a string with one address` }
+})
+
+const entryArray: Advice = {
+  format: "a JSON array of entries, each with a key and a value",
+  remedy: "leave out --value"
+}
+
+// No command, because only the user knows which field has the addresses that they want.
+const objectArray: Advice = {
+  format: "a JSON array of objects",
+  remedy: "jq can extract the field with the addresses; import its output, one address a line, with --value"
+}
+
+/** The advice for an array of objects that was read as a list of addresses. Undefined for any other JSON. */
+export const forObjectArray = Effect.fnUntraced(function* (
+  source: Source,
+  head: string
+): Effect.fn.Return<Advice | undefined, Process.UsageError> {
+  if (!/^\s*\[\s*\{\s*"/.test(head)) return undefined
+  let [elementCount, entryCount] = [0, 0]
+  yield* forEachElement(source, ({ value }) => {
+    if (Result.isFailure(value)) return
+    elementCount++
+    if (isEntry(value.success)) entryCount++
+  })
+  if (2 * entryCount > elementCount) return entryArray
+  return (yield* forNetworks(source)) ?? objectArray
 })
 
 const networks: Advice = {
