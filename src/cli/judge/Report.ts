@@ -3,7 +3,10 @@
  */
 import * as Effect from "effect/Effect"
 import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
+import type * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
+import { isAbortedEarly } from "../../harness/checker/Failures.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
+import * as NodeFailures from "../../harness/checker/NodeFailures.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
 import * as ErrorSummary from "../../harness/report/ErrorSummary.ts"
 import * as Figures from "../../harness/report/Figures.ts"
@@ -72,16 +75,26 @@ const chooseModels = Effect.fnUntraced(function* (
  * Builds a history from saved operations. If they do not name their nodes, each client that makes a final request is
  * treated as a node.
  */
-const toHistory = ({ operations, run }: Operations.Loaded): History => ({
-  nodes: [...new Set(operations.flatMap(({ client, final, node }) => (final || node !== client ? [node] : [])))],
-  operations,
-  failures: run?.failures ?? [],
-  services: [],
-  transmissions: [],
-  faults: [],
-  defects: [],
-  lastRequestsAt: 0
-})
+const toHistory = (loaded: Operations.Loaded): History & ExpectedErrors.Policy & ExpectedErrors.SavedCodes => {
+  const { errors, mustSucceed, operations, pending, run } = loaded
+  const named = [...operations, ...pending].filter(({ client, final, node }) => final || node !== client)
+  // Without its folder, only the open requests show that a run was aborted.
+  const isKnownEarly = run?.isAbortedEarly ?? (pending.length > 0 ? true : undefined)
+  const history: History = {
+    nodes: [...new Set(named.map(({ node }) => node))],
+    operations,
+    pending,
+    failures: run?.failures ?? [],
+    ...(isKnownEarly !== undefined && { isAbortedEarly: isKnownEarly }),
+    services: [],
+    transmissions: [],
+    faults: [],
+    defects: [],
+    lastRequestsAt: 0
+  }
+  // Only such a run has saved the codes of all its expected errors.
+  return isAbortedEarly(history) ? { ...history, mustSucceed, errorCodes: errors } : history
+}
 
 /**
  * Runs the workload's checker. A history with no nodes and no final reads would pass as complete, so this marks it as
@@ -89,16 +102,20 @@ const toHistory = ({ operations, run }: Operations.Loaded): History => ({
  */
 const check = (loaded: Operations.Loaded, history: History, consistencyModels: ReadonlyArray<Models.Name>) => {
   const judgement = loaded.check({ consistencyModels }, history)
-  if (!loaded.hasFinalRead || history.nodes.length > 0) return judgement
+  if (!loaded.hasFinalRead || history.nodes.length > 0 || isAbortedEarly(history)) return judgement
   const problem = "no read is marked as final, so nothing shows what the nodes held in the end"
   return { ...judgement, complete: false, problems: [...judgement.problems, problem] }
 }
 
 /** What makes a run invalid whatever its checker says, such as a request type that never succeeded. */
 const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<string> => {
-  const { availability = 0, defectCount = 0 } = run ?? {}
+  const { availability = 0, crash, defectCount = 0 } = run ?? {}
   const defects = `the run had ${Words.plural(defectCount, "defect", "defects")}, which results.json lists`
-  return [...Verdict.troubles(history, availability), ...(defectCount === 0 ? [] : [defects])]
+  return [
+    ...(crash === undefined ? [] : [`${crash.node} crashed with exit status ${crash.status}, as jepsen.log says`]),
+    ...Verdict.troubles(history, availability),
+    ...(defectCount === 0 ? [] : [defects])
+  ]
 }
 
 /**
@@ -108,7 +125,10 @@ const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<str
 const signatureOf = (history: History, judgement: Verdict.Judgement, run: Run | undefined): ReadonlyArray<string> => {
   if (run === undefined) return Diagnosis.signatureOf(Diagnosis.ofChecker(history, judgement))
   const withDefects = { ...history, defects: run.defects }
-  return Verdict.judge({ name: "saved", check: () => judgement }, withDefects, run.availability).signature ?? []
+  const { signature = [] } = Verdict.judge({ name: "saved", check: () => judgement }, withDefects, run.availability)
+  if (run.crash === undefined) return signature
+  // The kind is the same as for a node that exits under `test`.
+  return [...signature, NodeFailures.kindOf(`exited with code ${run.crash.status}`, [])].toSorted()
 }
 
 const verdicts = new Map<Verdict.Judgement["valid"], string>([
@@ -127,6 +147,7 @@ const formatReport = (
   { errors }: Operations.Loaded
 ): ReadonlyArray<string> => [
   ...Figures.formatLines(judgement),
+  ...ProblemText.unchecked(judgement),
   ...ErrorSummary.format(history, errors),
   ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),
   ...ProblemText.evidence(history, judgement)

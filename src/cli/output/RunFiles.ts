@@ -8,6 +8,10 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as Stream from "effect/Stream"
 import { byteLength } from "../../node/protocol/JsonText.ts"
+import * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
+import { isAbortedEarly } from "../../harness/checker/Failures.ts"
+import type { History } from "../../harness/history/History.ts"
+import * as Pending from "../../harness/history/Pending.ts"
 import * as RunTable from "../../harness/report/RunTable.ts"
 import { overview } from "../../harness/report/page/Overview.ts"
 import { describeScenario } from "../../harness/report/ScenarioText.ts"
@@ -26,6 +30,17 @@ const lines = (values: ReadonlyArray<unknown>): Stream.Stream<Uint8Array> =>
     Stream.mapArray((chunk) => [chunk.map((value) => `${JSON.stringify(value)}\n`).join("")]),
     Stream.encodeText
   )
+
+/**
+ * The lines of `operations.jsonl`. In a run that was aborted early, an expected error gets its code, because `judge`
+ * must not count such an error against its type of request.
+ */
+const savedOperations = (history: History): ReadonlyArray<object> => {
+  const operations = Pending.allOperations(history)
+  if (!isAbortedEarly(history)) return operations
+  const codes = ExpectedErrors.find(history)
+  return operations.map((one) => (codes.has(one) ? { ...one, errorCode: codes.get(one) } : one))
+}
 
 /** Messages are gzipped from this size on. They make up nearly all of a long run's output. */
 const gzipThresholdBytes = 10_000_000
@@ -55,7 +70,7 @@ export const write = Effect.fnUntraced(function* (
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   yield* fs.makeDirectory(folder, { recursive: true })
-  const { faults, operations, transmissions } = result.history
+  const { faults, transmissions } = result.history
   const written = Effect.fnUntraced(function* (name: string) {
     const { size } = yield* fs.stat(path.join(folder, name))
     return { name, size }
@@ -68,7 +83,7 @@ export const write = Effect.fnUntraced(function* (
   return yield* Effect.all([
     save("index.html", page(result, command)),
     ...(hasScript ? [save(scriptFile, Script.format(Script.fromReport(result)))] : []),
-    saveBytes("operations.jsonl", lines(operations)),
+    saveBytes("operations.jsonl", lines(savedOperations(result.history))),
     shouldCompress(transmissions)
       ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))
       : saveBytes(plainMessages, lines(transmissions)),

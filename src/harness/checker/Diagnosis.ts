@@ -53,7 +53,9 @@ export const ofChecker = (history: History, result: Result): ReadonlyArray<Findi
   const { anomalies = [], complete, findings = Anomaly.toFindings(anomalies), problems, valid } = result
   if (valid === true && complete) return findings.map(Finding.asWarning)
   if (findings.some(isFailing)) return findings
-  return [...(problems.length === 0 ? unexplained(result) : fromSentences(history, result)), ...findings]
+  // If a checker with findings has only warnings left after an abort, its sentences are about those warnings.
+  const hasOwnSentences = problems.length > 0 && !(result.findings !== undefined && Failures.isAbortedEarly(history))
+  return [...(hasOwnSentences ? fromSentences(history, result) : unexplained(result)), ...findings]
 }
 
 /** The kinds of finding that only say that there was too little to check. They are dropped if the cause is known. */

@@ -37,9 +37,16 @@ export const isExpected = ({ mustSucceed = false }: Policy, operation: Operation
 export const withPolicy = <Op extends Operation>(history: History<Op>, { mustSucceed }: Policy): History<Op> & Policy =>
   mustSucceed === true ? { ...history, mustSucceed } : history
 
-/** The operations that ended with an expected error. */
-export const find = (run: Pick<History, "operations" | "transmissions"> & Policy): ReadonlySet<Operation> => {
-  const { operations, transmissions } = run
+/** The error codes of a saved history, which has no messages to take them from. */
+export interface SavedCodes {
+  readonly errorCodes?: ReadonlyMap<Operation, unknown>
+}
+
+/** The operations that ended with an expected error, each with the code of its error. */
+export const find = (
+  run: Pick<History, "operations" | "transmissions"> & Policy & SavedCodes
+): ReadonlyMap<Operation, unknown> => {
+  const { errorCodes, operations, transmissions } = run
   const errors = transmissions.filter(({ type }) => type === "error")
   // A client has one request at a time, so both lists of a client are in time order.
   const errorsOf = new Map(
@@ -51,5 +58,7 @@ export const find = (run: Pick<History, "operations" | "transmissions"> & Policy
     const error = (later.at(-1)?.sent ?? Infinity) <= completed ? later.pop() : undefined
     return error && bodyOf(error)["code"]
   }
-  return new Set(operations.filter((one) => one.ending !== "ok" && isExpected(run, one, codeOf(one))))
+  const failed = operations.filter(({ ending }) => ending !== "ok")
+  const withCodes = failed.map((one) => [one, errorCodes?.get(one) ?? codeOf(one)] as const)
+  return new Map(withCodes.filter(([one, code]) => isExpected(run, one, code)))
 }

@@ -5,6 +5,7 @@
 import * as Arr from "effect/Array"
 import type { History, Operation, OperationCause } from "../history/History.ts"
 import { causeOf, isTimedOut } from "../history/OperationCause.ts"
+import { isPending } from "../history/Pending.ts"
 import * as Unanswered from "../history/Unanswered.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
@@ -30,11 +31,25 @@ export const describe = (operation: Operation): string => {
 const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Operation> =>
   operations.filter(({ ending }) => ending !== "ok")
 
-/** The operations of each request type that never succeeded. */
-const neverSucceeded = (operations: ReadonlyArray<Operation>): ReadonlyArray<Arr.NonEmptyReadonlyArray<Operation>> =>
-  Object.values(Arr.groupBy(operations, ({ f }) => f)).filter(
+/** Whether a run was aborted before its final reads had completed, so that its nodes had no time to converge. */
+export const isAbortedEarly = (history: History): boolean => {
+  const { failures = [], nodes } = history
+  return (
+    history.isAbortedEarly ?? (failures.length > 0 && (nodes.length === 0 || nodesWithoutFinalRead(history).length > 0))
+  )
+}
+
+/**
+ * The operations of each request type that never succeeded. In a run that was aborted early, expected errors do not
+ * count: the first few `cas` requests of a run usually all fail, because their keys do not exist yet.
+ */
+const neverSucceeded = (history: History): ReadonlyArray<Arr.NonEmptyReadonlyArray<Operation>> => {
+  const excused = isAbortedEarly(history) ? ExpectedErrors.find(history) : undefined
+  const operations = history.operations.filter((one) => excused?.has(one) !== true)
+  return Object.values(Arr.groupBy(operations, ({ f }) => f)).filter(
     (same) => isRequest(same[0]) && same.every(({ ending }) => ending !== "ok")
   )
+}
 
 type Exchanges = Pick<History, "operations" | "silences" | "transmissions" | "unended">
 
@@ -45,15 +60,15 @@ const mistakeClause = (history: Exchanges, operation: Operation): string => {
 }
 
 /** For each request type that never succeeded, explains the outcome of its first operation. */
-export const explainNeverSucceeded = (history: Exchanges): ReadonlyArray<string> =>
-  neverSucceeded(history.operations).map(
+export const explainNeverSucceeded = (history: History): ReadonlyArray<string> =>
+  neverSucceeded(history).map(
     ([first]) =>
       `no request ${first.f} succeeded; the first, to ${first.node}: ${first.reason}${mistakeClause(history, first)}`
   )
 
 /** Finds the request types that never succeeded. */
-export const findNeverSucceeded = (history: Exchanges): ReadonlyArray<Finding.Finding> =>
-  neverSucceeded(history.operations).flatMap((same) =>
+export const findNeverSucceeded = (history: History): ReadonlyArray<Finding.Finding> =>
+  neverSucceeded(history).flatMap((same) =>
     Finding.report(
       `never-succeeded: ${same[0].f}, ${causeOf(same[0])}`,
       same,
@@ -178,7 +193,7 @@ export const explainFailedFinalReads = (
   )
 }
 
-/** The kind of finding for a node that was never sent its final read. */
+/** The kind of finding for a node that was never sent its final read, or whose final read was open at an abort. */
 export const noFinalRead = "no-final-read"
 
 /** The name of the findings for final reads that did not succeed. Their kinds add the cause. */
@@ -189,7 +204,7 @@ export const findFailedFinalReads = (
   nodes: ReadonlyArray<string>,
   operations: ReadonlyArray<Operation>
 ): ReadonlyArray<Finding.Finding> => {
-  const finals = new Map(operations.flatMap((one) => (one.final ? [[one.node, one] as const] : [])))
+  const finals = new Map(operations.flatMap((one) => (one.final && !isPending(one) ? [[one.node, one] as const] : [])))
   return Finding.reportByKind(
     nodes.map((node) => ({ node, read: finals.get(node) })),
     ({ read }) => (read === undefined ? noFinalRead : `${finalReadFailed}: ${causeOf(read)}`),

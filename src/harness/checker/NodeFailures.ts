@@ -25,13 +25,18 @@ const categoryOf = ({ cause, hasRun }: Failure): Finding.Category => {
 export const isAbortedByStorm = ({ failures = [], storm }: History): boolean =>
   storm !== undefined && failures.some((failure) => categoryOf(failure) === "message-limit")
 
+/**
+ * The kind of finding for a node failure with this text. It uses only the first clause of the text. The rest is quoted
+ * output or advice, which varies between nodes.
+ */
+export const kindOf = (text: string, nodes: History["nodes"]): string =>
+  `node-failed: ${Finding.patternFor(nodes)(text.split(/[,:;(]/, 1)[0] ?? "").trim()}`
+
 /** Reports the first node failure of each kind. */
-export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<Finding.Finding> => {
-  const patternOf = Finding.patternFor(nodes)
-  return Finding.reportByKind(
+export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<Finding.Finding> =>
+  Finding.reportByKind(
     failures,
-    // The kind uses only the first clause of the text. The rest is quoted output or advice, which varies between nodes.
-    ({ text }) => `node-failed: ${patternOf(text.split(/[,:;(]/, 1)[0] ?? "").trim()}`,
+    ({ text }) => kindOf(text, nodes),
     (failure) => ({
       category: categoryOf(failure),
       text: formatFailure(failure),
@@ -39,7 +44,6 @@ export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<F
     }),
     1
   )
-}
 
 /** If a node wrote to a client that no longer existed: the request on which that client had given up. */
 const abandonedRequest = (operations: History["operations"], { dest }: Silence): Operation | undefined =>

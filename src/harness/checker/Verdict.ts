@@ -6,12 +6,13 @@
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
-import type { Anomaly } from "./Anomaly.ts"
+import * as Aborted from "./Aborted.ts"
 import * as Defects from "./Defects.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
 import type { Finding } from "./Finding.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
+import type { Checker, Judgement } from "./Judgement.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { quietTimeOf } from "./QuietTime.ts"
@@ -30,52 +31,7 @@ import { number } from "../../node/text/Words.ts"
 
 export type { Category, Finding, OperationRef } from "./Finding.ts"
 export type { IneffectiveFault } from "./IneffectiveFaults.ts"
-
-/**
- * The result of a workload's checker.
- *
- * @category models
- * @since 0.1.0
- */
-export interface Judgement {
-  /** Whether the history satisfies the workload's rules; `"unknown"` if it has too few results to decide. */
-  readonly valid: boolean | "unknown"
-  /**
-   * Whether the nodes have converged: the final request to every node succeeded, and no reply lacks an update. True if
-   * the workload has no final requests.
-   */
-  readonly complete: boolean
-  /** What was wrong, one sentence each: which value, which node, what to look at. */
-  readonly problems: ReadonlyArray<string>
-  /** The checker's counts and measurements, by name. */
-  readonly figures: Readonly<Record<string, number>>
-  /** The anomalies found, with the operations that prove them. Absent if the checker does not report anomalies. */
-  readonly anomalies?: ReadonlyArray<Anomaly>
-  /**
-   * The consistency models that were checked, so that a saved run can be judged by them again. Only for transactions.
-   *
-   * @since 0.3.0
-   */
-  readonly consistency_models?: ReadonlyArray<string>
-  /**
-   * The first failures of each kind, with the operations that prove them. Default: derived from `anomalies`, or else
-   * from `problems`.
-   *
-   * @since 0.3.0
-   */
-  readonly findings?: ReadonlyArray<Finding>
-}
-
-/**
- * A checker: decides whether a history satisfies a workload's rules.
- *
- * @category models
- * @since 0.1.0
- */
-export interface Checker<Op extends Operation, Judged extends Judgement> extends ExpectedErrors.Policy {
-  readonly name: string
-  readonly check: (history: History<Op>) => Judged
-}
+export type { Checker, Judgement } from "./Judgement.ts"
 
 /**
  * Message statistics for one class of traffic.
@@ -298,7 +254,7 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   demanded: number
 ): Verdict<Judged> => {
   const { defects, failures = [], operations, transmissions } = history
-  const judgement = checker.check(history)
+  const judgement = Aborted.check(checker, history)
   const isBetweenServers = betweenServers(history)
   const servers = transmissions.filter(isBetweenServers)
   const clients = transmissions.filter((transmission) => !isBetweenServers(transmission))

@@ -197,6 +197,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     faults.push(timed)
     return world.inflict(timed.fault)
   }
+  const pending = (): ReadonlyArray<Op> => world.pending().filter((one) => !finalPhases.isProbe(one))
   const history = (): History<Op> => {
     const whole = limit.report({
       ...finalPhases.amend(world.history()),
@@ -205,10 +206,11 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
         inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
       })
     })
-    return limit.isExceeded() ? Snapshot.withPending(workload, whole, time.now) : whole
+    if ((whole.failures ?? []).length === 0) return whole
+    return { ...whole, pending: pending(), isAbortedEarly: workload.asksLast === false || !world.hasFinished() }
   }
   const watch = yield* Snapshot.Watcher
-  watch(() => Snapshot.take(options, history(), time.now, finalPhases.hasFinalReads()))
+  watch(() => Snapshot.take(options, { ...history(), pending: pending() }, time.now, finalPhases.hasFinalReads()))
 
   /** Runs the workload, and then waits until no scripted request has been sent for the quiet period. */
   const work = (until: number, scripted: ReadonlyArray<SlotRequest<Op>>) => {

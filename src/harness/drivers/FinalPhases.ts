@@ -30,6 +30,8 @@ export interface FinalPhases<Op extends Operation> {
    * Whether the first round of final requests has completed. Always false if the scenario asks for no further phase.
    */
   readonly hasFinalReads: () => boolean
+  /** Whether an operation that is still open is a liveness probe. */
+  readonly isProbe: (operation: Op) => boolean
   /** Takes the probes out of a history, and leaves only the last round of final reads marked as final. */
   readonly amend: (history: History<Op>) => History<Op>
 }
@@ -56,12 +58,13 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
       tap,
       run: (world, done) => world.finish(done),
       hasFinalReads: () => false,
+      isProbe: () => false,
       amend: (history) => history
     }
   }
   let record: Recovery | undefined
   let hasFinalReads = false
-  let isProbing = false
+  let probingSince: number | undefined
   const probed = new Set<Operation>()
   /** The clients whose request during the workload has timed out, and has had no reply since. */
   const abandoned = new Set<NodeId>()
@@ -96,7 +99,7 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
     record = base
     const probe = (): void => {
       if (livenessMs === undefined) return done()
-      isProbing = true
+      probingSince = time.now
       const history = amend(world.history())
       Probes.run(
         Probes.choose(workload, history, random),
@@ -141,6 +144,7 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
   return {
     run,
     hasFinalReads: () => hasFinalReads,
+    isProbe: ({ invoked }) => invoked >= (probingSince ?? Infinity),
     amend,
     session: {
       ...session,
@@ -151,7 +155,7 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
         return finalRead
       },
       learn: (operation) => {
-        if (isProbing) {
+        if (probingSince !== undefined) {
           if (isTimedOut(operation)) lateReplies.set(operation.client, undefined)
           return void probed.add(operation)
         }

@@ -16,7 +16,6 @@ import * as StormWatch from "./StormWatch.ts"
 export interface MessageLimit {
   /** The network observer to pass to the world. It wraps the one in the options. */
   readonly tap: Tap
-  readonly isExceeded: () => boolean
   /** Adds the failure if a limit was exceeded, and `stormWarning` if a storm was found but did not abort the run. */
   readonly report: <Op extends Operation>(history: History<Op>) => History<Op>
 }
@@ -67,7 +66,6 @@ export const make = Effect.fnUntraced(function* (options: Options): Effect.fn.Re
         storms?.onDeliver(message, at)
       }
     },
-    isExceeded: () => exceeded !== undefined,
     report: (history) => {
       const stormWarning = exceeded?.storm === undefined ? storms?.describeWarning() : undefined
       const warned = stormWarning === undefined ? history : { ...history, stormWarning }

@@ -4,13 +4,10 @@
  */
 import * as Context from "effect/Context"
 import { constVoid } from "effect/Function"
-import * as Result from "effect/Result"
 import type { Category } from "../checker/Finding.ts"
 import * as Report from "../checker/Report.ts"
 import type { History, Operation } from "../history/History.ts"
-import { bodyOf } from "../history/Transmissions.ts"
 import type { Workload } from "../workload/Workload.ts"
-import * as Requests from "./Requests.ts"
 import type { Told } from "./Scenario.ts"
 
 /** The report on an unfinished run. */
@@ -31,35 +28,9 @@ export const Watcher = Context.Reference<(take: () => Snapshot) => void>("maelst
 })
 
 /**
- * Adds the requests that are in flight, as if they timed out now. Without them, a read could show a value that nobody
- * wrote.
+ * Takes a snapshot of a history, which has the open requests as `pending`. `hasFinalReads` says whether a round of
+ * final requests has completed.
  */
-export const withPending = <Op extends Operation>(
-  workload: Workload<Op>,
-  history: History<Op>,
-  now: number
-): History<Op> => {
-  const { operations, recovery, transmissions } = history
-  const servers = new Set([...history.nodes, ...history.services])
-  const lastInvoked = new Map(operations.map(({ client, invoked }) => [client, invoked]))
-  // A client has one request at a time, so only its latest request can be in flight. Final requests and probes are
-  // skipped, because they change nothing that the checker sees.
-  const latest = new Map(
-    transmissions
-      .filter(({ sent, src }) => !servers.has(src) && sent < (recovery?.since ?? Infinity))
-      .map((message) => [message.src, message])
-  )
-  const pending = [...latest.values()].flatMap((message) => {
-    const { dest: node, sent: invoked, src: client, type } = message
-    if (invoked <= (lastInvoked.get(client) ?? -Infinity)) return []
-    const request = Result.getOrUndefined(Requests.decode(workload, { ...bodyOf(message), type }))
-    const asked = request && workload.ask?.(request)
-    return asked?.conclude({ client, node, final: false, invoked, completed: now }, undefined) ?? []
-  })
-  return { ...history, operations: [...operations, ...pending].toSorted((a, b) => a.invoked - b.invoked) }
-}
-
-/** Takes a snapshot. `hasFinalReads` says whether a round of final requests has completed. */
 export const take = <Op extends Operation>(
   { scenario, workload }: { readonly scenario: Told; readonly workload: Workload<Op> },
   history: History<Op>,
@@ -68,7 +39,7 @@ export const take = <Op extends Operation>(
 ): Snapshot => {
   const { operations, recovery } = history
   const succeeded = operations.filter(({ ending }) => ending === "ok")
-  const soFar = { ...withPending(workload, history, now), ...(recovery === undefined && { lastRequestsAt: now }) }
+  const soFar = { ...history, ...(recovery === undefined && { lastRequestsAt: now }) }
   const judged: Array<Category> = ["safety", "crash"]
   if (hasFinalReads) judged.push("convergence", "liveness")
   if (succeeded.length < scenario.availability * operations.length) judged.push("availability")

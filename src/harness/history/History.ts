@@ -338,6 +338,14 @@ export interface History<Op extends Operation = Operation> {
   readonly services: ReadonlyArray<NodeId>
   /** In order of invocation. */
   readonly operations: ReadonlyArray<Op>
+  /**
+   * The requests that were open when the run was aborted, in order of invocation. Their outcome is unknown (`info`). A
+   * workload's checker gets them among its `operations`, and they count for nothing else. Default: none.
+   *
+   * @since 0.8.16
+   */
+  // Not of type `Op`, because `{ ...history, operations }` must compile with operations of another type.
+  readonly pending?: ReadonlyArray<Operation>
   /** In send order. */
   readonly transmissions: ReadonlyArray<Transmission>
   /** In the order in which they ended. */
@@ -348,6 +356,13 @@ export interface History<Op extends Operation = Operation> {
   readonly silences?: ReadonlyArray<Silence>
   /** The failures that aborted the run. Default: none. */
   readonly failures?: ReadonlyArray<Failure>
+  /**
+   * Whether the run was aborted before its final requests had completed. Default: true if it has `failures`, unless
+   * every node has answered a final request.
+   *
+   * @since 0.8.16
+   */
+  readonly isAbortedEarly?: boolean
   /** Each node's unterminated last line of stdout, quoted and truncated. It was never delivered. Default: none. */
   readonly unended?: Readonly<Record<NodeId, string>>
   /** The last lines of each node's stderr. Absent if the nodes have no logs. */

@@ -62,9 +62,13 @@ export const decode = (fields: unknown, readTime = Numbers.makeTimeReader()): Re
   })
 }
 
-/** The code of an operation's error. A run saves only the error's text, unless the error has none. */
-const errorCodeOf = ({ reason = "", reply }: Saved): number | undefined =>
-  Predicate.isNumber(reply?.["code"]) ? reply["code"] : codeInReason(reason)
+/**
+ * The code of an operation's error. A run saves only the error's text, unless the error has none. An aborted run also
+ * saves the code of an expected error, as `errorCode`.
+ */
+const errorCodeOf = (fields: unknown, { reason = "", reply }: Saved): number | undefined =>
+  [reply?.["code"], Predicate.hasProperty(fields, "errorCode") && fields.errorCode].find(Predicate.isNumber) ??
+  codeInReason(reason)
 
 /** Makes a collector for one file. */
 export const makeCollector = (): Collector => {
@@ -75,7 +79,7 @@ export const makeCollector = (): Collector => {
     add: (fields, at) => {
       const saved = decode(fields, readTime)
       if (Result.isFailure(saved)) return Result.fail(new Invalid({ reason: saved.failure, at }))
-      operations.push({ at, error: errorCodeOf(saved.success), toSaved: () => saved })
+      operations.push({ at, error: errorCodeOf(fields, saved.success), toSaved: () => saved })
       return Result.void
     },
     finish: () => ({ operations, warnings: [] })

@@ -3,9 +3,12 @@
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
+import * as Aborted from "../checker/Aborted.ts"
+import type { Policy } from "../checker/ExpectedErrors.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History, Operation } from "../history/History.ts"
 import type { RecordedError } from "../history/OperationCause.ts"
+import { isPending } from "../history/Pending.ts"
 import type { Saved, Workload } from "../workload/Workload.ts"
 import * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -14,15 +17,17 @@ import { formatLocation, Invalid } from "./Invalid.ts"
 import * as Numbers from "../history/Numbers.ts"
 
 /** The operations of a workload, with its checker. */
-export interface Restored {
+export interface Restored extends Policy {
   readonly workload: Workloads.Name
-  /** In order of invocation. */
+  /** The operations that completed, in order of invocation. */
   readonly operations: ReadonlyArray<Operation>
+  /** The requests that were open when the run was aborted. */
+  readonly pending: ReadonlyArray<Operation>
   /** The error of each operation for which the file says which error it got. */
   readonly errors: ReadonlyMap<Operation, RecordedError>
   /** Whether the workload's runs end with a read of every node. */
   readonly hasFinalRead: boolean
-  readonly check: (options: Workloads.Options, rest: Omit<History, "operations">) => Judgement
+  readonly check: (options: Workloads.Options, rest: Omit<History, "operations" | "pending">) => Judgement
 }
 
 /** The first operation that does not fit a workload. */
@@ -77,14 +82,20 @@ const decodeAll = <Op extends Operation>(
 const toRestored = <Op extends Operation>(
   workload: Workloads.Name,
   make: (options?: Workloads.Options) => Workload<Op>,
-  { errors, operations }: Decoded<Op>
-): Restored => ({
-  workload,
-  operations,
-  errors,
-  hasFinalRead: make().final !== undefined,
-  check: (options, rest) => make(options).check({ ...rest, operations })
-})
+  { errors, operations: all }: Decoded<Op>
+): Restored => {
+  const [operations, pending] = [all.filter((one) => !isPending(one)), all.filter(isPending)]
+  const { final, mustSucceed } = make()
+  return {
+    workload,
+    operations,
+    pending,
+    errors,
+    mustSucceed,
+    hasFinalRead: final !== undefined,
+    check: (options, rest) => Aborted.check(make(options), { ...rest, operations, pending })
+  }
+}
 
 const restoreAs = (operations: ReadonlyArray<Recorded>, name: Workloads.Name): Result.Result<Restored, Mismatch> =>
   Workloads.workloads[name]((make) =>
@@ -109,7 +120,9 @@ const infer = (operations: ReadonlyArray<Recorded>): Result.Result<Restored, Mis
   }
   // `g-counter` and `pn-counter` have the same schemas and checker, so only a negative delta tells them apart.
   return Result.map(best, (restored) =>
-    restored.operations.some((one) => deltaOf(one) < 0) ? { ...restored, workload: "pn-counter" } : restored
+    [...restored.operations, ...restored.pending].some((one) => deltaOf(one) < 0)
+      ? { ...restored, workload: "pn-counter" }
+      : restored
   )
 }
 

@@ -16,6 +16,7 @@ import { failureCauses } from "../history/FailureCause.ts"
 import * as Workloads from "../workload/Workloads.ts"
 import * as Edn from "./Edn.ts"
 import type { Cluster } from "./Jepsen.ts"
+import * as JepsenCrash from "./JepsenCrash.ts"
 import { forms } from "./Reader.ts"
 
 /** A folder holds no run that can be read. The message begins with the path. */
@@ -30,6 +31,10 @@ export interface Run {
   readonly cluster: Cluster | undefined
   /** The node failures that aborted it. */
   readonly failures: ReadonlyArray<Failure>
+  /** Whether it was aborted before its final reads had completed. Undefined if its files do not say. */
+  readonly isAbortedEarly: boolean | undefined
+  /** For a run of Maelstrom: a node that crashed. That fails the run, but has not aborted it. */
+  readonly crash: JepsenCrash.Crash | undefined
   /** Whether it was aborted only because virtual time could not run its nodes. */
   readonly isUnsupported: boolean
   readonly defectCount: number
@@ -62,6 +67,7 @@ const decodeResults = Schema.decodeUnknownResult(
           })
         )
       ),
+      convergence_checked: Schema.optionalKey(Schema.Boolean),
       defect_count: Schema.optionalKey(Schema.Int),
       defects: Schema.optionalKey(
         Schema.Array(
@@ -83,12 +89,22 @@ const parseResults = (text: string): Result.Result<Run, string> => {
   if (text === "") return Result.fail("is empty, so the run is still being written or was interrupted")
   return Result.mapBoth(decodeResults(text), {
     onFailure: ({ issue }) => `is not the result of a run (${Issue.format(issue).replaceAll(/\p{Cc}+/gu, " ")})`,
-    onSuccess: ({ consistency_models, defect_count = 0, defects = [], failures = [], scenario, workload }): Run => ({
+    onSuccess: ({
+      consistency_models,
+      convergence_checked,
+      defect_count = 0,
+      defects = [],
+      failures = [],
+      scenario,
+      workload
+    }): Run => ({
       workload: toWorkload(workload),
       consistencyModels: consistency_models,
       availability: scenario?.availability ?? 0,
       cluster: undefined,
       failures,
+      isAbortedEarly: convergence_checked === undefined ? undefined : !convergence_checked,
+      crash: undefined,
       isUnsupported: failures.length > 0 && failures.every(({ isUnsupported }) => isUnsupported === true),
       defectCount: defect_count,
       defects: defects.map((defect) => ({ ...defect, from: undefined }))
@@ -109,7 +125,7 @@ const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<str
   return models.split(",")
 }
 
-/** How much of `jepsen.log` is read. Jepsen logs its options first, and the rest of the log may be huge. */
+/** How much of `jepsen.log` is searched for the options. Jepsen logs them first, and the rest may be huge. */
 const logHeadBytes = 1_000_000
 
 const isNames = Schema.is(Schema.NonEmptyArray(Schema.String))
@@ -140,6 +156,8 @@ const parseLog = (log: string): Run | undefined => {
     availability: toFraction(option("availability")),
     cluster: isNames(nodes) && isCount(concurrency) ? { nodes, concurrency } : undefined,
     failures: [],
+    isAbortedEarly: false,
+    crash: undefined,
     isUnsupported: false,
     defectCount: 0,
     defects: []
@@ -150,14 +168,22 @@ const parseLog = (log: string): Run | undefined => {
 const readHead = (file: string, bytesToRead?: number) =>
   FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
 
+/** Reads the options of a run of Maelstrom and the crash of a node from its log; undefined if it has no options. */
+const readLog = Effect.fnUntraced(function* (file: string) {
+  const run = Option.getOrUndefined(Option.map(yield* readHead(file, logHeadBytes), parseLog))
+  if (run === undefined) return undefined
+  const crash = yield* Effect.mapError(
+    JepsenCrash.find(file),
+    ({ message }) => new FolderError({ message: `${file}: ${message}` })
+  )
+  return { ...run, crash }
+})
+
 /** Reads a run's settings from the `results.json` or `jepsen.log` next to its history; undefined if there are none. */
 export const readRun = Effect.fnUntraced(function* (historyFile: string) {
   const path = yield* Path.Path
   const folder = path.dirname(historyFile)
-  if (!path.basename(historyFile).startsWith("operations.")) {
-    const log = yield* readHead(path.join(folder, "jepsen.log"), logHeadBytes)
-    return Option.getOrUndefined(Option.map(log, parseLog))
-  }
+  if (!path.basename(historyFile).startsWith("operations.")) return yield* readLog(path.join(folder, "jepsen.log"))
   const file = path.join(folder, "results.json")
   const text = yield* readHead(file)
   if (Option.isNone(text)) return undefined

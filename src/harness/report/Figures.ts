@@ -3,16 +3,24 @@
  */
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
+import { Broadcast } from "../../node/protocol/Broadcast.ts"
+import { key, type Value } from "../../node/protocol/Value.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import { finalReadFailed, isRequest } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
+import type { BroadcastReport } from "../checker/Report.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import * as Terminal from "./Terminal.ts"
 
-/** The figures to show. `lost` is left out if values count as lost only because the final reads did not succeed. */
-export const proven = ({ figures, findings = [] }: Judgement): Judgement["figures"] => {
+/**
+ * The figures to show. `lost` is left out if values count as lost only because the final reads did not succeed. If the
+ * run was aborted before them, `never_read` is left out too, because those values may have been on their way.
+ */
+export const proven = ({ convergence_checked, figures, findings = [] }: Judgement): Judgement["figures"] => {
+  if (convergence_checked === false)
+    return Record.filter(figures, (_, name) => name !== "lost" && name !== "never_read")
   const names = new Set(findings.map(nameOf))
   return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
 }
@@ -57,6 +65,22 @@ export const countRequests = ({ operations }: History): RequestCounts => {
   const count = operations.filter(isRequest).length
   return { count, successRate: count === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / count }
 }
+
+const isBroadcast = Schema.is(Broadcast)
+
+/** The values that were neither acknowledged nor read. Those whose broadcast was open at an abort do not count. */
+export const unansweredValues = ({ history: { pending = [] }, verdict }: BroadcastReport): ReadonlyArray<Value> => {
+  const open = new Set(pending.flatMap(({ request }) => (isBroadcast(request) ? [key(request.message)] : [])))
+  return verdict.set.unacknowledged.filter((value) => !open.has(key(value)))
+}
+
+/** The clause that limits a figure on the spread of values to the time before an abort; empty for a whole run. */
+export const untilAbort = ({ convergence_checked }: Judgement): string =>
+  convergence_checked === false ? " before the abort" : ""
+
+/** The predicate for the values that did not reach every node. In an aborted run, they still might have. */
+export const neverDid = ({ convergence_checked }: Judgement): string =>
+  convergence_checked === false ? "did not before the abort" : "never did"
 
 /** The label of a figure: `in_doubt` becomes "in doubt". */
 export const label = (name: string): string => name.replaceAll("_", " ")

@@ -4,7 +4,7 @@
  */
 import * as Arr from "effect/Array"
 import * as TextReport from "./TextReport.ts"
-import { type Figure, type FigurePath, type Outline, type Summary, summarise } from "./Summary.ts"
+import { type Figure, type FigurePath, type Outline, type Summary, summarise, withoutEarlyCoverage } from "./Summary.ts"
 import * as Figures from "./Figures.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -107,7 +107,7 @@ const formatCells = (
     .trimEnd()
 
 const summariseProven = (outlines: ReadonlyArray<Outline>): Summary =>
-  summarise(outlines.map((outline) => ({ ...outline, figures: Figures.proven(outline) })))
+  summarise(outlines.map((outline) => ({ ...withoutEarlyCoverage(outline), figures: Figures.proven(outline) })))
 
 const figureOf = (summary: Summary, path: string): Figure | undefined => new Map(Object.entries(summary)).get(path)
 
@@ -159,7 +159,10 @@ const broadcastLegend = (outlines: ReadonlyArray<Outline>): string =>
       : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.",
     ...(outlines.every((outline) => "spread" in outline)
       ? []
-      : [`It is a dash if the run's values cannot be traced; ${Traceability.advice}.`])
+      : [`It is a dash if the run's values cannot be traced; ${Traceability.advice}.`]),
+    ...(outlines.some(({ convergence_checked }) => convergence_checked === false)
+      ? ["A run that was aborted before its final reads completed has a dash as its coverage."]
+      : [])
   ].join(" ")
 
 /** Explains the columns whose names are not self-explanatory. */

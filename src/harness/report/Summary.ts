@@ -78,12 +78,22 @@ const figureOf = (numbers: ReadonlyArray<number>): Figure => ({
   max: numbers.reduce((most, number) => Math.max(most, number), -Infinity)
 })
 
+/** Removes the coverage of a run that was aborted early. It only shows how far the values happened to get. */
+export const withoutEarlyCoverage = (run: Outline): Outline => {
+  if (run.convergence_checked !== false || !("spread" in run) || !Predicate.isObject(run.spread)) return run
+  const changed = { ...run, spread: { ...run.spread, coverage: undefined } }
+  return changed
+}
+
 /** Mean, minimum and maximum of each figure over the runs that have it; true counts as 1 and false as 0. */
 export const summarise = (outlines: ReadonlyArray<Outline>): Summary => {
   // A run that sent no message of some type counts as 0 there, not as a run that lacks the figure.
   const none = Object.fromEntries(outlines.flatMap(({ by_type }) => Object.keys(by_type)).map((type) => [type, 0]))
   const columns = new Map<string, Array<number>>()
-  for (const { by_type, seed: _seed, ...rest } of outlines) {
+  // If all runs were aborted early, their coverage stays, so that the JSON output keeps this field.
+  const hasWholeRun = outlines.some(({ convergence_checked }) => convergence_checked !== false)
+  const counted = hasWholeRun ? outlines.map(withoutEarlyCoverage) : outlines
+  for (const { by_type, convergence_checked: _isChecked, seed: _seed, ...rest } of counted) {
     for (const [path, number] of numbersIn({ ...rest, by_type: { ...none, ...by_type } })) {
       const column = columns.get(path)
       if (column === undefined) columns.set(path, [number])

@@ -90,7 +90,7 @@ const chooseWording = (tracedReport: Report.BroadcastReport | undefined): Wordin
  * cluster. Values that reached every node at once, as most do without latency, are only counted.
  */
 const propagationTable = (
-  { courses, history, scenario }: Report.BroadcastReport,
+  { courses, history, scenario, verdict }: Report.BroadcastReport,
   { flags = false }: Options,
   { had }: Wording
 ): ReadonlyArray<string> => {
@@ -105,10 +105,11 @@ const propagationTable = (
   if (values.length === 0) {
     return atOnce === 0 ? [] : [`every node ${had} ${plural(atOnce, "value", "values")} at once${hint}`, ""]
   }
+  const absent = verdict.convergence_checked === false ? "not yet" : "never"
   const rows = values.slice(0, maxRows).map(({ lessons, start, value }) => {
     const delays = nodes.map((node) => {
       const delivery = lessons.get(node)
-      return delivery === undefined ? "never" : `+${number(delivery.at - start)}`
+      return delivery === undefined ? absent : `+${number(delivery.at - start)}`
     })
     return [key(value), number(start), ...delays]
   })
@@ -142,12 +143,12 @@ const missing = ({ history, verdict }: Report.BroadcastReport, suggestsExplain: 
 }
 
 /** The values that were never acknowledged: no node has promised to keep them. */
-const unacknowledged = ({ verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
-  const { unacknowledged: values, unacknowledged_count } = verdict.set
+const unacknowledged = (report: Report.BroadcastReport): ReadonlyArray<string> => {
+  const values = Figures.unansweredValues(report)
   if (values.length === 0) return []
   return entry(
     "unanswered    ",
-    `${plural(unacknowledged_count, "value was", "values were")} never acknowledged, ` +
+    `${plural(values.length, "value was", "values were")} never acknowledged, ` +
       `and no read shows ${values.length === 1 ? "it" : "them"}: ${formatValues(values)}`
   )
 }
@@ -168,14 +169,15 @@ const forgottenLines = ({ forgotten, verdict }: Report.BroadcastReport): Readonl
 }
 
 /** The longest time that the cluster took to converge after a partition. */
-const healingLines = ({ healing }: Report.BroadcastReport, { had }: Wording): ReadonlyArray<string> => {
+const healingLines = ({ healing, verdict }: Report.BroadcastReport, { had }: Wording): ReadonlyArray<string> => {
   const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
   if (slowest === undefined) return []
   const { after, at, fault, undisturbed } = slowest
-  const outcome =
-    after === null
-      ? "some node never got every value"
-      : `every node ${had} every value at most ${number(after)} ms later`
+  const unhealed =
+    verdict.convergence_checked === false
+      ? "some node still lacked a value at the abort"
+      : "some node never got every value"
+  const outcome = after === null ? unhealed : `every node ${had} every value at most ${number(after)} ms later`
   return entry(
     "healing       ",
     `${plural(healing.length, "partition", "partitions")} ended; ${outcome} ` +
@@ -227,19 +229,22 @@ const latencyLines = ({ latencies }: Verdict.Verdict): ReadonlyArray<string> => 
 
 /** How long values took to reach every node, and how many never did. */
 const spreadTime = (
-  { spread: { partial_count, times } }: Report.BroadcastReport,
+  { spread: { partial_count, times }, verdict }: Report.BroadcastReport,
   { had }: Wording
 ): ReadonlyArray<string> => {
-  if (times === null) return partial_count === 0 ? [] : ["spread time   none: no value reached every node"]
-  const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} never did`
+  const none = `spread time   none: no value reached every node${Figures.untilAbort(verdict)}`
+  if (times === null) return partial_count === 0 ? [] : [none]
+  const others =
+    partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} ${Figures.neverDid(verdict)}`
   return entry("spread time   ", `${Figures.formatQuantiles(times)} until all nodes ${had} a value${others}`)
 }
 
 /** How far, how fast and at what cost values spread. These figures rest on the trace. */
 const spreadLines = (report: Report.BroadcastReport, wording: Wording): ReadonlyArray<string> => {
-  const { spread } = report
+  const { spread, verdict } = report
+  const coverage = `${percent(spread.coverage)} of the nodes ${wording.learned} a value`
   return [
-    ...entry("coverage      ", `${percent(spread.coverage)} of the nodes ${wording.learned} a value${wording.caveat}`),
+    ...entry("coverage      ", `${coverage}${Figures.untilAbort(verdict)}${wording.caveat}`),
     ...spreadTime(report, wording),
     `redundancy    ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
     `hops          ${number(spread.ldh, 2)} from a value's first node to its last`
@@ -299,8 +304,8 @@ const stormOutcome = ({ history, verdict }: Report.Report): ReadonlyArray<string
 const requests = (report: Report.Report): string => {
   const { history, verdict } = report
   if (Report.isBroadcast(report)) {
-    const { attempt_count } = report.verdict.set
-    return `${plural(attempt_count, "broadcast", "broadcasts")}, ${plural(verdict.ops - attempt_count, "read", "reads")}`
+    const count = Arr.countBy(history.operations, ({ f }) => f === "broadcast")
+    return `${plural(count, "broadcast", "broadcasts")}, ${plural(verdict.ops - count, "read", "reads")}`
   }
   const byType = Record.toEntries(Arr.groupBy(history.operations.filter(Failures.isRequest), ({ f }) => f))
   return byType.map(([f, same]) => `${number(same.length)} ${f}`).join(", ")
@@ -308,8 +313,7 @@ const requests = (report: Report.Report): string => {
 
 const requestLines = (report: Report.Report): ReadonlyArray<string> => {
   const { count, successRate } = Figures.countRequests(report.history)
-  // A process that fails aborts the run at once, so the history lacks the requests that were waiting for a reply.
-  const isAborted = report.history.failures?.some(({ cause }) => cause !== undefined) === true
+  const isAborted = report.verdict.failures !== undefined
   const leftCount = report.history.operations.length - count
   return entry(
     "requests      ",
@@ -399,6 +403,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options, wording)),
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
+    ...(hasBegun || (history.pending ?? []).length > 0 ? ProblemText.unchecked(verdict) : []),
     ...defects(report, options),
     ...evidence(report, options),
     ...ProblemText.logs(report, {

@@ -82,6 +82,10 @@ export interface World<Op extends Operation> {
   readonly scriptFates: (fates: ReadonlyArray<MessageFate>) => void
   /** Issues the final requests, and calls `done` when all have completed. */
   readonly finish: (done: () => void) => void
+  /** Whether the final requests of the latest call of `finish` have completed. */
+  readonly hasFinished: () => boolean
+  /** The operations that are open now. The history lacks them. */
+  readonly pending: () => ReadonlyArray<Op>
   /** Makes this request now, from a temporary client. */
   readonly ask: (node: NodeId, id: Cause, asked: Asked<Op>) => void
   /** Injects a fault, and returns a function that heals it. */
@@ -210,6 +214,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     broker
   )
   let lastRequestsAt = 0
+  let hasFinished = false
 
   return {
     begin: (done) => {
@@ -221,8 +226,15 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     scriptFates: (scripted) => fates.script(scripted),
     finish: (done) => {
       lastRequestsAt = time.now
-      clients.finish(session, done, survivors(names, [...ended, ...active]))
+      hasFinished = false
+      const onFinished = () => {
+        hasFinished = true
+        done()
+      }
+      clients.finish(session, onFinished, survivors(names, [...ended, ...active]))
     },
+    hasFinished: () => hasFinished,
+    pending: () => clients.pending(),
     ask: (node, id, asked) => clients.performOnce(node, id, asked),
     inflict: (fault) => {
       const undo = descriptorOf(fault).inflict(injector)

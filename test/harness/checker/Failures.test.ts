@@ -12,6 +12,7 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Generate, uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
 import { answered, unanswered } from "../workload/Operations.ts"
+import { history } from "./Histories.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 
 describe("requests that did not succeed", () => {
@@ -50,7 +51,7 @@ describe("requests that did not succeed", () => {
       unanswered(add, "info", { node: "n2" }),
       unanswered(add, "info", { node: "n1" })
     ]
-    assertEachMentions(Failures.explainNeverSucceeded({ operations, transmissions: [] }), [
+    assertEachMentions(Failures.explainNeverSucceeded({ ...history([]), operations }), [
       "add",
       "n2",
       "no answer in time"

@@ -1,5 +1,5 @@
 /**
- * The findings of the set checker: for each wrong value, the addition and the reads that prove it.
+ * The findings and problems of the set checker: for each wrong value, the addition and the reads that prove it.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -55,6 +55,34 @@ export const proven = <Lost>(
       return nodes.length === 0 ? [] : [{ value, nodes }]
     })
   }
+}
+
+/** The lists of wrong values among the figures of a set. */
+interface WrongValues extends Counted<Value> {
+  readonly duplicated: ReadonlyArray<Value>
+  readonly unexpected: ReadonlyArray<Value>
+}
+
+/** Formats the problems of a set. `unread` holds the problems about final reads that did not succeed. */
+export const formatProblems = (set: WrongValues, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
+    values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
+  return [
+    ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
+    ...about(set.duplicated, "is shown more than once by a read", "are shown more than once by a read"),
+    ...about(
+      set.unexpected,
+      "is shown by a read, but no client added it",
+      "are shown by reads, but no client added them"
+    ),
+    ...Words.truncateLines(
+      set.incomplete.map(
+        ({ nodes, value }) => `${key(value)} is not exactly once in the last read of ${Words.shortList(nodes)}`
+      ),
+      "values that are not exactly once in every last read"
+    ),
+    ...unread
+  ]
 }
 
 /** Numbers the clauses whose operation exists, and joins them into one occurrence. */

@@ -23,8 +23,7 @@ import { survivors } from "../../faults/Fault.ts"
 import type { History, Operation } from "../../history/History.ts"
 import type { ListView } from "../../history/Replies.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
-import type { Judgement } from "../Verdict.ts"
-import * as Words from "../../../node/text/Words.ts"
+import type { Judgement } from "../Judgement.ts"
 
 /**
  * A known value that does not appear exactly once in the final read of every node.
@@ -270,28 +269,6 @@ const absentFrom = (finalReads: Scan["finalReads"], added: ReadonlyArray<Element
 
 const valueOf = ({ value }: Element): Value => value
 
-/** Formats the problems of a set. `unread` holds the problems about final reads that did not succeed. */
-const formatProblems = (set: SetFigures, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
-    values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
-  return [
-    ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
-    ...about(set.duplicated, "is shown more than once by a read", "are shown more than once by a read"),
-    ...about(
-      set.unexpected,
-      "is shown by a read, but no client added it",
-      "are shown by reads, but no client added them"
-    ),
-    ...Words.truncateLines(
-      set.incomplete.map(
-        ({ nodes, value }) => `${key(value)} is not exactly once in the last read of ${Words.shortList(nodes)}`
-      ),
-      "values that are not exactly once in every last read"
-    ),
-    ...unread
-  ]
-}
-
 /**
  * Checks a history whose operations add to a set and read it.
  *
@@ -340,7 +317,7 @@ export const check = <Op extends Operation>(
   return {
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     complete: incomplete.length === 0 && unread.length === 0,
-    problems: formatProblems(
+    problems: SetFindings.formatProblems(
       { ...figures, ...proven, lost: proven.lost.map(valueOf) },
       Failures.explainFailedFinalReads(unread, operations)
     ),

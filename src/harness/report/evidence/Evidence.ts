@@ -13,6 +13,7 @@ import type { History, Operation } from "../../history/History.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
 import * as JsonBodies from "../../history/JsonBodies.ts"
+import * as Pending from "../../history/Pending.ts"
 import { Case, index, type Run } from "./Case.ts"
 import * as Counter from "./Counter.ts"
 import * as Excerpt from "./Excerpt.ts"
@@ -124,7 +125,10 @@ export const collect = (
   findings: ReadonlyArray<Finding.Finding>,
   maxCount = Infinity
 ): ReadonlyArray<Evidence> => {
-  const run = index({ ...history, operations: [...history.operations, ...(history.recovery?.hanging ?? [])] })
+  const run = index({
+    ...history,
+    operations: [...Pending.allOperations(history), ...(history.recovery?.hanging ?? [])]
+  })
   const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).filter(
     ([{ kind }], position) => position < maxKinds || kind === StormWarning.kind
   )

@@ -16,6 +16,7 @@ import * as Findings from "./Findings.ts"
 import { logTail } from "../PlainText.ts"
 import { badge, document, escape, json, sentence, table } from "./Html.ts"
 import type { Charts, PageData } from "./PageData.ts"
+import { notChecked } from "../ProblemText.ts"
 import { formatFate } from "../ScenarioText.ts"
 
 const { number, percent, seconds } = Words
@@ -42,15 +43,19 @@ const stableLatencyFigure = (verdict: PageData["verdict"]): ReadonlyArray<string
 }
 
 /** The figures that rest on the trace of a broadcast run's values. */
-const spreadFigures = (spread: Spread, { isCoverageContradicted = false }: Charts): ReadonlyArray<string> => [
+const spreadFigures = (
+  spread: Spread,
+  { isCoverageContradicted = false }: Charts,
+  verdict: PageData["verdict"]
+): ReadonlyArray<string> => [
   figure(
     "Spread time, median",
     spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
     spread.times === null
-      ? "no value reached every node"
+      ? `no value reached every node${Figures.untilAbort(verdict)}`
       : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; ` +
           `at most ${number(spread.times["1"])} ms` +
-          (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never did`)
+          (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} ${Figures.neverDid(verdict)}`)
   ),
   figure(
     "Coverage",
@@ -58,7 +63,7 @@ const spreadFigures = (spread: Spread, { isCoverageContradicted = false }: Chart
     isCoverageContradicted
       ? "of the nodes received a value; " +
           "the diagrams, the charts and these figures count messages, not what nodes kept"
-      : "of the nodes learned a value"
+      : `of the nodes learned a value${Figures.untilAbort(verdict)}`
   ),
   figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
   figure("LDH", number(spread.ldh, 2), "hops to the last node")
@@ -114,7 +119,7 @@ const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData):
       ? checkerFigures(verdict)
       : values.spread === undefined
         ? valueFigures(values.set, verdict)
-        : spreadFigures(values.spread, charts)),
+        : spreadFigures(values.spread, charts, verdict)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])
@@ -274,7 +279,7 @@ export const page = (data: PageData): string => {
 <p class="headline">${sentence(headline)}</p>
 <p>${sentence(data.description)} · seed ${scenario.seed}</p>
 ${data.caveats.map((text) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
-${terms(data)}
+${terms(data)}${data.verdict.convergence_checked === false ? `<p>Convergence was ${notChecked}.</p>` : ""}
 </header>
 ${Findings.failures(data)}
 ${viewer(data)}

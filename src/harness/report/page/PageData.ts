@@ -303,8 +303,11 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     types: typeCounts(history)
   }
   if (!Report.isBroadcast(report)) return { ...general, charts, values: undefined }
-  const { set } = report.verdict
-  const values = { set, problems: problems({ ...set, ...SetFindings.proven(history, set) }) }
+  const unacknowledged = Figures.unansweredValues(report)
+  const set = { ...report.verdict.set, unacknowledged, unacknowledged_count: unacknowledged.length }
+  // In a run that was aborted early, a value that no read shows may have been on its way.
+  const never_read = verdict.convergence_checked === false ? [] : set.never_read
+  const values = { set, problems: problems({ ...set, ...SetFindings.proven(history, set), never_read }) }
   const whyUntraceable = Traceability.whyUntraceable(report)
   if (whyUntraceable !== undefined) return { ...general, charts, values, whyUntraceable }
   const { courses, spread } = report

@@ -10,6 +10,7 @@ import { descriptorOf } from "../../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type Operation, type Transmission } from "../../history/History.ts"
 import { endedAt } from "../../history/Transmissions.ts"
 import { isTimedOut } from "../../history/OperationCause.ts"
+import { allOperations, isPending } from "../../history/Pending.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import * as LastReads from "../LastReads.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
@@ -89,8 +90,9 @@ export const record = (
   const { history, verdict } = report
   const { lastRequestsAt, nodes, transmissions } = history
   const cited = new Set(evidence.flatMap((one) => one.operations))
-  // Omit the operations in which a client crashes on purpose. They would be drawn like requests that failed.
-  const operations = history.operations.filter((one) => isRequest(one) || cited.has(one))
+  // Omit the operations in which a client crashes on purpose. They would be drawn like requests that failed, and so
+  // would those that were open at an abort.
+  const operations = allOperations(history).filter((one) => (isRequest(one) && !isPending(one)) || cited.has(one))
   const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
   const isReadable = withValues && Report.isBroadcast(report)
   const [names, types, keys, reasons] = [
@@ -172,6 +174,7 @@ export const record = (
     ...recording,
     // The viewer shows operations only if it cannot trace values.
     ...(isReadable ? {} : { operations: operations.map(operationOf), suspects: suspectsOf(operations, failures) }),
+    ...(verdict.convergence_checked === false && { isAbortedEarly: true }),
     ...(focus === -1 ? {} : { focus }),
     ...(shown.some(({ final }) => final) ? { finalReadsAt: micros(lastRequestsAt) } : {}),
     end: ends.reduce((latest, at) => Math.max(latest, at), recording.end)

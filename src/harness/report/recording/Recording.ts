@@ -101,6 +101,8 @@ interface Common {
   readonly focus?: number
   /** When the final reads began; undefined if the recording does not extend to them. */
   readonly finalReadsAt?: number
+  /** Whether the run was aborted before its final reads had completed, so that values may have been on their way. */
+  readonly isAbortedEarly?: boolean
   /** The time of the last recorded event. */
   readonly end: number
 }

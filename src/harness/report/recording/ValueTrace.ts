@@ -98,6 +98,7 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
       .join("; ")
   }
 
+  const unlearned = recording.isAbortedEarly === true ? "had not learned it at the abort" : "never learned it"
   const had = new Set(firsts.map(({ message }) => message.to))
   const never = Array.from({ length: nodeCount }, (_, node) => node)
     .filter((node) => !had.has(node))
@@ -107,7 +108,7 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
       [from, hop, type, missing.has(to)].join(" ")
     ).map(describeDeliveries),
     ...groupConsecutive(never, ({ why }) => why).map(
-      (group) => `${abbreviate(group.map(({ node }) => nameOf(node)))} never learned it: ${group[0].why}`
+      (group) => `${abbreviate(group.map(({ node }) => nameOf(node)))} ${unlearned}: ${group[0].why}`
     ),
     ...(value.forgotten === undefined ? [] : [value.forgotten])
   ]

@@ -12,18 +12,19 @@ import { maxRows } from "./SpaceTime.ts"
 
 /** The legend of the timeline. */
 export const timeline = (
-  { isReadable, operations, suspects, values }: Recording,
+  { isAbortedEarly = false, isReadable, operations, suspects, values }: Recording,
   { bars, isAnyLate, lacking }: TimelineDiagram
 ): string => {
   const drag = "drag over a time range to see all its messages."
   if ((isReadable ? values : operations).length === 0) {
     return `No client ${isReadable ? "broadcast a value" : "sent a request"}. You can ${drag}`
   }
+  const late = isAbortedEarly ? "lacked it at the abort" : "never received it, or lacks it in the end"
   return [
     isReadable
       ? "A dot is a value that a client broadcast: the higher, the longer until every node had it."
       : "A dot is a request of a client: the higher, the longer until it was answered.",
-    ...(isReadable && isAnyLate ? ["Red: some node never received it, or lacks it in the end."] : []),
+    ...(isReadable && isAnyLate ? [`Red: some node ${late}.`] : []),
     ...(suspects.length > 0 ? ["Red: it is evidence of a failure."] : []),
     ...(operations.some(({ reason }) => reason !== -1) ? ["Grey: it got an error or no reply."] : []),
     ...(bars > 0 ? ["A bar is a node: the darker, the more values it has lacked for over a second."] : []),

@@ -77,7 +77,7 @@ const notesOn = (recording: Recording, value: number): ReadonlyArray<Note> => {
   const missing = new Set(recording.values[value]?.missing)
   return Array.from({ length: recording.nodeCount }, (_, node) => {
     const first = held.findIndex((one) => one.node === node)
-    if (first === -1) return { text: "never", isBad: true }
+    if (first === -1) return { text: recording.isAbortedEarly === true ? "not yet" : "never", isBad: true }
     if (missing.has(node)) return { text: "lacks it", isBad: true }
     return { text: first === 0 ? "broadcast" : `+${ms((held[first]?.from ?? 0) - (held[0]?.from ?? 0))}`, isBad: false }
   })

@@ -154,7 +154,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
         .join("")
     }),
     isAnyLate && recording.isReadable
-      ? label("never", left - 8, dotsTop + 4, "name alert")
+      ? label(recording.isAbortedEarly === true ? "not yet" : "never", left - 8, dotsTop + 4, "name alert")
       : label(isAnyLate ? "no reply" : duration(longest), left - 8, dotsTop + 4, "name faint"),
     ...(finalReadsAt === undefined
       ? []

@@ -11,9 +11,10 @@ import type * as Message from "../../../node/protocol/Message.ts"
 import * as Wire from "../../../node/protocol/Wire.ts"
 import type { Operation } from "../../history/History.ts"
 import type { Cause } from "../../history/Inputs.ts"
+import * as Pending from "../../history/Pending.ts"
 import type { Frame } from "../network/Network.ts"
 import { Replies } from "../../history/Replies.ts"
-import type { Asked, Session, Turn } from "./Session.ts"
+import type { Asked, Circumstances, Session, Turn } from "./Session.ts"
 import type { Time } from "../time/Time.ts"
 import * as SlotPicker from "./SlotPicker.ts"
 
@@ -51,6 +52,11 @@ export interface Issued extends Omit<SlotRequest<Operation>, "ask"> {
   readonly request: Message.WireBody
 }
 
+/** An operation that has been invoked, and has not completed. */
+interface Open<Op extends Operation> extends Omit<Circumstances, "completed"> {
+  readonly asked: Asked<Op>
+}
+
 /** Times a request out if it is still pending. The timer outlives most requests, so it must not retain the request. */
 const expire = (client: Client, id: Message.MessageId) => (): void => {
   if (client.pending?.id === id) client.pending.settle(undefined)
@@ -82,6 +88,8 @@ export class Clients<Op extends Operation> {
   readonly #learn: Session<Op>["learn"]
   /** The clients that are currently addressable, by name. */
   readonly #clients = new Map<Message.NodeId, Client>()
+  /** In order of invocation. */
+  readonly #open = new Set<Open<Op>>()
   /** The current client of each slot. */
   readonly #slots: Array<Client>
   /** Called with a slot whenever its client becomes idle. */
@@ -115,6 +123,14 @@ export class Clients<Op extends Operation> {
 
   /** Whether a client of this name is currently addressable. */
   readonly has = (name: Message.NodeId): boolean => this.#clients.has(name)
+
+  /** The operations that are open now, in order of invocation. Their outcome is unknown. */
+  pending(): ReadonlyArray<Op> {
+    return Array.from(this.#open, ({ asked, ...invocation }) => ({
+      ...asked.conclude({ ...invocation, completed: this.#time.now }, undefined),
+      ...Pending.outcome
+    }))
+  }
 
   /** The id of this client's latest request. The messages that the request triggers record it as their `cause`. */
   causeOf(name: Message.NodeId): Cause {
@@ -337,7 +353,10 @@ export class Clients<Op extends Operation> {
     const invoked = this.#time.now
     const { name, node } = client
     client.acceptsLateReply = first.acceptsLateReply ?? false
+    const open: Open<Op> = { asked: first, client: name, node, final, invoked }
+    this.#open.add(open)
     const end = (asked: Asked<Op>, reply: Wire.RawBody | undefined) => {
+      this.#open.delete(open)
       const operation = asked.conclude({ client: name, node, final, invoked, completed: this.#time.now }, reply)
       if (reply === undefined) this.#retire(client)
       if (operation.reply !== undefined) this.#replies.keep(operation.reply)

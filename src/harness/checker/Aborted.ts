@@ -1,0 +1,97 @@
+/**
+ * Checks a run that may have been aborted. A workload's checker takes every history for that of a whole run, so it
+ * would call a value lost that was still on its way at the abort. This module removes such claims from the checker's
+ * result. The verdict, the reports and `judge` all start from the result that it returns, so they agree.
+ */
+import * as Arr from "effect/Array"
+import * as Schema from "effect/Schema"
+import type { History, Operation } from "../history/History.ts"
+import * as Pending from "../history/Pending.ts"
+import * as Anomaly from "./Anomaly.ts"
+import { isAbortedEarly, noFinalRead } from "./Failures.ts"
+import type { Finding } from "./Finding.ts"
+import type { Checker, Judgement } from "./Judgement.ts"
+import { formatProblems } from "./set/SetFindings.ts"
+import type { SetJudgement } from "./set/SetFull.ts"
+
+/** The findings that only say that the run ended too soon to have the requests that the checker needs. */
+const tooShortKinds: ReadonlySet<string> = new Set([noFinalRead, "empty-transaction-graph"])
+
+/**
+ * Whether the rest of the run might have cleared a finding. Kafka's `lost-write` is the exception among the findings on
+ * convergence: the polls have already skipped its message.
+ */
+const isPremature = (kind: string, category: Finding["category"]): boolean =>
+  tooShortKinds.has(kind) || (category === "convergence" && kind !== "lost-write")
+
+/** The problems that belong to these findings: the checker's sentences for an anomaly, or else the findings' texts. */
+const problemsOf = (findings: ReadonlyArray<Finding>, { problems }: Judgement): ReadonlyArray<string> =>
+  Object.values(Arr.groupBy(findings, ({ kind }) => kind)).flatMap((same) => {
+    const own = problems.filter((problem) => problem.startsWith(`${same[0].kind}: `))
+    return own.length > 0 ? own : same.map(({ text }) => text)
+  })
+
+/** Removes the premature findings, with their anomalies and problems. */
+const withoutPremature = <Judged extends Judgement>(judgement: Judged): Judged => {
+  const { anomalies, figures, findings: all = Anomaly.toFindings(anomalies ?? []), valid } = judgement
+  const findings = all.filter(({ category, kind }) => !isPremature(kind, category))
+  if (findings.length === all.length) return judgement
+  const kinds = new Set(findings.map(({ kind }) => kind))
+  const kept = anomalies?.filter(({ name }) => kinds.has(name))
+  const countOf = (name: string): number => findings.find(({ kind }) => kind === name)?.count ?? 0
+  const anomalyCount = Arr.dedupe((kept ?? []).map(({ name }) => name)).reduce((sum, name) => sum + countOf(name), 0)
+  const hasWrongAnswer = findings.some(({ category, fails }) => fails && category !== "liveness")
+  const isInconclusive = all.some(({ category }) => category === "inconclusive")
+  return {
+    ...judgement,
+    ...(valid === false && !hasWrongAnswer && { valid: isInconclusive ? "unknown" : true }),
+    findings,
+    problems: problemsOf(findings, judgement),
+    ...(kept && { anomalies: kept }),
+    ...(kept && "anomalies" in figures && { figures: { ...figures, anomalies: anomalyCount } })
+  }
+}
+
+// The name of the field is not enough, because a user's checker may return anything as `set`.
+const List = Schema.Array(Schema.Unknown)
+const hasSetFigures = Schema.is(
+  Schema.Struct({ set: Schema.Struct({ lost: List, incomplete: List, duplicated: List, unexpected: List }) })
+)
+const isOfSet = (judgement: Judgement): judgement is SetJudgement => hasSetFigures(judgement)
+
+/** Removes the lost and the missing values from the result of the set checker. */
+const withoutLostValues = <Judged extends SetJudgement>(judgement: Judged): Judged => {
+  const { figures, findings = [] } = judgement
+  const set = { ...judgement.set, lost_count: 0, lost: [], incomplete_count: 0, incomplete: [] }
+  const others = findings.filter(({ kind }) => kind !== "duplicated" && kind !== "unexpected")
+  return {
+    ...judgement,
+    ...(judgement.valid === true && set.stable_count === 0 && { valid: "unknown" }),
+    set,
+    figures: { ...figures, lost: 0 },
+    problems: formatProblems(set, problemsOf(others, judgement))
+  }
+}
+
+/**
+ * Runs a checker on the completed and the pending operations of a history. If the run was aborted before its final
+ * reads had completed, the result has only the findings that more time could not have cleared.
+ */
+export const check = <Op extends Operation, Judged extends Judgement>(
+  checker: Pick<Checker<Op, Judged>, "asksLast" | "check">,
+  history: History<Op>
+): Judged => {
+  const { failures = [], pending = [] } = history
+  const judgement = checker.check(
+    pending.length === 0 ? history : { ...history, operations: Pending.allOperations(history), pending: [] }
+  )
+  const hasFinalReads = checker.asksLast === true
+  if (!isAbortedEarly(history)) {
+    return hasFinalReads && failures.length > 0 ? { ...judgement, convergence_checked: true } : judgement
+  }
+  const shown = withoutPremature(judgement)
+  return {
+    ...(isOfSet(shown) ? withoutLostValues(shown) : shown),
+    ...(hasFinalReads && { complete: false, convergence_checked: false })
+  }
+}
