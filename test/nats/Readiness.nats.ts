@@ -129,6 +129,23 @@ describe.concurrent("readiness and delivery", () => {
     )
   )
 
+  it.live("a node logs that it is out of memory, and warns of the dropped writes when it is current without them", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const holder = yield* member(url, "holder", yield* emptyFolder)
+        const small = yield* node(url, "small", "--max-memory-mb", "1")
+        const awaitLine = (pattern: RegExp) =>
+          Effect.repeat(Queue.take(small.log), { until: (line) => pattern.test(line) })
+        yield* awaitLine(/this node is current/)
+        yield* Effect.promise(() => Promise.all([..."abcd"].map((key) => holder.map.put(key, key.repeat(600_000)))))
+        assert.include(yield* awaitLine(/--max-memory-mb/), "WARN")
+        yield* Effect.promise(() => holder.close())
+        assert.include(yield* awaitLine(/dropped/), "WARN")
+      })
+    )
+  )
+
   it.live("serve spreads writes by NATS publish unless given a profile or a fanout, and logs who sends configure", () =>
     live(
       Effect.gen(function* () {

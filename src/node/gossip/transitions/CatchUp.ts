@@ -226,10 +226,14 @@ export const onPulled = (before: State, { peer, transfer }: Pull): State => {
   return change(state, { pulled: Arr.union(state.catchUp?.pulled ?? [], [peer]) })
 }
 
+/** Whether the initial sync waits for a source that has stopped. {@link conclude} has warned of that. */
+export const awaitsLostSource = ({ catchUp, initialSync, link }: State): boolean =>
+  catchUp?.hasLostSources === true && initialSync.sources.length > 0 && hasReadyPeer(link) !== true
+
 /** What the node is doing, for operators. */
-export const describe = ({ catchUp, initialSync: { sources }, link, pulls }: State): string => {
-  if (catchUp?.hasLostSources === true && sources.length > 0 && hasReadyPeer(link) !== true)
-    return describeLoss(sources)
+export const describe = (state: State): string => {
+  const { initialSync, link, pulls } = state
+  if (awaitsLostSource(state)) return describeLoss(initialSync.sources)
   if (pulls.active !== undefined) return `catching up with ${pulls.active.peer}`
   const awaited = link?.awaited ?? []
   return awaited.length > 0 ? `waiting for ${shortList(awaited)} to start` : "looking for peers"

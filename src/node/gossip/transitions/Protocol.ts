@@ -13,6 +13,7 @@ import * as Settings from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updatePulls, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
 import * as Assessment from "./Assessment.ts"
+import * as CatchUp from "./CatchUp.ts"
 import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
@@ -184,6 +185,7 @@ export const health = (
 ): Health => ({
   notCurrent: readiness.reason,
   readiness,
+  isReasonLogged: CatchUp.awaitsLostSource(state),
   hasBetterPeer: Assessment.hasBetterPeer(state),
   initialSync: state.initialSync,
   hasData: state.store.digest.count > 0,

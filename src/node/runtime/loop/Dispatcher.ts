@@ -26,6 +26,7 @@ import * as SetupLog from "../diagnostics/SetupLog.ts"
 import { NodeState } from "../step/State.ts"
 import * as Step from "../step/Step.ts"
 import type { Stepper, Taken } from "./Stepper.ts"
+import * as ReadinessLogger from "./ReadinessLogger.ts"
 import * as Tasks from "./Tasks.ts"
 import * as Timer from "./Timer.ts"
 import { Transport } from "../transport/Transport.ts"
@@ -52,6 +53,13 @@ const pauseAfterMs = (runMs: number): number => runMs * Math.max(1, runMs / (2 *
 
 /** Whether a part waits for the effects of a forked step. No part waits for the inputs that the node makes itself. */
 const hasCaller = ({ _tag }: Step.Input): boolean => _tag !== "Tick" && _tag !== "Disk" && _tag !== "Forget"
+
+/** Whether a node catches up with its peers in this step, or falls behind them. */
+const catchesUpOrFallsBehind = ({ after, before }: Taken): boolean => {
+  if (after.availability === before.availability) return false
+  const states = new Set([before, after].map(({ availability }) => availability?.readiness.state))
+  return states.has("current") && (states.has("catching-up") || states.has("isolated"))
+}
 
 /** Drives a node. */
 export interface Dispatcher {
@@ -80,6 +88,7 @@ export const make = Effect.fnUntraced(function* (
   const journal = yield* Journal.Journal
   const context = yield* Effect.context<never>()
   const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
+  const logHealth = yield* ReadinessLogger.make(nowMs)
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
     Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
   const tasks = yield* Tasks.make(stepper, latestReply, dispatch)
@@ -169,10 +178,11 @@ export const make = Effect.fnUntraced(function* (
   let unsyncedSteps = 0
   /**
    * Applies a step on input lines, and then dispatches the lines that the step left unread. A step without messages and
-   * actions acknowledges nothing to anyone, so it need not wait for the fsync. A later commit syncs its records.
+   * actions acknowledges nothing to anyone, so it need not wait for the fsync. A later commit syncs its records. The
+   * exception is a step in which the node catches up or falls behind, which its peers and its log hear of.
    */
   const applyLines = (taken: Taken): Effect.Effect<void> => {
-    const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0
+    const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0 && !catchesUpOrFallsBehind(taken)
     unsyncedSteps = isSilent && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
     const { unread: lines = [] } = taken.turn
     const applied = apply(taken, unsyncedSteps === 0)
@@ -186,7 +196,10 @@ export const make = Effect.fnUntraced(function* (
     // The counters are updated directly, not through one Effect each, because nearly every message between nodes
     // increments a counter.
     for (const { by, metric } of turn.counts) metric.updateUnsafe(by, context)
-    if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health, components)
+    if (after.health !== before.health && after.health !== undefined) {
+      logHealth(after.health)
+      transport.onHealth?.(after.health, components)
+    }
     // The node survives a message that cannot be serialized. Whether the rest of the batch is lost depends on the
     // transport.
     const sent =

@@ -10,19 +10,6 @@ import * as Availability from "./Availability.ts"
 import { Defect } from "../diagnostics/Defect.ts"
 import type { Draft } from "./Turn.ts"
 
-const logChange = (next: Draft, before: Readiness.Readiness, after: Readiness.Readiness): void => {
-  const log = (level: "Warn" | "Info", text: string) =>
-    next.actions.push({ _tag: "Log", level, text, topic: `readiness ${level}` })
-  if (Readiness.isCurrent(before) && isStale(after)) log("Warn", `this node is not current: ${after.reason}`)
-  if (isStale(before) && Readiness.isCurrent(after)) log("Info", "this node is current")
-}
-
-/**
- * Whether the node may be behind its peers. `disconnected` and `shutting-down` do not count, because other code logs
- * those changes.
- */
-const isStale = ({ state }: Readiness.Readiness): boolean => state === "isolated" || state === "catching-up"
-
 /**
  * Updates the health, the availability and the initial sync in the state. The `health` object is reused while nothing
  * changes, because the transport is notified whenever that object is replaced.
@@ -30,7 +17,8 @@ const isStale = ({ state }: Readiness.Readiness): boolean => state === "isolated
 export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean): void => {
   const { availability: before = Availability.starting, health, identity, slices, time } = next.state
   let assessed = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
-  let [hasBetterPeer, hasData, isDraining] = [false, false, false]
+  let [hasBetterPeer, hasData, isDraining, isReasonLogged] = [false, false, false, false]
+  let outOfMemory: string | undefined
   let [undelivered, currentUntilMs, currentUntilWallMs] = [0, Infinity, Infinity]
   let revisions: Health["revisions"]
   let initialSync: Health["initialSync"]
@@ -40,6 +28,8 @@ export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean)
       if (own === undefined) continue
       const readiness = readinessOf(own)
       assessed = Readiness.worse(assessed, readiness)
+      if (assessed === readiness) isReasonLogged = own.isReasonLogged === true
+      if (readiness.state === "out-of-memory") outOfMemory ??= readiness.reason
       hasBetterPeer ||= !Readiness.isReady(readiness) && own.hasBetterPeer !== false
       hasData ||= own.hasData ?? own.initialSync !== undefined
       undelivered += own.undelivered
@@ -63,6 +53,8 @@ export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean)
     health?.undelivered === undelivered &&
     health.hasData === hasData &&
     health.isDraining === isDraining &&
+    health.isReasonLogged === isReasonLogged &&
+    health.outOfMemory === outOfMemory &&
     health.revisions === revisions &&
     health.currentUntilMs === currentUntilMs &&
     health.currentUntilWallMs === currentUntilWallMs
@@ -76,9 +68,10 @@ export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean)
     undelivered,
     isDraining,
     isDiskStalled,
+    isReasonLogged,
+    outOfMemory,
     revisions,
     currentUntilMs,
     currentUntilWallMs
   }
-  logChange(next, before.readiness, readiness)
 }

@@ -195,6 +195,20 @@ export interface Health {
    */
   readonly isDiskStalled?: boolean
   /**
+   * Whether the part has itself logged why it is behind. Otherwise the node logs the reason if it lasts 20 s. Default:
+   * false.
+   *
+   * @since 0.8.16
+   */
+  readonly isReasonLogged?: boolean
+  /**
+   * The reason of a part that is out of memory, even if `readiness` is that of another part. The node sets this field
+   * in its combined health, and ignores it in the health of a part. Default: no part is out of memory.
+   *
+   * @since 0.8.16
+   */
+  readonly outOfMemory?: string | undefined
+  /**
    * For each component, a text that identifies the revision of its ephemeral state: state that ends with this process,
    * such as the map's announcements. The membership protocol carries these texts to all peers, so a component needs no
    * heartbeats of its own. Default: none.

@@ -1,0 +1,44 @@
+/**
+ * Writes the lines of `ReadinessLog` to a node's log, each when it is due.
+ */
+import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as LogLevel from "effect/LogLevel"
+import * as Option from "effect/Option"
+import * as Queue from "effect/Queue"
+import type * as Scope from "effect/Scope"
+import type { Health } from "../transport/Link.ts"
+import * as ReadinessLog from "./ReadinessLog.ts"
+
+/**
+ * Makes the function that takes each new health of a node. The logger has a timer of its own, and starts only if
+ * warnings are logged. A simulated clock draws a random number for each sleep, so in a simulation, which logs nothing,
+ * a further timer would change the run.
+ */
+export const make = Effect.fnUntraced(function* (
+  nowMs: () => number
+): Effect.fn.Return<(health: Health) => void, never, Scope.Scope> {
+  if (!(yield* LogLevel.isEnabled("Warn"))) return constVoid
+  const changes = yield* Queue.unbounded<ReadinessLog.Condition>()
+  const awaitChange = ({ dueMs }: ReadinessLog.ReadinessLog) =>
+    dueMs === Infinity
+      ? Effect.asSome(Queue.take(changes))
+      : Effect.timeoutOption(Queue.take(changes), Math.max(0, Math.ceil(dueMs - nowMs())))
+  const run = Effect.gen(function* () {
+    for (let log = ReadinessLog.initial; ;) {
+      const change = yield* awaitChange(log)
+      if (Option.isSome(change)) log = ReadinessLog.observe(log, change.value, nowMs())
+      const [lines, next] = ReadinessLog.flush(log, nowMs())
+      log = next
+      for (const { level, text } of lines) yield* Effect.logWithLevel(level)(text)
+    }
+  })
+  yield* Effect.forkScoped(run)
+  let last = ReadinessLog.initial.condition
+  return (health) => {
+    // The health changes with almost every write, and the condition seldom does.
+    const condition = ReadinessLog.conditionOf(health)
+    if (condition._tag !== last._tag || condition.reason !== last.reason) Queue.offerUnsafe(changes, condition)
+    last = condition
+  }
+})
