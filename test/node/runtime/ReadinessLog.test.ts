@@ -111,6 +111,13 @@ it.effect.each([
     "0 behind, 1 current, 2 disconnected, 3 behind, 4 current",
     "1 current, 11 current"
   ],
+  ["a new reason is logged if it lasts 20 s", "0 current, 5 behind, 6 isolated", "5 behind, 26 isolated"],
+  ["a passing reason is not logged", "0 current, 5 behind, 6 isolated, 20 behind", "5 behind"],
+  [
+    "a lasting lack of memory is logged again after a part's own warning",
+    "0 full, 5 explained, 9 full",
+    "0 full, 29 full"
+  ],
   ["a new node that runs out of memory warns at once", "0 behind, 1 full", "1 full"],
   ["a part that is out of memory is logged while another part catches up", "0 behind, 1 behind+full", "1 full"],
   [

@@ -178,8 +178,9 @@ export const make = Effect.fnUntraced(function* (
   let unsyncedSteps = 0
   /**
    * Applies a step on input lines, and then dispatches the lines that the step left unread. A step without messages and
-   * actions acknowledges nothing to anyone, so it need not wait for the fsync. A later commit syncs its records. The
-   * exception is a step in which the node catches up or falls behind, which its peers and its log hear of.
+   * actions acknowledges nothing to anyone, so it need not wait for the fsync. A later commit syncs its records. A step
+   * in which the node catches up or falls behind waits even so. That is not needed for safety, but without the wait
+   * a simulation with disks would give other results for the same seed.
    */
   const applyLines = (taken: Taken): Effect.Effect<void> => {
     const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0 && !catchesUpOrFallsBehind(taken)

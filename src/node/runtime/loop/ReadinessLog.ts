@@ -4,7 +4,6 @@
  *
  * The functions are pure. `ReadinessLogger` runs them. Times are in ms of `Env.now`.
  */
-import * as Arr from "effect/Array"
 import { type Health, readinessOf } from "../transport/Link.ts"
 
 /**
@@ -35,7 +34,9 @@ export interface ReadinessLog {
   readonly dueMs: number
   /** When the latest line on each condition was logged. */
   readonly loggedMs: Readonly<Partial<Record<Condition["_tag"], number>>>
-  /** The conditions of which the log has warned since it last said that the node is current. */
+  /** The reason that was logged for `condition`; undefined if none was since that condition began. */
+  readonly loggedReason: string | undefined
+  /** The conditions of which the log has warned since it last said that the node is current. The latest comes last. */
   readonly warned: ReadonlyArray<Condition["_tag"]>
   /** Whether the node has been behind after a start or reconnect since the log last said that it is current. */
   readonly hasRejoined: boolean
@@ -48,6 +49,7 @@ export const initial: ReadinessLog = {
   condition: { _tag: "offline" },
   dueMs: Infinity,
   loggedMs: {},
+  loggedReason: undefined,
   warned: [],
   hasRejoined: false,
   hasDropped: false
@@ -67,7 +69,9 @@ const dueMsOf = (log: ReadinessLog, { _tag }: Condition, nowMs: number): number 
     case "explained":
       return Infinity
     case "out-of-memory":
-      return log.warned.includes(_tag) ? Infinity : allowedMs
+      if (!log.warned.includes(_tag)) return allowedMs
+      // The warning is repeated only if the log would otherwise end with a reason that no longer holds.
+      return log.warned.at(-1) === _tag ? Infinity : nowMs + lastingMs
     case "behind":
       return log.condition._tag === "current" ? allowedMs : nowMs + lastingMs
     case "current":
@@ -77,13 +81,26 @@ const dueMsOf = (log: ReadinessLog, { _tag }: Condition, nowMs: number): number 
   }
 }
 
-/** Records the node's present condition. */
+const addWarning = ({ warned }: ReadinessLog, { _tag }: Condition): ReadinessLog["warned"] => [
+  ...warned.filter((other) => other !== _tag),
+  _tag
+]
+
+/** Records a new reason for the same condition. A node that is behind logs the new reason too, if it lasts. */
+const changeReason = (log: ReadinessLog, condition: Condition, nowMs: number): ReadinessLog => {
+  if (condition._tag !== "behind" || log.loggedReason === undefined) return { ...log, condition }
+  return { ...log, condition, dueMs: condition.reason === log.loggedReason ? Infinity : nowMs + lastingMs }
+}
+
+/** Records that the node's condition, or the reason for it, has changed. */
 export const observe = (log: ReadinessLog, condition: Condition, nowMs: number): ReadinessLog => {
-  if (condition._tag === log.condition._tag) return { ...log, condition }
+  if (condition._tag === log.condition._tag) return changeReason(log, condition, nowMs)
   return {
     ...log,
     condition,
     dueMs: dueMsOf(log, condition, nowMs),
+    loggedReason: undefined,
+    warned: condition._tag === "explained" ? addWarning(log, condition) : log.warned,
     hasRejoined: log.hasRejoined || (log.condition._tag === "offline" && condition._tag !== "current"),
     hasDropped: log.hasDropped || condition._tag === "out-of-memory"
   }
@@ -100,14 +117,14 @@ const current: Line = { level: "Info", text: "this node is current" }
 // A node does not wait for a stopped peer, so it can be current without the writes that it dropped.
 const stillMissing: Line = {
   level: "Warn",
-  text: "writes that this node dropped are still missing if only a stopped node has them"
+  text: "this node has caught up, but writes that it dropped are still missing if only a stopped node has them"
 }
 
 /** The lines that are due now, and the log after them. */
 export const flush = (log: ReadinessLog, nowMs: number): readonly [lines: ReadonlyArray<Line>, next: ReadinessLog] => {
   if (nowMs < log.dueMs) return [[], log]
   const { _tag, reason } = log.condition
-  const next = { ...log, dueMs: Infinity, loggedMs: { ...log.loggedMs, [_tag]: nowMs } }
+  const next = { ...log, dueMs: Infinity, loggedReason: reason, loggedMs: { ...log.loggedMs, [_tag]: nowMs } }
   return reason === undefined
     ? [
         log.hasDropped ? [current, stillMissing] : [current],
@@ -115,6 +132,6 @@ export const flush = (log: ReadinessLog, nowMs: number): readonly [lines: Readon
       ]
     : [
         [{ level: "Warn", text: `this node is not current: ${reason}` }],
-        { ...next, warned: Arr.union(log.warned, [_tag]) }
+        { ...next, warned: addWarning(log, log.condition) }
       ]
 }
