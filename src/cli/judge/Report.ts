@@ -127,7 +127,7 @@ const signatureOf = (history: History, judgement: Verdict.Judgement, run: Run | 
   const withDefects = { ...history, defects: run.defects }
   const { signature = [] } = Verdict.judge({ name: "saved", check: () => judgement }, withDefects, run.availability)
   if (run.crash === undefined) return signature
-  // The kind is the same as for a node that exits under `test`.
+  // The kind is that of an exit under `test`, also for a status such as 139, which may or may not mean a signal.
   return [...signature, NodeFailures.kindOf(`exited with code ${run.crash.status}`, [])].toSorted()
 }
 

@@ -15,14 +15,19 @@ import { formatProblems } from "./set/SetFindings.ts"
 import type { SetJudgement } from "./set/SetFull.ts"
 
 /** The findings that only say that the run ended too soon to have the requests that the checker needs. */
-const tooShortKinds: ReadonlySet<string> = new Set([noFinalRead, "empty-transaction-graph"])
+const insufficientDataKinds: ReadonlySet<string> = new Set([noFinalRead, "empty-transaction-graph"])
+
+/** The findings of the map that have no category, and are about convergence. Its final reads wait for convergence. */
+const unconvergedMapKinds: ReadonlySet<string> = new Set(["divergent-key", "hidden-version", "not-current"])
 
 /**
  * Whether the rest of the run might have cleared a finding. Kafka's `lost-write` is the exception among the findings on
  * convergence: the polls have already skipped its message.
  */
 const isPremature = (kind: string, category: Finding["category"]): boolean =>
-  tooShortKinds.has(kind) || (category === "convergence" && kind !== "lost-write")
+  insufficientDataKinds.has(kind) ||
+  unconvergedMapKinds.has(kind) ||
+  (category === "convergence" && kind !== "lost-write")
 
 /** The problems that belong to these findings: the checker's sentences for an anomaly, or else the findings' texts. */
 const problemsOf = (findings: ReadonlyArray<Finding>, { problems }: Judgement): ReadonlyArray<string> =>
@@ -31,7 +36,10 @@ const problemsOf = (findings: ReadonlyArray<Finding>, { problems }: Judgement): 
     return own.length > 0 ? own : same.map(({ text }) => text)
   })
 
-/** Removes the premature findings, with their anomalies and problems. */
+/**
+ * Removes the premature findings, with their anomalies. Nothing says which of a checker's sentences belongs to which
+ * finding, so the problems are rebuilt from the findings that stay.
+ */
 const withoutPremature = <Judged extends Judgement>(judgement: Judged): Judged => {
   const { anomalies, figures, findings: all = Anomaly.toFindings(anomalies ?? []), valid } = judgement
   const findings = all.filter(({ category, kind }) => !isPremature(kind, category))
@@ -57,7 +65,7 @@ const List = Schema.Array(Schema.Unknown)
 const hasSetFigures = Schema.is(
   Schema.Struct({ set: Schema.Struct({ lost: List, incomplete: List, duplicated: List, unexpected: List }) })
 )
-const isOfSet = (judgement: Judgement): judgement is SetJudgement => hasSetFigures(judgement)
+const isSetJudgement = (judgement: Judgement): judgement is SetJudgement => hasSetFigures(judgement)
 
 /** Removes the lost and the missing values from the result of the set checker. */
 const withoutLostValues = <Judged extends SetJudgement>(judgement: Judged): Judged => {
@@ -91,7 +99,7 @@ export const check = <Op extends Operation, Judged extends Judgement>(
   }
   const shown = withoutPremature(judgement)
   return {
-    ...(isOfSet(shown) ? withoutLostValues(shown) : shown),
+    ...(isSetJudgement(shown) ? withoutLostValues(shown) : shown),
     ...(hasFinalReads && { complete: false, convergence_checked: false })
   }
 }

@@ -72,9 +72,11 @@ export const ofRun = (
 ): ReadonlyArray<Finding.Finding> => {
   const { operations } = history
   const failures = [...NodeFailures.findFailures(history), ...Defects.find(history)]
-  // The storm has left the nodes no time to converge or to answer, so only a wrong answer still says something.
+  // The storm has left the nodes no time to answer, so only a wrong answer still says something.
+  // A finding on convergence is not premature here, because `Aborted.check` has removed those that are.
   if (NodeFailures.isAbortedByStorm(history)) {
-    return [...failures, ...ofChecker(history, result).filter(({ category }) => category === "safety")]
+    const checked = ofChecker(history, result)
+    return [...failures, ...checked.filter(({ category }) => category === "safety" || category === "convergence")]
   }
   const causes = [...failures, ...Failures.findNeverSucceeded(history)]
   const checked = ofChecker(history, result).filter(({ kind }) => causes.length === 0 || !symptomKinds.has(kind))

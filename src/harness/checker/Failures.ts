@@ -31,7 +31,7 @@ export const describe = (operation: Operation): string => {
 const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Operation> =>
   operations.filter(({ ending }) => ending !== "ok")
 
-/** Whether a run was aborted before its final reads had completed, so that its nodes had no time to converge. */
+/** Whether a run was aborted before its final reads had completed, or was aborted and has no final reads. */
 export const isAbortedEarly = (history: History): boolean => {
   const { failures = [], nodes } = history
   return (

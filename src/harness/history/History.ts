@@ -357,8 +357,9 @@ export interface History<Op extends Operation = Operation> {
   /** The failures that aborted the run. Default: none. */
   readonly failures?: ReadonlyArray<Failure>
   /**
-   * Whether the run was aborted before its final requests had completed. Default: true if it has `failures`, unless
-   * every node has answered a final request.
+   * Whether the run was aborted before its final requests had completed. That holds for every aborted run of a
+   * workload without final requests. Default: true if the run has `failures`, unless every node has answered a final
+   * request.
    *
    * @since 0.8.16
    */

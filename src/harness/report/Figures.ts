@@ -79,7 +79,7 @@ export const untilAbort = ({ convergence_checked }: Judgement): string =>
   convergence_checked === false ? " before the abort" : ""
 
 /** The predicate for the values that did not reach every node. In an aborted run, they still might have. */
-export const neverDid = ({ convergence_checked }: Judgement): string =>
+export const describeUnreached = ({ convergence_checked }: Judgement): string =>
   convergence_checked === false ? "did not before the abort" : "never did"
 
 /** The label of a figure: `in_doubt` becomes "in doubt". */

@@ -235,7 +235,9 @@ const spreadTime = (
   const none = `spread time   none: no value reached every node${Figures.untilAbort(verdict)}`
   if (times === null) return partial_count === 0 ? [] : [none]
   const others =
-    partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} ${Figures.neverDid(verdict)}`
+    partial_count === 0
+      ? ""
+      : `; ${plural(partial_count, "other value", "other values")} ${Figures.describeUnreached(verdict)}`
   return entry("spread time   ", `${Figures.formatQuantiles(times)} until all nodes ${had} a value${others}`)
 }
 

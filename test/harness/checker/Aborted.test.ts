@@ -8,6 +8,7 @@ import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { outline, summarise } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
+import { kafka, type KafkaOperation } from "../../../src/harness/workload/Kafka.ts"
 import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { exitKind, type Options, refuseCas, run, staleReads } from "./Proxy.ts"
@@ -16,6 +17,16 @@ const reportOf = (name: Workloads.Name, options: Options) => Effect.map(run(name
 const kindsOf = ({ verdict }: Report.Report) => [...new Set(verdict.findings?.map(({ kind }) => kind))]
 const textOf = (report: Report.Report) => account(report, { evidence: true }).join("\n")
 const atReply = (number: number): Options => ({ fails: ({ count }) => count === number })
+
+const skipFirst = ([key, log]: [string, unknown]) => [key, (log as Array<[number]>).filter(([at]) => at > 0)]
+
+/** Nodes of kafka whose polls skip the first message of each log, and that fail late in the workload. */
+const skipping: Options = {
+  bug: (reply) =>
+    reply.msgs ? { ...reply, msgs: Object.fromEntries(Object.entries(reply.msgs).map(skipFirst)) } : reply,
+  fails: ({ now }) => now > 9000,
+  scenario: { time_limit: 10_000 }
+}
 
 describe("a correct node that fails", () => {
   it.effect.each(Workloads.names)("in %s, a failure at any reply is the run's only finding and problem", (name) =>
@@ -76,11 +87,7 @@ describe("a faulty node in an aborted run", () => {
 
   it.effect("a message that polls have skipped stays a lost write, and is no longer also unseen", () =>
     Effect.gen(function* () {
-      const skipFirst = ([key, log]: [string, unknown]) => [key, (log as Array<[number]>).filter(([at]) => at > 0)]
-      const bug: Options["bug"] = (reply) =>
-        reply.msgs ? { ...reply, msgs: Object.fromEntries(Object.entries(reply.msgs).map(skipFirst)) } : reply
-      const fails: Options["fails"] = ({ now }) => now > 9000
-      const report = yield* reportOf("kafka", { bug, fails, scenario: { time_limit: 10_000 } })
+      const report = yield* reportOf("kafka", skipping)
       const { anomalies = [], figures, findings = [], problems, signature } = report.verdict
       assert.deepStrictEqual(signature, ["lost-write", exitKind])
       assert.deepStrictEqual([...new Set(anomalies.map(({ name }) => name))], ["lost-write"])
@@ -127,6 +134,16 @@ describe("a faulty node in an aborted run", () => {
   )
 })
 
+it.effect("a lost write stays a finding if a message storm has aborted the run", () =>
+  Effect.gen(function* () {
+    const { history, scenario } = yield* reportOf("kafka", skipping)
+    const failures = [{ node: "n0", at: 9000, text: "started a message storm", hasRun: true }]
+    const operations = history.operations as ReadonlyArray<KafkaOperation>
+    const { verdict } = Report.assess(scenario, kafka(), { ...history, operations, failures, storm: "copies" })
+    assert.deepStrictEqual(verdict.signature, ["lost-write", "node-failed: started a message storm"])
+  })
+)
+
 describe("a run that exceeds max_messages", () => {
   const simulate = (name: Programs.WorkloadName, more: Partial<Scenario.Scenario>) =>
     Programs.simulate(
@@ -145,6 +162,18 @@ describe("a run that exceeds max_messages", () => {
           ["message-limit"]
         )
         assert.lengthOf(report.verdict.problems, 1)
+      }
+    })
+  )
+
+  it.effect("a correct map has no finding but the limit while its final reads still wait for convergence", () =>
+    Effect.gen(function* () {
+      const scenario = { quiet: 0, latency: 400, seed: 3 }
+      const { lastRequestsAt, transmissions } = (yield* simulate("map", scenario)).history
+      const first = transmissions.findIndex(({ sent }) => sent >= lastRequestsAt)
+      for (const share of [0.85, 0.875, 0.9, 0.925]) {
+        const max_messages = Math.floor(first + share * (transmissions.length - first))
+        assert.lengthOf(kindsOf(yield* simulate("map", { ...scenario, max_messages })), 1)
       }
     })
   )

@@ -302,8 +302,8 @@ const noteRepeatedDelivery = (
 }
 
 /**
- * Whether some message between servers holds a value, even if that message was lost. In the messages that the evidence
- * shows, every field counts, also one that seems to hold sequence numbers.
+ * Whether some message between servers holds a value, even if that message was lost. `carries` ignores the fields that
+ * seem to hold sequence numbers. In the messages of the addition, which the evidence shows, those fields count too.
  */
 const isInSomeField = (
   found: Case,

@@ -55,7 +55,7 @@ const spreadFigures = (
       ? `no value reached every node${Figures.untilAbort(verdict)}`
       : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; ` +
           `at most ${number(spread.times["1"])} ms` +
-          (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} ${Figures.neverDid(verdict)}`)
+          (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} ${Figures.describeUnreached(verdict)}`)
   ),
   figure(
     "Coverage",
