@@ -94,7 +94,7 @@ export const forObjectArray = Effect.fnUntraced(function* (
   source: Source,
   head: string
 ): Effect.fn.Return<Advice | undefined, Process.UsageError> {
-  if (!/^\s*\[\s*\{\s*"/.test(head)) return undefined
+  if (!/^\s*\[\s*\{\s*["}]/.test(head)) return undefined
   let [elementCount, entryCount] = [0, 0]
   yield* forEachElement(source, ({ value }) => {
     if (Result.isFailure(value)) return
