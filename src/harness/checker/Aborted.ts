@@ -17,7 +17,10 @@ import type { SetJudgement } from "./set/SetFull.ts"
 /** The findings that only say that the run ended too soon to have the requests that the checker needs. */
 const insufficientDataKinds: ReadonlySet<string> = new Set([noFinalRead, "empty-transaction-graph"])
 
-/** The findings of the map that have no category, and are about convergence. Its final reads wait for convergence. */
+/**
+ * The map's findings on convergence, which have no category. Its final reads are repeated until the nodes agree, so an
+ * abort may have come between two of them. A `not-current` is dropped even if its node had missed the deadline.
+ */
 const unconvergedMapKinds: ReadonlySet<string> = new Set(["divergent-key", "hidden-version", "not-current"])
 
 /**

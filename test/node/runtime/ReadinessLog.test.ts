@@ -18,6 +18,7 @@ const states = {
   behind: Readiness.catchingUp("behind"),
   explained: Readiness.catchingUp("explained"),
   isolated: Readiness.stale("isolated"),
+  unverified: Readiness.stale("unverified"),
   full: { state: "out-of-memory", reason: "full" },
   disconnected: Readiness.disconnected,
   leaving: Readiness.shuttingDown
@@ -112,6 +113,16 @@ it.effect.each([
     "1 current, 11 current"
   ],
   ["a new reason is logged if it lasts 20 s", "0 current, 5 behind, 6 isolated", "5 behind, 26 isolated"],
+  [
+    "reasons that take turns do not delay the line",
+    "0 current, 5 behind, 6 isolated, 16 unverified, 24 isolated",
+    "5 behind, 26 isolated"
+  ],
+  [
+    "a part's own reason is repeated after another warning",
+    "0 explained, 5 behind, 30 explained",
+    "25 behind, 50 explained"
+  ],
   ["a passing reason is not logged", "0 current, 5 behind, 6 isolated, 20 behind", "5 behind"],
   [
     "a lasting lack of memory is logged again after a part's own warning",

@@ -14,8 +14,8 @@ import { type Health, readinessOf } from "../transport/Link.ts"
  * - `behind`: it is not current for any other reason.
  */
 export type Condition =
-  | { readonly _tag: "current" | "offline" | "explained"; readonly reason?: undefined }
-  | { readonly _tag: "behind" | "out-of-memory"; readonly reason: string }
+  | { readonly _tag: "current" | "offline"; readonly reason?: undefined }
+  | { readonly _tag: "behind" | "explained" | "out-of-memory"; readonly reason: string }
 
 /** The condition of a node with this health. */
 export const conditionOf = (health: Health): Condition => {
@@ -24,7 +24,7 @@ export const conditionOf = (health: Health): Condition => {
   if (outOfMemory !== undefined) return { _tag: "out-of-memory", reason: outOfMemory }
   if (state === "current") return { _tag: "current" }
   if (state !== "isolated" && state !== "catching-up") return { _tag: "offline" }
-  return isReasonLogged ? { _tag: "explained" } : { _tag: "behind", reason }
+  return { _tag: isReasonLogged ? "explained" : "behind", reason }
 }
 
 /** What a node has logged, and what it still has to log. */
@@ -66,10 +66,10 @@ const dueMsOf = (log: ReadinessLog, { _tag }: Condition, nowMs: number): number 
   const allowedMs = Math.max(nowMs, (log.loggedMs[_tag] ?? -Infinity) + intervalMs)
   switch (_tag) {
     case "offline":
-    case "explained":
       return Infinity
+    case "explained":
     case "out-of-memory":
-      if (!log.warned.includes(_tag)) return allowedMs
+      if (!log.warned.includes(_tag)) return _tag === "explained" ? Infinity : allowedMs
       // The warning is repeated only if the log would otherwise end with a reason that no longer holds.
       return log.warned.at(-1) === _tag ? Infinity : nowMs + lastingMs
     case "behind":
@@ -86,21 +86,23 @@ const addWarning = ({ warned }: ReadinessLog, { _tag }: Condition): ReadinessLog
   _tag
 ]
 
-/** Records a new reason for the same condition. A node that is behind logs the new reason too, if it lasts. */
+/** Records a new reason for the same condition. A node that is behind logs again if its old reason stays wrong. */
 const changeReason = (log: ReadinessLog, condition: Condition, nowMs: number): ReadinessLog => {
   if (condition._tag !== "behind" || log.loggedReason === undefined) return { ...log, condition }
-  return { ...log, condition, dueMs: condition.reason === log.loggedReason ? Infinity : nowMs + lastingMs }
+  const dueMs = condition.reason === log.loggedReason ? Infinity : Math.min(log.dueMs, nowMs + lastingMs)
+  return { ...log, condition, dueMs }
 }
 
 /** Records that the node's condition, or the reason for it, has changed. */
 export const observe = (log: ReadinessLog, condition: Condition, nowMs: number): ReadinessLog => {
   if (condition._tag === log.condition._tag) return changeReason(log, condition, nowMs)
+  const isFirstExplained = condition._tag === "explained" && !log.warned.includes("explained")
   return {
     ...log,
     condition,
     dueMs: dueMsOf(log, condition, nowMs),
     loggedReason: undefined,
-    warned: condition._tag === "explained" ? addWarning(log, condition) : log.warned,
+    warned: isFirstExplained ? addWarning(log, condition) : log.warned,
     hasRejoined: log.hasRejoined || (log.condition._tag === "offline" && condition._tag !== "current"),
     hasDropped: log.hasDropped || condition._tag === "out-of-memory"
   }
