@@ -147,7 +147,7 @@ const formatReport = (
   { errors }: Operations.Loaded
 ): ReadonlyArray<string> => [
   ...Figures.formatLines(judgement),
-  ...ProblemText.unchecked(judgement),
+  ...ProblemText.formatNotChecked(judgement),
   ...ErrorSummary.format(history, errors),
   ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),
   ...ProblemText.evidence(history, judgement)

@@ -96,13 +96,13 @@ export const check = <Op extends Operation, Judged extends Judgement>(
   const judgement = checker.check(
     pending.length === 0 ? history : { ...history, operations: Pending.allOperations(history), pending: [] }
   )
-  const hasFinalReads = checker.asksLast === true
+  const asksLast = checker.asksLast === true
   if (!isAbortedEarly(history)) {
-    return hasFinalReads && failures.length > 0 ? { ...judgement, convergence_checked: true } : judgement
+    return asksLast && failures.length > 0 ? { ...judgement, convergence_checked: true } : judgement
   }
-  const shown = withoutPremature(judgement)
+  const proven = withoutPremature(judgement)
   return {
-    ...(isSetJudgement(shown) ? withoutLostValues(shown) : shown),
-    ...(hasFinalReads && { complete: false, convergence_checked: false })
+    ...(isSetJudgement(proven) ? withoutLostValues(proven) : proven),
+    ...(asksLast && { complete: false, convergence_checked: false })
   }
 }

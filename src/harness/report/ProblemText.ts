@@ -31,7 +31,7 @@ export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> =
 export const notChecked = "not checked: the run was aborted before its final reads completed"
 
 /** The line that says that convergence was not checked; none for a run that has completed its final reads. */
-export const unchecked = ({ convergence_checked }: Judgement): ReadonlyArray<string> =>
+export const formatNotChecked = ({ convergence_checked }: Judgement): ReadonlyArray<string> =>
   convergence_checked === false ? Terminal.entry("convergence   ", notChecked) : []
 
 /** The warning of a message storm that the run has survived, if it has one. */

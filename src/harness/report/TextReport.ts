@@ -405,7 +405,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options, wording)),
     ...faults(report),
     ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
-    ...(hasBegun || (history.pending ?? []).length > 0 ? ProblemText.unchecked(verdict) : []),
+    ...(hasBegun || (history.pending ?? []).length > 0 ? ProblemText.formatNotChecked(verdict) : []),
     ...defects(report, options),
     ...evidence(report, options),
     ...ProblemText.logs(report, {

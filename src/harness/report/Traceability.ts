@@ -33,7 +33,8 @@ const checkMessages = (
   { courses, history, verdict }: Report.BroadcastReport,
   isRelevant: (value: Value) => boolean = constTrue
 ): string | undefined => {
-  // Hop 0 is a delivery by a client. The operations are not enough, because an aborted run lacks its open requests.
+  // Hop 0 is a delivery by a client. The operations are not enough, because they lack liveness probes and the
+  // requests pending at an abort.
   const suspects = [...courses.byKey].filter(
     ([, { carried, lessons }]) => carried > 0 && ![...lessons.values()].some(({ hop }) => hop === 0)
   )

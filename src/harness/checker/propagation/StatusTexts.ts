@@ -18,7 +18,7 @@ import { type Carriage, carriages } from "./Propagation.ts"
  */
 export const strip = (history: History, clientValues: ReadonlyArray<Value>): ReadonlyArray<Carriage> => {
   const all = carriages(history)
-  // The operations are not enough, because an aborted run lacks its open requests.
+  // The operations are not enough, because they lack liveness probes and the requests pending at an abort.
   const broadcast = all.flatMap(({ fromClient, values }) => (fromClient ? values.map(({ id }) => id) : []))
   const known = new Set([...broadcast, ...clientValues.map(key)])
   const isUnknownScalar = ({ id, value }: Carriage["values"][number]): boolean => !isComposite(value) && !known.has(id)

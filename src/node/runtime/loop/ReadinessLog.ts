@@ -56,10 +56,10 @@ export const initial: ReadinessLog = {
 }
 
 /** The minimum time between two lines on the same condition. */
-export const intervalMs = 10_000
+const intervalMs = 10_000
 
 /** A node is behind for a moment after every start and reconnect. So that is logged only if it lasts this long. */
-export const lastingMs = 20_000
+const warnAfterMs = 20_000
 
 /** When to log a condition that begins now. */
 const dueMsOf = (log: ReadinessLog, { _tag }: Condition, nowMs: number): number => {
@@ -71,9 +71,9 @@ const dueMsOf = (log: ReadinessLog, { _tag }: Condition, nowMs: number): number 
     case "out-of-memory":
       if (!log.warned.includes(_tag)) return _tag === "explained" ? Infinity : allowedMs
       // The warning is repeated only if the log would otherwise end with a reason that no longer holds.
-      return log.warned.at(-1) === _tag ? Infinity : nowMs + lastingMs
+      return log.warned.at(-1) === _tag ? Infinity : nowMs + warnAfterMs
     case "behind":
-      return log.condition._tag === "current" ? allowedMs : nowMs + lastingMs
+      return log.condition._tag === "current" ? allowedMs : nowMs + warnAfterMs
     case "current":
       // The warnings have a rate limit, so the line that ends one needs none.
       if (log.warned.length > 0) return nowMs
@@ -89,7 +89,7 @@ const addWarning = ({ warned }: ReadinessLog, { _tag }: Condition): ReadinessLog
 /** Records a new reason for the same condition. A node that is behind logs again if its old reason stays wrong. */
 const changeReason = (log: ReadinessLog, condition: Condition, nowMs: number): ReadinessLog => {
   if (condition._tag !== "behind" || log.loggedReason === undefined) return { ...log, condition }
-  const dueMs = condition.reason === log.loggedReason ? Infinity : Math.min(log.dueMs, nowMs + lastingMs)
+  const dueMs = condition.reason === log.loggedReason ? Infinity : Math.min(log.dueMs, nowMs + warnAfterMs)
   return { ...log, condition, dueMs }
 }
 
@@ -127,13 +127,10 @@ export const flush = (log: ReadinessLog, nowMs: number): readonly [lines: Readon
   if (nowMs < log.dueMs) return [[], log]
   const { _tag, reason } = log.condition
   const next = { ...log, dueMs: Infinity, loggedReason: reason, loggedMs: { ...log.loggedMs, [_tag]: nowMs } }
-  return reason === undefined
-    ? [
-        log.hasDropped ? [current, stillMissing] : [current],
-        { ...next, warned: [], hasRejoined: false, hasDropped: false }
-      ]
-    : [
-        [{ level: "Warn", text: `this node is not current: ${reason}` }],
-        { ...next, warned: addWarning(log, log.condition) }
-      ]
+  if (reason !== undefined) {
+    const warning: Line = { level: "Warn", text: `this node is not current: ${reason}` }
+    return [[warning], { ...next, warned: addWarning(log, log.condition) }]
+  }
+  const lines = log.hasDropped ? [current, stillMissing] : [current]
+  return [lines, { ...next, warned: [], hasRejoined: false, hasDropped: false }]
 }
