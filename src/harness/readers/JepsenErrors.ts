@@ -39,9 +39,12 @@ const maxReasonChars = 200
 
 const collapseSpaces = (text: string): string => text.replaceAll(/[\s\p{Cc}]+/gu, " ")
 
+/** The clients of g-set, g-counter and pn-counter do not catch a timeout, and record this for `:net-timeout`. */
+const uncaughtTimeout = "indeterminate: Client read timeout"
+
 /** Formats an `:error` as the reason of its operation, on one line. */
 export const format = (error: unknown): string => {
-  if (error === "net-timeout") return timedOut
+  if (error === "net-timeout" || error === uncaughtTimeout) return timedOut
   const parts = [error].flat().filter(Predicate.isNotNullish)
   const text = parts.map((part) => (Predicate.isString(part) ? part : JSON.stringify(part))).join(": ")
   const line = collapseSpaces(text)
