@@ -12,6 +12,7 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import type * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Process from "../Process.ts"
+import * as HistoryFile from "../../harness/readers/HistoryFile.ts"
 import * as Invalid from "../../harness/readers/Invalid.ts"
 import * as Numbers from "../../harness/history/Numbers.ts"
 import * as Reader from "../../harness/readers/Reader.ts"
@@ -22,7 +23,7 @@ import * as RunFolder from "../../harness/readers/RunFolder.ts"
 export interface Loaded extends Restore.Restored {
   /** The name of its file, for messages. */
   readonly source: string
-  /** Warnings from reading the history, to be shown to the user. */
+  /** Warnings from reading the history and its folder, to be shown to the user. */
   readonly warnings: ReadonlyArray<string>
   /** The run that produced the history, if the user gave a folder that describes that run. */
   readonly run: RunFolder.Run | undefined
@@ -50,6 +51,8 @@ export interface Input {
   readonly run: RunFolder.Run | undefined
   /** The workload according to the saved run in the history's folder, or else according to that folder's path. */
   readonly workload: Workloads.Name | undefined
+  /** Warnings from reading the history's folder. */
+  readonly warnings: ReadonlyArray<string>
 }
 
 const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
@@ -61,7 +64,8 @@ const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
     source: "standard input",
     bytes: Stream.mapError(stdin, toInvalid),
     run: undefined,
-    workload: undefined
+    workload: undefined,
+    warnings: []
   }
   return input
 })
@@ -71,12 +75,13 @@ const openPath = Effect.fnUntraced(
     const fs = yield* FileSystem.FileSystem
     const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
     const isFolder = type === "Directory"
-    const file = isFolder ? yield* RunFolder.findHistory(path) : path
+    const file = isFolder ? yield* HistoryFile.find(path) : path
     // If the user names a file, ignore its folder, unless the file is empty: only the folder then shows the workload.
     const usesFolder = isFolder || (type === "File" && size === 0n)
     const run = usesFolder ? yield* RunFolder.readRun(file) : undefined
     const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
-    const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload }
+    const warnings = isFolder ? yield* RunFolder.findWarnings(file) : []
+    const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload, warnings }
     return input
   },
   Effect.catchTag("FolderError", ({ message }) => new Process.UsageError({ message }))
@@ -100,6 +105,7 @@ export const load = Effect.fnUntraced(function* (input: Input, given: Workloads.
     return yield* refuse(source, new Invalid.Invalid({ reason: "holds no operations; to judge it even so, give -w" }))
   }
   const restored = yield* named(Effect.fromResult(Restore.restore(operations, known)))
-  const loaded: Loaded = { ...restored, source, run, warnings: isEmpty ? ["holds no operations"] : warnings }
+  const allWarnings = [...input.warnings, ...(isEmpty ? ["holds no operations"] : warnings)]
+  const loaded: Loaded = { ...restored, source, run, warnings: allWarnings }
   return loaded
 })

@@ -16,6 +16,7 @@ import * as Words from "../../node/text/Words.ts"
 import type * as Workloads from "../../harness/workload/Workloads.ts"
 import type { History } from "../../harness/history/History.ts"
 import * as Numbers from "../../harness/history/Numbers.ts"
+import * as JepsenCrash from "../../harness/readers/JepsenCrash.ts"
 import type { Run } from "../../harness/readers/RunFolder.ts"
 import * as Operations from "../input/Operations.ts"
 import * as Process from "../Process.ts"
@@ -112,7 +113,7 @@ const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<str
   const { availability = 0, crash, defectCount = 0 } = run ?? {}
   const defects = `the run had ${Words.plural(defectCount, "defect", "defects")}, which results.json lists`
   return [
-    ...(crash === undefined ? [] : [`${crash.node} crashed with exit status ${crash.status}, as jepsen.log says`]),
+    ...(crash === undefined ? [] : [`${JepsenCrash.describe(crash)}, as jepsen.log says`]),
     ...Verdict.troubles(history, availability),
     ...(defectCount === 0 ? [] : [defects])
   ]

@@ -1,6 +1,7 @@
 /**
- * Finds the crash of a node in Maelstrom's `jepsen.log`. Maelstrom notices a crash only when it stops the nodes, after
- * it has written the history. So the history does not show the crash, and the log does not say when it happened.
+ * Finds the crash of a node in Maelstrom's `jepsen.log`. Maelstrom notices a crash only when it stops the nodes. So a
+ * history does not show the crash, and the log does not say when it happened. After a crash at `init` or `topology`,
+ * there is no history at all.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -47,3 +48,6 @@ export const find = Effect.fnUntraced(function* (logFile: string) {
   const crash: Crash | undefined = node === undefined ? undefined : { node, status: Number(status) }
   return crash
 })
+
+/** Names the node and its exit status, for a message. */
+export const describe = ({ node, status }: Crash): string => `${node} crashed with exit status ${status}`

@@ -1,6 +1,6 @@
 /**
- * The folder of a run: one that `--out` wrote, or one in Maelstrom's `store`. It holds a history, and says how the run
- * was configured.
+ * Reads how a run was configured, and how it ended, from its folder: one that `--out` wrote, or one in Maelstrom's
+ * `store`. `HistoryFile` finds the history in such a folder.
  */
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
@@ -17,7 +17,6 @@ import * as Workloads from "../workload/Workloads.ts"
 import * as Edn from "./Edn.ts"
 import type { Cluster } from "./Jepsen.ts"
 import * as JepsenCrash from "./JepsenCrash.ts"
-import { forms } from "./Reader.ts"
 
 /** A folder holds no run that can be read. The message begins with the path. */
 export class FolderError extends Data.TaggedError("FolderError")<{ readonly message: string }> {}
@@ -41,11 +40,6 @@ export interface Run {
   /** The first occurrence of each distinct defect. */
   readonly defects: ReadonlyArray<Defect>
 }
-
-const historyFiles = ["operations.jsonl", "history.edn", "history.json", "history.jsonl"].flatMap((name) => [
-  name,
-  `${name}.gz`
-])
 
 const toWorkload = (name: unknown): Workloads.Name | undefined => Workloads.names.find((one) => one === name)
 
@@ -168,15 +162,14 @@ const parseLog = (log: string): Run | undefined => {
 const readHead = (file: string, bytesToRead?: number) =>
   FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
 
+/** Reads the crash of a node from a `jepsen.log`; undefined if the log names none. */
+export const readCrash = (logFile: string) =>
+  Effect.mapError(JepsenCrash.find(logFile), ({ message }) => new FolderError({ message: `${logFile}: ${message}` }))
+
 /** Reads the options of a run of Maelstrom and the crash of a node from its log; undefined if it has no options. */
 const readLog = Effect.fnUntraced(function* (file: string) {
   const run = Option.getOrUndefined(Option.map(yield* readHead(file, logHeadBytes), parseLog))
-  if (run === undefined) return undefined
-  const crash = yield* Effect.mapError(
-    JepsenCrash.find(file),
-    ({ message }) => new FolderError({ message: `${file}: ${message}` })
-  )
-  return { ...run, crash }
+  return run === undefined ? undefined : { ...run, crash: yield* readCrash(file) }
 })
 
 /** Reads a run's settings from the `results.json` or `jepsen.log` next to its history; undefined if there are none. */
@@ -203,38 +196,21 @@ export const readRun = Effect.fnUntraced(function* (historyFile: string) {
   }
 })
 
+const jsonLogWarning =
+  "jepsen.log is in JSON, so judge has read neither the run's options nor whether a node crashed; " +
+  "run Maelstrom without --logging-json"
+
+/** Warns of what {@link readRun} could not read. An ordinary `jepsen.log` begins with a date, and never with `{`. */
+export const findWarnings = Effect.fnUntraced(function* (historyFile: string) {
+  const path = yield* Path.Path
+  const head = yield* readHead(path.join(path.dirname(historyFile), "jepsen.log"), logHeadBytes)
+  return Option.exists(head, (text) => /^\s*\{/.test(text)) ? [jsonLogWarning] : []
+})
+
 /** The workload in the path of a folder of Maelstrom's: `store/<workload>/<time>`. */
 export const workloadInPath = Effect.fnUntraced(function* (historyFile: string) {
   const path = yield* Path.Path
   const real = yield* FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.realPath(historyFile), () => ""))
   const [workload, time = ""] = real.split(path.sep).slice(-3)
   return /^\d{8}T\d{6}/.test(time) ? toWorkload(workload) : undefined
-})
-
-/** The names in a folder; none if it is no folder. */
-const list = (folder: string) =>
-  FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readDirectory(folder), (): Array<string> => []))
-
-const historyIn = Effect.fnUntraced(function* (folder: string) {
-  const names = yield* list(folder)
-  const name = historyFiles.find((one) => names.includes(one))
-  return name === undefined ? undefined : (yield* Path.Path).join(folder, name)
-})
-
-/** The history file of a folder. In Maelstrom's `store` and `store/<workload>`, it is that of the latest run. */
-export const findHistory = Effect.fnUntraced(function* (folder: string) {
-  const path = yield* Path.Path
-  const found = (yield* historyIn(folder)) ?? (yield* historyIn(path.join(folder, "latest")))
-  if (found !== undefined) return found
-  const refuse = (reason: string) => new FolderError({ message: `${folder}: ${reason}` })
-  const names = yield* list(folder)
-  for (const name of names.toSorted()) {
-    const run = path.join(folder, name)
-    if ((yield* historyIn(run)) !== undefined) return yield* refuse(`holds folders of runs; name one, such as ${run}`)
-  }
-  return yield* refuse(
-    names.includes("jepsen.log")
-      ? "has no history.edn, because the run ended before Maelstrom wrote it; jepsen.log says why"
-      : `holds no history; ${forms}`
-  )
 })

@@ -10,18 +10,7 @@ import { assertMentions } from "../../Mentions.ts"
 import { run, simulate } from "../CommandLine.ts"
 import { event, maelstromHistories, maelstromHistory, ok } from "../../harness/readers/Fixtures.ts"
 import { assertRefused, emptyFolder, live } from "../../process/Executable.ts"
-import { echo, judge, right } from "./Judging.ts"
-
-/** Makes a folder with these files. */
-const folderWith = Effect.fnUntraced(function* (files: Readonly<Record<string, string>>) {
-  const fs = yield* FileSystem.FileSystem
-  const folder = yield* emptyFolder
-  for (const [name, text] of Object.entries(files)) {
-    yield* fs.makeDirectory(`${folder}/${name.replace(/[^/]*$/, "")}`, { recursive: true })
-    yield* fs.writeFileString(`${folder}/${name}`, text)
-  }
-  return folder
-})
+import { echo, folderWith, judge, right } from "./Judging.ts"
 
 /** The beginning of a `jepsen.log` with these options, laid out as Jepsen prints them. */
 const jepsenLog = (...options: ReadonlyArray<string>): string =>

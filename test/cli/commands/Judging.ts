@@ -1,6 +1,7 @@
 /** Runs `judge` on a history that a test has written. */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import { emptyFolder } from "../../process/Executable.ts"
 import { run } from "../CommandLine.ts"
 
 /** Runs `judge` on a file with these contents. */
@@ -10,6 +11,17 @@ export const judge = Effect.fnUntraced(function* (flags: string, contents: strin
   yield* fs.writeFile(file, typeof contents === "string" ? new TextEncoder().encode(contents) : contents)
   const result = yield* run(["judge", ...flags.split(" ").filter(Boolean), file])
   return { ...result, stderr: result.stderr.replaceAll(file, "FILE") }
+})
+
+/** Makes a folder with these files. */
+export const folderWith = Effect.fnUntraced(function* (files: Readonly<Record<string, string>>) {
+  const fs = yield* FileSystem.FileSystem
+  const folder = yield* emptyFolder
+  for (const [name, text] of Object.entries(files)) {
+    yield* fs.makeDirectory(`${folder}/${name.replace(/[^/]*$/, "")}`, { recursive: true })
+    yield* fs.writeFileString(`${folder}/${name}`, text)
+  }
+  return folder
 })
 
 export const echo = (fields: object) =>

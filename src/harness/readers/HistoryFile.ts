@@ -1,0 +1,53 @@
+/**
+ * Finds the history file in a folder that the user has named, or says why there is none.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Path from "effect/Path"
+import * as JepsenCrash from "./JepsenCrash.ts"
+import { forms } from "./Reader.ts"
+import { FolderError, readCrash } from "./RunFolder.ts"
+
+const historyFiles = ["operations.jsonl", "history.edn", "history.json", "history.jsonl"].flatMap((name) => [
+  name,
+  `${name}.gz`
+])
+
+/** The names in a folder; none if it is no folder. */
+const list = (folder: string) =>
+  FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readDirectory(folder), (): Array<string> => []))
+
+const historyIn = Effect.fnUntraced(function* (folder: string) {
+  const names = yield* list(folder)
+  const name = historyFiles.find((one) => names.includes(one))
+  return name === undefined ? undefined : (yield* Path.Path).join(folder, name)
+})
+
+/** Says what a folder has in place of a history. */
+const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
+  const path = yield* Path.Path
+  const names = yield* list(folder)
+  for (const name of names.toSorted()) {
+    const run = path.join(folder, name)
+    if ((yield* historyIn(run)) !== undefined) return `holds folders of runs; name one, such as ${run}`
+  }
+  if (!names.includes("jepsen.log")) return `holds no history; ${forms}`
+  const crash = yield* readCrash(path.join(folder, "jepsen.log"))
+  // The log need not give a reason: the run may have been interrupted, or may still be going on.
+  return crash === undefined
+    ? "has no history.edn; see the end of its jepsen.log for how far the run got"
+    : `has no history.edn; ${JepsenCrash.describe(crash)}; see the end of its jepsen.log for that node's last output`
+})
+
+/**
+ * The history file of a folder. Maelstrom's `store` and `store/<workload>` stand for the run that their link `latest`
+ * points to, even if only older runs have a history.
+ */
+export const find = Effect.fnUntraced(function* (folder: string) {
+  const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
+  const latest = path.join(folder, "latest")
+  const found = (yield* historyIn(folder)) ?? (yield* historyIn(latest))
+  if (found !== undefined) return found
+  const run = (yield* Effect.isSuccess(fs.readDirectory(latest))) ? latest : folder
+  return yield* new FolderError({ message: `${run}: ${yield* explainNoHistory(run)}` })
+})
