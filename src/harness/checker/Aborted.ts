@@ -92,10 +92,8 @@ export const check = <Op extends Operation, Judged extends Judgement>(
   checker: Pick<Checker<Op, Judged>, "asksLast" | "check">,
   history: History<Op>
 ): Judged => {
-  const { failures = [], pending = [] } = history
-  const judgement = checker.check(
-    pending.length === 0 ? history : { ...history, operations: Pending.allOperations(history), pending: [] }
-  )
+  const { failures = [] } = history
+  const judgement = checker.check(Pending.merge(history))
   const asksLast = checker.asksLast === true
   if (!isAbortedEarly(history)) {
     return asksLast && failures.length > 0 ? { ...judgement, convergence_checked: true } : judgement

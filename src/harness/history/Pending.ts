@@ -24,3 +24,13 @@ export const allOperations = <Op extends Operation>({ operations, pending = [] }
   // The same workload has made both lists. `History` says why the type of `pending` does not show that.
   return [...operations, ...(pending as ReadonlyArray<Op>)].toSorted((a, b) => a.invoked - b.invoked)
 }
+
+/**
+ * The history as a checker needs it: the pending operations are among its `operations`. A history to whose `operations`
+ * the caller has already added them stays as it is, because a checker would take each copy for another request.
+ */
+export const merge = <Op extends Operation>(history: History<Op>): History<Op> => {
+  const { operations, pending = [] } = history
+  if (pending.length === 0 || operations.some(isPending)) return history
+  return { ...history, operations: allOperations(history), pending: [] }
+}

@@ -13,6 +13,7 @@ import * as Schema from "effect/Schema"
 import * as CounterChecker from "../checker/counter/Counter.ts"
 import type { History, Operation } from "../history/History.ts"
 import * as Message from "../../node/protocol/Message.ts"
+import * as Pending from "../history/Pending.ts"
 import * as Workload from "./Workload.ts"
 
 export type { CounterJudgement, LastRead } from "../checker/counter/Counter.ts"
@@ -64,7 +65,8 @@ export type CounterOperation =
  * @category validation
  * @since 0.1.0
  */
-export const check: (history: History<CounterOperation>) => CounterChecker.CounterJudgement = CounterChecker.check
+export const check: (history: History<CounterOperation>) => CounterChecker.CounterJudgement = (history) =>
+  CounterChecker.check(Pending.merge(history))
 
 const counter = (name: string, isAllowed: (delta: number) => boolean) =>
   Workload.make({

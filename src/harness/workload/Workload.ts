@@ -31,6 +31,7 @@ import type { RawBody } from "../../node/protocol/Wire.ts"
 import { recordSchema } from "../history/JsonBodies.ts"
 import * as MessageType from "../history/MessageType.ts"
 import { reasonOfError, timedOut } from "../history/OperationCause.ts"
+import * as Pending from "../history/Pending.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
@@ -443,7 +444,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * @since 0.5.0
    */
   readonly mustSucceed?: boolean
-  /** Checks the history. */
+  /** Checks the history. The requests that were open when a run was aborted are among its `operations`. */
   readonly check: (history: History<Ops[number]>) => Judged
 }): Workload<Ops[number], Judged> => {
   const { calls, check, final, name, poolSize, requests, takesLateAnswers = false, timeout, topology = false } = options
@@ -475,7 +476,10 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     ...(poolSize === undefined ? {} : { poolSize }),
     ...(options.simplify === undefined ? {} : { simplify: options.simplify }),
     topology,
-    check
+    check(history: History<Ops[number]>): Judged {
+      // A user's `check` may be a method that reads the workload as `this`.
+      return check.call(this, Pending.merge(history))
+    }
   }
   if (Predicate.isFunction(requests)) {
     return {
