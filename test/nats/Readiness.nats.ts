@@ -8,7 +8,8 @@ import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import { join, type Member } from "../../src/promises.ts"
 import { blocklist } from "../node/gossip/Sets.ts"
-import { emptyFolder, live } from "../process/Executable.ts"
+import { emptyFolder, live, run } from "../process/Executable.ts"
+import { bundle } from "./Programs.ts"
 import { client, cluster, freePort, node, pollSchedule, server } from "./Servers.ts"
 
 /** An application that is a node, until the test ends. */
@@ -142,6 +143,20 @@ describe.concurrent("readiness and delivery", () => {
         assert.include(yield* awaitLine(/--max-memory-mb/), "WARN")
         yield* Effect.promise(() => holder.close())
         assert.include(yield* awaitLine(/dropped/), "WARN")
+      })
+    )
+  )
+
+  it.live("after a blocked event loop, the log of join ends with a warning that the node is current", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        yield* node(url, "peer")
+        yield* (yield* client(url)).joined("peer", "peer")
+        const { stderr } = yield* run("", { ...(yield* bundle("BlockedApplication")), args: [url, cluster] })
+        const lines = stderr.split("\n").filter((line) => line.includes("this node is"))
+        assert.match(lines[0] ?? stderr, /WARN.*this node is not current/)
+        assert.match(lines.at(-1) ?? stderr, /WARN.*this node is current/)
       })
     )
   )

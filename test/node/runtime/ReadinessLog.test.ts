@@ -2,7 +2,9 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Logger from "effect/Logger"
 import * as Queue from "effect/Queue"
+import * as References from "effect/References"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as Message from "../../../src/node/protocol/Message.ts"
@@ -11,7 +13,6 @@ import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import type { Identity } from "../../../src/node/runtime/step/State.ts"
 import * as Readiness from "../../../src/node/runtime/transport/Readiness.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
-import { layerLog } from "./Cluster.ts"
 
 const states = {
   current: Readiness.current,
@@ -55,7 +56,8 @@ const link = {
 
 /**
  * Runs a node for 100 s through states such as "0 behind, 5 current", with times in s. `a+b` gives two parts their
- * states. Returns its log in the same form: the reason of a warning, `current`, or `dropped`.
+ * states. Returns its log in the same form: the reason of a warning, `current`, or `dropped`. A `current` that is
+ * logged as a warning is `current!`.
  */
 const logOf = Effect.fnUntraced(function* (script: string, hasBetterPeer = true) {
   const [log, members] = [[] as Array<string>, yield* Queue.unbounded<Identity>()]
@@ -64,9 +66,12 @@ const logOf = Effect.fnUntraced(function* (script: string, hasBetterPeer = true)
     incoming: Stream.never,
     send: () => Effect.void
   })
+  const logger = Logger.make(({ logLevel, message }) =>
+    log.push(logLevel === "Warn" ? String(message).replace(/is current$/, "$&!") : String(message))
+  )
   yield* Node.run(Layer.merge(part(0, hasBetterPeer), part(1, hasBetterPeer))).pipe(
     Effect.provideService(Transport, transport),
-    Effect.provide(layerLog(log)),
+    Effect.provide(Logger.layer([logger])),
     Effect.forkScoped
   )
   const changes = new Map(script.split(", ").map((change) => [Number.parseInt(change), change.split(" ")[1] ?? ""]))
@@ -162,5 +167,28 @@ it.effect.each([
 it.effect("a node that stays ready for lack of a better peer also reports its dropped writes", () =>
   Effect.map(logOf("0 current, 10 full, 50 current", false), (log) =>
     assert.strictEqual(log, "10 full, 50 current, 50 dropped")
+  )
+)
+
+it.effect.each([
+  ["the end of a warning is a warning", "0 current, 5 behind, 6 current", "5 behind, 6 current!"],
+  ["the warning of a slow start ends", "0 behind, 30 current", "20 behind, 30 current!"],
+  ["a part's own warning ends", "0 behind, 5 explained, 60 current", "60 current!"],
+  ["the warning of the memory ends", "0 full, 4 current", "0 full, 4 current!, 4 dropped"],
+  ["an ordinary start and reconnect log nothing", "0 behind, 19 current, 30 disconnected, 40 behind, 41 current", ""],
+  [
+    "a reconnect logs nothing after a warning that has ended",
+    "0 current, 5 behind, 6 current, 30 disconnected, 40 behind, 41 current",
+    "5 behind, 6 current!"
+  ],
+  [
+    "a warning that the rate limit has dropped gets no end",
+    "0 current, 5 behind, 6 current, 7 behind, 8 current",
+    "5 behind, 6 current!"
+  ]
+])("if only warnings are logged, %s", ([, script = "", expected]) =>
+  logOf(script).pipe(
+    Effect.provideService(References.MinimumLogLevel, "Warn"),
+    Effect.map((log) => assert.strictEqual(log, expected))
   )
 )

@@ -114,8 +114,6 @@ export interface Line {
   readonly text: string
 }
 
-const current: Line = { level: "Info", text: "this node is current" }
-
 // A node does not wait for a stopped peer, so it can be current without the writes that it dropped.
 const stillMissing: Line = {
   level: "Warn",
@@ -123,7 +121,11 @@ const stillMissing: Line = {
 }
 
 /** The lines that are due now, and the log after them. */
-export const flush = (log: ReadinessLog, nowMs: number): readonly [lines: ReadonlyArray<Line>, next: ReadinessLog] => {
+export const flush = (
+  log: ReadinessLog,
+  nowMs: number,
+  isInfoEnabled: boolean
+): readonly [lines: ReadonlyArray<Line>, next: ReadinessLog] => {
   if (nowMs < log.dueMs) return [[], log]
   const { _tag, reason } = log.condition
   const next = { ...log, dueMs: Infinity, loggedReason: reason, loggedMs: { ...log.loggedMs, [_tag]: nowMs } }
@@ -131,6 +133,9 @@ export const flush = (log: ReadinessLog, nowMs: number): readonly [lines: Readon
     const warning: Line = { level: "Warn", text: `this node is not current: ${reason}` }
     return [[warning], { ...next, warned: addWarning(log, log.condition) }]
   }
+  // A log that shows a warning must also show its end, even if it shows only warnings, as that of `join` does.
+  const level = log.warned.length > 0 && !isInfoEnabled ? "Warn" : "Info"
+  const current: Line = { level, text: "this node is current" }
   const lines = log.hasDropped ? [current, stillMissing] : [current]
   return [lines, { ...next, warned: [], hasRejoined: false, hasDropped: false }]
 }

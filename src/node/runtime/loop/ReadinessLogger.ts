@@ -19,6 +19,7 @@ export const make = Effect.fnUntraced(function* (
   nowMs: () => number
 ): Effect.fn.Return<(health: Health) => void, never, Scope.Scope> {
   if (!(yield* LogLevel.isEnabled("Warn"))) return constVoid
+  const isInfoEnabled = yield* LogLevel.isEnabled("Info")
   const changes = yield* Queue.unbounded<ReadinessLog.Condition>()
   const awaitChange = ({ dueMs }: ReadinessLog.ReadinessLog) =>
     dueMs === Infinity
@@ -28,7 +29,7 @@ export const make = Effect.fnUntraced(function* (
     for (let log = ReadinessLog.initial; ;) {
       const change = yield* awaitChange(log)
       if (Option.isSome(change)) log = ReadinessLog.observe(log, change.value, nowMs())
-      const [lines, next] = ReadinessLog.flush(log, nowMs())
+      const [lines, next] = ReadinessLog.flush(log, nowMs(), isInfoEnabled)
       log = next
       for (const { level, text } of lines) yield* Effect.logWithLevel(level)(text)
     }
