@@ -68,7 +68,10 @@ export const PutAllBody = Schema.Struct({
       key: Key,
       value: Value,
       ttl_ms: Schema.optionalKey(
-        count("After how long the key expires").check(Schema.isBetween({ minimum: 0, maximum: Messages.limits.ttlMs }))
+        count(
+          "After how long the key expires. With 0 it expires at once, and its old value is gone too. " +
+            "Leave the field out for a key that never expires"
+        ).check(Schema.isBetween({ minimum: 0, maximum: Messages.limits.ttlMs }))
       ),
       version: Schema.optionalKey(text("Ignored: the write gets a new one")),
       node: Schema.optionalKey(text("Marks an announced entry, which is refused with 409"))

@@ -487,6 +487,17 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
+  it.effect("a batch counts an entry with ttl_ms 0 as written, and the OpenAPI document says that it expires", () =>
+    Effect.gen(function* () {
+      const { document, get, put, send } = yield* Node
+      yield* put("zero", "1")
+      const { json } = yield* send("POST", "/v1/keys", { body: '{"entries":[{"key":"zero","value":2,"ttl_ms":0}]}' })
+      assert.deepStrictEqual(json, { written: 1, refused: [] })
+      yield* until(404, get("/v1/keys/zero"))
+      assert.match(JSON.stringify(document.paths["/v1/keys"]?.post), /"description":"[^"]*\b0\b[^"]*expires/)
+    })
+  )
+
   it.effect("numbers in the OpenAPI document are numbers", () =>
     Effect.gen(function* () {
       const { paths } = (yield* Node).document

@@ -1,6 +1,7 @@
 /**
  * `POST /v1/keys`: sets many keys, each by a write of its own.
  */
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../../node/protocol/Issue.ts"
@@ -42,8 +43,30 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
   return printed(Texts.measure(Pages.partsOf("refused", indexes, print, { written: texts.length - indexes.length })))
 }
 
+/** The minimum time between two warnings about `ttl_ms: 0`. */
+const warningIntervalMs = 10_000
+
+/**
+ * Makes the effect that warns of `ttl_ms: 0`. Clients write 0 for "never expires", and Go sends 0 for an unset field.
+ * Their keys are gone at once, although the response counts them as written.
+ */
+const makeZeroTtlWarning = (): Effect.Effect<void> => {
+  let warnedMs = -Infinity
+  return Clock.clockWith((clock) => {
+    const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+    if (nowMs - warnedMs < warningIntervalMs) return Effect.void
+    warnedMs = nowMs
+    return Effect.logWarning(
+      "a batch (POST /v1/keys) has an entry with ttl_ms: 0, so its key expires at once, and the key's old value is " +
+        "gone too; leave ttl_ms out if the key must not expire"
+    )
+  })
+}
+
 /** Makes the function that carries out the body of a request. */
 export const make = (map: Api<Value>) => {
+  const warnOfZeroTtl = makeZeroTtlWarning()
+
   /**
    * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node
    * would refuse all further entries too.
@@ -69,6 +92,7 @@ export const make = (map: Api<Value>) => {
       decodeStrictly(body),
       ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
     )
+    if (entries.some(({ ttl_ms }) => ttl_ms === 0)) yield* warnOfZeroTtl
     return respond(yield* Effect.forEach(entries, put, { concurrency: maxPutsInFlight }))
   })
 }

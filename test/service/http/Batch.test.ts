@@ -1,0 +1,60 @@
+/** The warning of a batch that has `ttl_ms: 0`. */
+import { assert, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Option from "effect/Option"
+import * as TestClock from "effect/testing/TestClock"
+import * as Node from "../../../src/node/runtime/loop/Node.ts"
+import * as Batch from "../../../src/service/http/handlers/Batch.ts"
+import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
+import * as StandaloneTransport from "../../../src/service/StandaloneTransport.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { layerLog } from "../../node/runtime/Cluster.ts"
+
+const start = Effect.gen(function* () {
+  const service = yield* Deferred.make<ReplicatedMap["Service"]>()
+  const parts = Layer.provide(Layer.effectDiscard(Deferred.into(ReplicatedMap, service)), ReplicatedMap.layer)
+  yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
+  const [map, log] = [yield* Deferred.await(service), [] as Array<string>]
+  const putAll = Batch.make(map)
+  /** Posts a batch whose entries have these fields, and the keys k0, k1 and so on. */
+  const post = (...all: ReadonlyArray<Record<string, number>>) =>
+    putAll({ entries: all.map((fields, index) => ({ key: `k${index}`, value: 1, ...fields })) }).pipe(
+      Effect.provide(layerLog(log))
+    )
+  return { log, map, post }
+})
+
+it.effect("an entry with ttl_ms 0 removes its key's old value, and the log says to leave the field out", () =>
+  Effect.gen(function* () {
+    const { log, map, post } = yield* start
+    yield* map.put("k1", "old")
+    yield* post({}, { ttl_ms: 0 })
+    yield* TestClock.adjust(10)
+    assert.deepStrictEqual([yield* map.get("k0"), yield* map.get("k1")], [Option.some(1), Option.none()])
+    assertEachMentions(log, ["ttl_ms", "0", "leave"])
+  })
+)
+
+it.effect("batches with ttl_ms 0 get one warning in 10 s", () =>
+  Effect.gen(function* () {
+    const { log, post } = yield* start
+    const counts: Array<number> = []
+    for (const pauseMs of [0, 0, 9999, 1, 9999]) {
+      yield* TestClock.adjust(pauseMs)
+      yield* post({ ttl_ms: 0 }, { ttl_ms: 0 })
+      counts.push(log.length)
+    }
+    assert.deepStrictEqual(counts, [1, 1, 1, 2, 2])
+  })
+)
+
+it.effect("a batch gets no warning for another ttl_ms, or if it is refused whole", () =>
+  Effect.gen(function* () {
+    const { log, post } = yield* start
+    yield* post({}, { ttl_ms: 1 })
+    yield* Effect.flip(post({ ttl_ms: 0 }, { ttl: 5 }))
+    assert.isEmpty(log)
+  })
+)
