@@ -75,12 +75,11 @@ const openPath = Effect.fnUntraced(
     const fs = yield* FileSystem.FileSystem
     const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
     const isFolder = type === "Directory"
-    const file = isFolder ? yield* HistoryFile.find(path) : path
+    const { file, warnings } = isFolder ? yield* HistoryFile.find(path) : { file: path, warnings: [] }
     // If the user names a file, ignore its folder, unless the file is empty: only the folder then shows the workload.
     const usesFolder = isFolder || (type === "File" && size === 0n)
     const run = usesFolder ? yield* RunFolder.readRun(file) : undefined
     const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
-    const warnings = isFolder ? yield* RunFolder.findWarnings(file) : []
     const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload, warnings }
     return input
   },

@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as JepsenCrash from "./JepsenCrash.ts"
 import { forms } from "./Reader.ts"
-import { FolderError, readCrash } from "./RunFolder.ts"
+import { FolderError, warnOfJsonLog } from "./RunFolder.ts"
 
 const historyFiles = ["operations.jsonl", "history.edn", "history.json", "history.jsonl"].flatMap((name) => [
   name,
@@ -32,12 +32,37 @@ const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
     if ((yield* historyIn(run)) !== undefined) return `holds folders of runs; name one, such as ${run}`
   }
   if (!names.includes("jepsen.log")) return `holds no history; ${forms}`
-  const crash = yield* readCrash(path.join(folder, "jepsen.log"))
+  const crash = yield* Effect.orElseSucceed(JepsenCrash.find(path.join(folder, "jepsen.log")), () => undefined)
   // The log need not give a reason: the run may have been interrupted, or may still be going on.
-  return crash === undefined
-    ? "has no history.edn; see the end of its jepsen.log for how far the run got"
-    : `has no history.edn; ${JepsenCrash.describe(crash)}; see the end of its jepsen.log for that node's last output`
+  const advice =
+    crash === undefined
+      ? "see the end of its jepsen.log for how far the run got"
+      : `${JepsenCrash.describe(crash)}; see the end of its jepsen.log for that node's last output`
+  return ["has no history.edn", advice, ...(yield* warnOfJsonLog(folder))].join("; ")
 })
+
+/**
+ * A warning if a newer run than `latest` has begun in `store` or `store/<workload>`, or else none. Maelstrom moves the
+ * link `store/current` when a run begins, and `latest` only when it stops the nodes. So `latest` is an older run while
+ * a run is going on, and after Maelstrom was killed.
+ */
+const warnOfNewerRun = Effect.fnUntraced(
+  function* (folder: string) {
+    const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
+    const store = path.resolve(yield* fs.realPath(path.join(folder, "latest")), "..", "..")
+    const current = yield* fs.realPath(path.join(store, "current"))
+    const isInFolder = current.startsWith((yield* fs.realPath(folder)) + path.sep)
+    if (!isInFolder || (yield* historyIn(current)) !== undefined) return []
+    return [`this is not the newest run: ${current}: ${yield* explainNoHistory(current)}`]
+  },
+  Effect.orElseSucceed(() => [])
+)
+
+/** A history file, with the warnings about the folder in which it was found. */
+export interface HistoryFile {
+  readonly file: string
+  readonly warnings: ReadonlyArray<string>
+}
 
 /**
  * The history file of a folder. Maelstrom's `store` and `store/<workload>` stand for the run that their link `latest`
@@ -46,8 +71,12 @@ const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
 export const find = Effect.fnUntraced(function* (folder: string) {
   const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
   const latest = path.join(folder, "latest")
-  const found = (yield* historyIn(folder)) ?? (yield* historyIn(latest))
-  if (found !== undefined) return found
-  const run = (yield* Effect.isSuccess(fs.readDirectory(latest))) ? latest : folder
-  return yield* new FolderError({ message: `${run}: ${yield* explainNoHistory(run)}` })
+  const file = (yield* historyIn(folder)) ?? (yield* historyIn(latest))
+  if (file === undefined) {
+    const run = (yield* Effect.isSuccess(fs.readDirectory(latest))) ? latest : folder
+    return yield* new FolderError({ message: `${run}: ${yield* explainNoHistory(run)}` })
+  }
+  const warnings = [...(yield* warnOfNewerRun(folder)), ...(yield* warnOfJsonLog(path.dirname(file)))]
+  const found: HistoryFile = { file, warnings }
+  return found
 })

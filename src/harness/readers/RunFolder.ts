@@ -162,14 +162,15 @@ const parseLog = (log: string): Run | undefined => {
 const readHead = (file: string, bytesToRead?: number) =>
   FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
 
-/** Reads the crash of a node from a `jepsen.log`; undefined if the log names none. */
-export const readCrash = (logFile: string) =>
-  Effect.mapError(JepsenCrash.find(logFile), ({ message }) => new FolderError({ message: `${logFile}: ${message}` }))
-
 /** Reads the options of a run of Maelstrom and the crash of a node from its log; undefined if it has no options. */
 const readLog = Effect.fnUntraced(function* (file: string) {
   const run = Option.getOrUndefined(Option.map(yield* readHead(file, logHeadBytes), parseLog))
-  return run === undefined ? undefined : { ...run, crash: yield* readCrash(file) }
+  if (run === undefined) return undefined
+  const crash = yield* Effect.mapError(
+    JepsenCrash.find(file),
+    ({ message }) => new FolderError({ message: `${file}: ${message}` })
+  )
+  return { ...run, crash }
 })
 
 /** Reads a run's settings from the `results.json` or `jepsen.log` next to its history; undefined if there are none. */
@@ -200,10 +201,9 @@ const jsonLogWarning =
   "jepsen.log is in JSON, so judge has read neither the run's options nor whether a node crashed; " +
   "run Maelstrom without --logging-json"
 
-/** Warns of what {@link readRun} could not read. An ordinary `jepsen.log` begins with a date, and never with `{`. */
-export const findWarnings = Effect.fnUntraced(function* (historyFile: string) {
-  const path = yield* Path.Path
-  const head = yield* readHead(path.join(path.dirname(historyFile), "jepsen.log"), logHeadBytes)
+/** A warning if a folder's `jepsen.log` is in JSON, or else none. An ordinary log begins with a date. */
+export const warnOfJsonLog = Effect.fnUntraced(function* (folder: string) {
+  const head = yield* readHead((yield* Path.Path).join(folder, "jepsen.log"), logHeadBytes)
   return Option.exists(head, (text) => /^\s*\{/.test(text)) ? [jsonLogWarning] : []
 })
 

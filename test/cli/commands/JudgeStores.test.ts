@@ -71,6 +71,27 @@ describe("a store with an older run and a latest run", () => {
     )
   )
 
+  it.live.each([
+    { newest: "lin-kv", name: "jepsen.log", warns: [true, true, false] },
+    { newest: "echo", name: "jepsen.log", warns: [true, false, false] },
+    { newest: "lin-kv", name: "history.edn", warns: [false, false, false] }
+  ])("if only the link current leads to a run of $newest with $name, judge takes latest, and warns $warns", (one) =>
+    live(
+      Effect.gen(function* () {
+        const [fs, store] = [yield* FileSystem.FileSystem, yield* storeWith("history.edn", history)]
+        const current = `${one.newest}/20250120T120000.000Z`
+        yield* fs.makeDirectory(`${store}/${current}`, { recursive: true })
+        yield* fs.writeFileString(`${store}/${current}/${one.name}`, "")
+        yield* fs.symlink(current, `${store}/current`)
+        const results = yield* Effect.forEach(["", "/lin-kv", "/latest"], (folder) => run(["judge", store + folder]))
+        assert.deepStrictEqual(
+          results.map(({ exitCode, stderr }) => [exitCode, stderr.includes(current)]),
+          one.warns.map((warns) => [0, warns])
+        )
+      })
+    )
+  )
+
   it.live("if the latest run was deleted, judge advises the older run", () =>
     live(
       Effect.gen(function* () {
@@ -95,6 +116,14 @@ describe("a log in JSON", () => {
         assertMentions(stderr, "warning", "jepsen.log", "options", "crashed", "--logging-json")
         assert.deepStrictEqual([exitCode, JSON.parse(stdout).valid], [0, true])
         assert.include(yield* run(["judge", `${folder}/history.edn`]), { exitCode: 0, stderr: "" })
+      })
+    )
+  )
+
+  it.live("without a history, the refusal says that the log was not read", () =>
+    live(
+      Effect.gen(function* () {
+        assertRefused(yield* run(["judge", yield* folderWith({ "jepsen.log": jsonLog })]), "--logging-json")
       })
     )
   )
