@@ -26,11 +26,11 @@ export const allOperations = <Op extends Operation>({ operations, pending = [] }
 }
 
 /**
- * The history as a checker needs it: the pending operations are among its `operations`. A history to whose `operations`
- * the caller has already added them stays as it is, because a checker would take each copy for another request.
+ * Moves the pending operations of a history into its `operations`, as a checker needs them. If the caller has already
+ * added them there, they are not added again, because a checker would take each copy for another request.
  */
 export const merge = <Op extends Operation>(history: History<Op>): History<Op> => {
   const { operations, pending = [] } = history
-  if (pending.length === 0 || operations.some(isPending)) return history
-  return { ...history, operations: allOperations(history), pending: [] }
+  if (pending.length === 0) return history
+  return { ...history, operations: operations.some(isPending) ? operations : allOperations(history), pending: [] }
 }

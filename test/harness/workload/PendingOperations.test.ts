@@ -59,7 +59,7 @@ it.effect("a user's check gets the open requests among the operations, in order 
 it.effect("check gets no open request twice if the caller has already added them to the operations", () =>
   Effect.map(aborted, (history) => {
     const { operations } = spy.check(history).seen
-    assert.deepStrictEqual(spy.check({ ...history, operations }).seen.operations, operations)
+    assert.deepInclude(spy.check({ ...history, operations }).seen, { operations, pending: [] })
   })
 )
 
