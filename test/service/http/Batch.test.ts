@@ -4,6 +4,7 @@ import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
+import * as References from "effect/References"
 import * as TestClock from "effect/testing/TestClock"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Batch from "../../../src/service/http/handlers/Batch.ts"
@@ -19,9 +20,10 @@ const start = Effect.gen(function* () {
   const [map, log] = [yield* Deferred.await(service), [] as Array<string>]
   const putAll = Batch.make(map)
   /** Posts a batch whose entries have these fields, and the keys k0, k1 and so on. */
-  const post = (...all: ReadonlyArray<Record<string, number>>) =>
+  const post = (...all: ReadonlyArray<Record<string, number | string>>) =>
     putAll({ entries: all.map((fields, index) => ({ key: `k${index}`, value: 1, ...fields })) }).pipe(
-      Effect.provide(layerLog(log))
+      Effect.provide(layerLog(log)),
+      Effect.provideService(References.MinimumLogLevel, "Warn")
     )
   return { log, map, post }
 })
@@ -50,10 +52,10 @@ it.effect("batches with ttl_ms 0 get one warning in 10 s", () =>
   })
 )
 
-it.effect("a batch gets no warning for another ttl_ms, or if it is refused whole", () =>
+it.effect("a batch gets no warning for another ttl_ms, or for an entry that is not written", () =>
   Effect.gen(function* () {
     const { log, post } = yield* start
-    yield* post({}, { ttl_ms: 1 })
+    yield* post({}, { ttl_ms: 1 }, { ttl_ms: 0, node: "n1" })
     yield* Effect.flip(post({ ttl_ms: 0 }, { ttl: 5 }))
     assert.isEmpty(log)
   })

@@ -82,7 +82,7 @@ export const make = (map: Api<Value>) => {
     const ttl = ttl_ms === 0 ? 1 : ttl_ms
     // The cast is safe: the schema leaves `value` unchecked, but the body was parsed as JSON.
     return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl })), {
-      onSuccess: () => Effect.undefined,
+      onSuccess: () => (ttl_ms === 0 ? Effect.as(warnOfZeroTtl, undefined) : Effect.undefined),
       onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))
     })
   }
@@ -92,7 +92,6 @@ export const make = (map: Api<Value>) => {
       decodeStrictly(body),
       ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
     )
-    if (entries.some(({ ttl_ms }) => ttl_ms === 0)) yield* warnOfZeroTtl
     return respond(yield* Effect.forEach(entries, put, { concurrency: maxPutsInFlight }))
   })
 }
