@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as JepsenCrash from "./JepsenCrash.ts"
 import { forms } from "./Reader.ts"
-import { FolderError, warnOfJsonLog } from "./RunFolder.ts"
+import { FolderError, jsonLogWarnings } from "./RunFolder.ts"
 
 const historyFiles = ["operations.jsonl", "history.edn", "history.json", "history.jsonl"].flatMap((name) => [
   name,
@@ -38,7 +38,7 @@ const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
     crash === undefined
       ? "see the end of its jepsen.log for how far the run got"
       : `${JepsenCrash.describe(crash)}; see the end of its jepsen.log for that node's last output`
-  return ["has no history.edn", advice, ...(yield* warnOfJsonLog(folder))].join("; ")
+  return ["has no history.edn", advice, ...(yield* jsonLogWarnings(folder))].join("; ")
 })
 
 /**
@@ -46,17 +46,16 @@ const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
  * link `store/current` when a run begins, and `latest` only when it stops the nodes. So `latest` is an older run while
  * a run is going on, and after Maelstrom was killed.
  */
-const warnOfNewerRun = Effect.fnUntraced(
-  function* (folder: string) {
-    const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
-    const store = path.resolve(yield* fs.realPath(path.join(folder, "latest")), "..", "..")
-    const current = yield* fs.realPath(path.join(store, "current"))
-    const isInFolder = current.startsWith((yield* fs.realPath(folder)) + path.sep)
-    if (!isInFolder || (yield* historyIn(current)) !== undefined) return []
-    return [`this is not the newest run: ${current}: ${yield* explainNoHistory(current)}`]
-  },
-  Effect.orElseSucceed(() => [])
-)
+const newerRunWarnings = Effect.fnUntraced(function* (folder: string) {
+  const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
+  const resolve = (...parts: ReadonlyArray<string>) =>
+    Effect.orElseSucceed(fs.realPath(path.join(...parts)), () => undefined)
+  const real = (yield* resolve(folder)) ?? folder
+  const current = (yield* resolve(real, "current")) ?? (yield* resolve(real, "..", "current"))
+  if (current?.startsWith(real + path.sep) !== true || current === (yield* resolve(real, "latest"))) return []
+  const isUnfinished = (yield* list(current)).includes("jepsen.log") && (yield* historyIn(current)) === undefined
+  return isUnfinished ? [`the newer run ${current} ${yield* explainNoHistory(current)}`] : []
+})
 
 /** A history file, with the warnings about the folder in which it was found. */
 export interface HistoryFile {
@@ -72,11 +71,12 @@ export const find = Effect.fnUntraced(function* (folder: string) {
   const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
   const latest = path.join(folder, "latest")
   const file = (yield* historyIn(folder)) ?? (yield* historyIn(latest))
+  const newerRun = yield* newerRunWarnings(folder)
   if (file === undefined) {
     const run = (yield* Effect.isSuccess(fs.readDirectory(latest))) ? latest : folder
-    return yield* new FolderError({ message: `${run}: ${yield* explainNoHistory(run)}` })
+    return yield* new FolderError({ message: [`${run}: ${yield* explainNoHistory(run)}`, ...newerRun].join("; ") })
   }
-  const warnings = [...(yield* warnOfNewerRun(folder)), ...(yield* warnOfJsonLog(path.dirname(file)))]
+  const warnings = [...newerRun, ...(yield* jsonLogWarnings(path.dirname(file)))]
   const found: HistoryFile = { file, warnings }
   return found
 })

@@ -202,7 +202,7 @@ const jsonLogWarning =
   "run Maelstrom without --logging-json"
 
 /** A warning if a folder's `jepsen.log` is in JSON, or else none. An ordinary log begins with a date. */
-export const warnOfJsonLog = Effect.fnUntraced(function* (folder: string) {
+export const jsonLogWarnings = Effect.fnUntraced(function* (folder: string) {
   const head = yield* readHead((yield* Path.Path).join(folder, "jepsen.log"), logHeadBytes)
   return Option.exists(head, (text) => /^\s*\{/.test(text)) ? [jsonLogWarning] : []
 })

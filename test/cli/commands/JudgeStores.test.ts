@@ -92,6 +92,25 @@ describe("a store with an older run and a latest run", () => {
     )
   )
 
+  it.live.each([
+    { current: latest, isNamed: false },
+    { current: "20250120T120000.000Z", isNamed: true }
+  ])("if the latest run has crashed, and current is $current, the refusal names it: $isNamed", ({ current, isNamed }) =>
+    live(
+      Effect.gen(function* () {
+        const [fs, store] = [yield* FileSystem.FileSystem, yield* storeWith("jepsen.log", logs.crashed)]
+        yield* fs.makeDirectory(`${store}/lin-kv/${current}`, { recursive: true })
+        yield* fs.writeFileString(`${store}/lin-kv/${current}/jepsen.log`, "", { flag: "a" })
+        yield* fs.symlink(`lin-kv/${current}`, `${store}/current`)
+        for (const folder of [store, `${store}/lin-kv`]) {
+          const result = yield* run(["judge", folder])
+          assertRefused(result, "n1")
+          assert.strictEqual(result.stderr.includes(current), isNamed)
+        }
+      })
+    )
+  )
+
   it.live("if the latest run was deleted, judge advises the older run", () =>
     live(
       Effect.gen(function* () {
