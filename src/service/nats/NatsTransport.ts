@@ -10,12 +10,12 @@
  * @module
  * @since 0.2.0
  */
-import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Metrics from "../../node/runtime/diagnostics/Metrics.ts"
+import * as RateLimitedWarning from "../../node/runtime/diagnostics/RateLimitedWarning.ts"
 import { OutputClosed, Transport } from "../../node/runtime/transport/Transport.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import type { Line } from "../../node/protocol/Lines.ts"
@@ -86,9 +86,8 @@ const makeSender = Effect.fnUntraced(function* (
   count: Traffic.Count,
   onDrop: () => void
 ) {
-  const clock = yield* Clock.Clock
+  const warn = yield* RateLimitedWarning.make(warningIntervalMs)
   let unflushedBytes = 0
-  let warnedMs = -Infinity
 
   /**
    * Publishes one message. A reply that is too large is replaced by an error reply. Any other message that is too large
@@ -114,19 +113,15 @@ const makeSender = Effect.fnUntraced(function* (
     return undefined
   }
 
-  const warn = (reason: string): Effect.Effect<void> => {
-    const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-    if (nowMs - warnedMs < warningIntervalMs) return Effect.void
-    warnedMs = nowMs
-    return Effect.logWarning(`${reason}: it is dropped; raise max_payload of the NATS server, and restart it`)
-  }
-
   return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
     Effect.suspend(() => {
       const print = Codec.printer()
       let tooLarge: string | undefined
       for (const message of messages) tooLarge = publish(message, print) ?? tooLarge
-      const warned = tooLarge === undefined ? Effect.void : warn(tooLarge)
+      const warned =
+        tooLarge === undefined
+          ? Effect.void
+          : warn(`${tooLarge}: it is dropped; raise max_payload of the NATS server, and restart it`)
       if (unflushedBytes < windowBytes) return warned
       unflushedBytes = 0
       return Effect.andThen(warned, connection.flush)

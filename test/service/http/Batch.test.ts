@@ -1,24 +1,17 @@
 /** The warning of a batch that has `ttl_ms: 0`. */
 import { assert, it } from "@effect/vitest"
-import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as References from "effect/References"
 import * as TestClock from "effect/testing/TestClock"
-import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Batch from "../../../src/service/http/handlers/Batch.ts"
-import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
-import * as StandaloneTransport from "../../../src/service/StandaloneTransport.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { layerLog } from "../../node/runtime/Cluster.ts"
+import { startMap } from "../map/StandaloneMap.ts"
 
 const start = Effect.gen(function* () {
-  const service = yield* Deferred.make<ReplicatedMap["Service"]>()
-  const parts = Layer.provide(Layer.effectDiscard(Deferred.into(ReplicatedMap, service)), ReplicatedMap.layer)
-  yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
-  const [map, log] = [yield* Deferred.await(service), [] as Array<string>]
-  const putAll = Batch.make(map)
+  const [map, log] = [yield* startMap, [] as Array<string>]
+  const putAll = yield* Batch.make(map)
   /** Posts a batch whose entries have these fields, and the keys k0, k1 and so on. */
   const post = (...all: ReadonlyArray<Record<string, number | string>>) =>
     putAll({ entries: all.map((fields, index) => ({ key: `k${index}`, value: 1, ...fields })) }).pipe(

@@ -4,20 +4,17 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { assert, describe, expect, it, vi } from "@effect/vitest"
-import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Version from "../../../src/service/map/data/Version.ts"
 import * as Records from "../../../src/service/journal/Records.ts"
 import * as ReplicatedMap from "../../../src/service/map/ReplicatedMap.ts"
-import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import { join, type Member, type StandaloneOptions } from "../../../src/promises.ts"
-import * as StandaloneTransport from "../../../src/service/StandaloneTransport.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { layerLog } from "../../node/runtime/Cluster.ts"
+import { startMap } from "./StandaloneMap.ts"
 
 const withNode = async <A>(options: Partial<StandaloneOptions>, use: (node: Member) => Promise<A>): Promise<A> => {
   const node = await join({ ...options, standalone: true })
@@ -246,16 +243,6 @@ describe("the map with promises", () => {
 
   it("a standalone node with servers is refused", () =>
     expect(join({ standalone: true, servers: "nats://127.0.0.1:1" } as StandaloneOptions)).rejects.toThrow(/servers/))
-})
-
-const startMap = Effect.gen(function* () {
-  const service = yield* Deferred.make<ReplicatedMap.ReplicatedMap["Service"]>()
-  const parts = Layer.provide(
-    Layer.effectDiscard(Deferred.into(ReplicatedMap.ReplicatedMap, service)),
-    ReplicatedMap.ReplicatedMap.layer
-  )
-  yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
-  return yield* Deferred.await(service)
 })
 
 describe("the map as a service", () => {

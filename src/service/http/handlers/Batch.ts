@@ -1,11 +1,11 @@
 /**
  * `POST /v1/keys`: sets many keys, each by a write of its own.
  */
-import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
+import * as RateLimitedWarning from "../../../node/runtime/diagnostics/RateLimitedWarning.ts"
 import type { Api } from "../../map/ReplicatedMap.ts"
 import { PutAllBody } from "../Api.ts"
 import * as Pages from "../Pages.ts"
@@ -46,26 +46,14 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
 /** The minimum time between two warnings about `ttl_ms: 0`. */
 const warningIntervalMs = 10_000
 
-/**
- * Makes the effect that warns of `ttl_ms: 0`. Clients write 0 for "never expires", and Go sends 0 for an unset field.
- * Their keys are gone at once, although the response counts them as written.
- */
-const makeZeroTtlWarning = (): Effect.Effect<void> => {
-  let warnedMs = -Infinity
-  return Clock.clockWith((clock) => {
-    const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-    if (nowMs - warnedMs < warningIntervalMs) return Effect.void
-    warnedMs = nowMs
-    return Effect.logWarning(
-      "a batch (POST /v1/keys) has an entry with ttl_ms: 0, so its key expires at once, and the key's old value is " +
-        "gone too; leave ttl_ms out if the key must not expire"
-    )
-  })
-}
+// Clients write 0 for "never expires", and Go sends 0 for an unset field. The response counts such a key as written.
+const zeroTtlWarning =
+  "a batch (POST /v1/keys) has an entry with ttl_ms: 0, so its key expires at once, and the key's old value is " +
+  "gone too; leave ttl_ms out if the key must not expire"
 
 /** Makes the function that carries out the body of a request. */
-export const make = (map: Api<Value>) => {
-  const warnOfZeroTtl = makeZeroTtlWarning()
+export const make = Effect.fnUntraced(function* (map: Api<Value>) {
+  const warn = yield* RateLimitedWarning.make(warningIntervalMs)
 
   /**
    * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node
@@ -82,7 +70,7 @@ export const make = (map: Api<Value>) => {
     const ttl = ttl_ms === 0 ? 1 : ttl_ms
     // The cast is safe: the schema leaves `value` unchecked, but the body was parsed as JSON.
     return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl })), {
-      onSuccess: () => (ttl_ms === 0 ? Effect.as(warnOfZeroTtl, undefined) : Effect.undefined),
+      onSuccess: () => (ttl_ms === 0 ? Effect.as(warn(zeroTtlWarning), undefined) : Effect.undefined),
       onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))
     })
   }
@@ -94,4 +82,4 @@ export const make = (map: Api<Value>) => {
     )
     return respond(yield* Effect.forEach(entries, put, { concurrency: maxPutsInFlight }))
   })
-}
+})

@@ -102,7 +102,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       const detail = `the key's value is too large to reach this node: ${tooLargeAdvice}`
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
-  const putAll = Batch.make(map)
+  const putAll = yield* Batch.make(map)
   const batches = yield* BatchQueue.make
   const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")

@@ -21,6 +21,7 @@ import * as Exit from "effect/Exit"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Scope from "effect/Scope"
+import * as RateLimitedWarning from "../../../node/runtime/diagnostics/RateLimitedWarning.ts"
 import type { SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
 import type { ActiveFile } from "../ActiveFile.ts"
 import * as AppendFile from "../AppendFile.ts"
@@ -131,7 +132,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   let running: Run | undefined
   let backoffMinutes = 1
   let retryAtNanos = clock.monotonicTimeNanosUnsafe()
-  let warnAtNanos = retryAtNanos
+  const warnOfFullDisk = yield* RateLimitedWarning.make(60_000)
 
   const compact = Effect.fnUntraced(function* (run: Run, file: AppendFile.AppendFile, draft: AppendFile.AppendFile) {
     const { cut, plan } = run
@@ -194,11 +195,8 @@ export const make = Effect.fnUntraced(function* (options: Options) {
    * second, without backoff. The warning is logged at most once a minute.
    */
   const postpone = (missingBytes: number) => {
-    const now = clock.monotonicTimeNanosUnsafe()
-    retryAtNanos = now + secondNanos
-    if (now < warnAtNanos) return Effect.void
-    warnAtNanos = now + minuteNanos
-    return Effect.logWarning(
+    retryAtNanos = clock.monotonicTimeNanosUnsafe() + secondNanos
+    return warnOfFullDisk(
       `${path} cannot be compacted (the disk lacks ${formatKilobytes(missingBytes)} for a second copy of the live data); ` +
         "make room, or the journal grows until the disk is full"
     )
