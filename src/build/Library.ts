@@ -1,7 +1,7 @@
 /**
  * Inlines into `dist/lib` the imports that would not resolve in a user's installation, because the compiler leaves them
- * as they are: the text assets of the report page, the program of the journal's threads, the Node file system, and the
- * map's B+ tree.
+ * as they are: the text assets of the report page, the program of the journal's threads, the Node file system, the
+ * map's B+ tree, and the decoding of files.
  */
 import { resolve } from "node:path"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -52,6 +52,7 @@ NodeRuntime.runMain(
     inline("dist/lib/service/journal/NodeFiles.js", "node"),
     inline("dist/lib/service/journal/io/ThreadSource.js", "node"),
     inline("dist/lib/service/map/data/SortedMap.js", "browser"),
+    inline("dist/lib/node/text/Encoding.js", "node"),
     page
   ])
 )

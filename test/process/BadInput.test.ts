@@ -67,14 +67,14 @@ describe.concurrent("unusual lines", () => {
     )
   )
 
-  it.live("UTF-16 input is reported as such, once", () =>
+  it.live("UTF-16 input is skipped as not UTF-8", () =>
     live(
       Effect.gen(function* () {
         const input = new Uint8Array(Buffer.from(`\uFEFF${init("n1")}\r\n${read(2)}\r\n${read(3)}\r\n`, "utf16le"))
         const { exitCode, lines, stderr } = yield* run(Stream.succeed(input))
         assert.strictEqual(exitCode, 0)
         assert.deepStrictEqual(lines, [])
-        assert.deepStrictEqual(stderr.match(/line \d+ skipped: [\w-]+/g), ["line 1 skipped: UTF-16"])
+        assert.include(stderr, "line 1 skipped: not UTF-8")
       })
     )
   )

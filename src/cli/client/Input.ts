@@ -14,6 +14,7 @@ import * as Issue from "../../node/protocol/Issue.ts"
 import { printCompact } from "../../node/protocol/JsonText.ts"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
+import * as Shell from "../../node/text/Shell.ts"
 import * as Words from "../../node/text/Words.ts"
 import type { Client } from "../../service/client/Client.ts"
 import { fromUser } from "../../service/client/RequestJson.ts"
@@ -43,16 +44,14 @@ const decodeKey = Schema.decodeEffect(Key)
 export const checkKey = (key: string): Effect.Effect<string, Process.UsageError> =>
   Effect.mapError(decodeKey(key), ({ issue }) => Process.usage(Issue.format(issue, ["KEY"])))
 
-/** Formats a text as a JSON string, and quotes the result for the shell. */
-const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
-
 /** Parses an argument as a JSON value. If it is not JSON, `alternative` is appended to the error message. */
 export const parseArgument = (
   text: string,
   alternative = "",
   name = "VALUE"
 ): Effect.Effect<Value, Process.UsageError> => {
-  const hint = `${name}: must be JSON, quoted for the shell; a text is written as ${quoted(text)}${alternative}`
+  const quoted = Shell.quote(JSON.stringify(text))
+  const hint = `${name}: must be JSON, quoted for the shell; a text is written as ${quoted}${alternative}`
   return Effect.mapError(Effect.fromResult(readValue(fromUser(text), name, hint)), Process.usage)
 }
 
@@ -75,7 +74,13 @@ export const bytesOf = (
 /** The upper limit of NATS's `max_payload`. */
 const maxInputBytes = 64 * 1024 * 1024
 
-/** All of a file, or of standard input for `-`, as text. A byte order mark stays. */
+const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
+
+/** Decodes the bytes of a value. A byte order mark stays. */
+export const decodeValue = (bytes: Uint8Array): Result.Result<string, string> =>
+  Result.try({ try: () => utf8.decode(bytes), catch: () => "not UTF-8" })
+
+/** All of a file, or of standard input for `-`, as the text of a value. */
 export const readText = Effect.fnUntraced(function* (file: string) {
   let size = 0
   const chunks = yield* Stream.runCollect(
@@ -83,10 +88,8 @@ export const readText = Effect.fnUntraced(function* (file: string) {
   )
   if (size > maxInputBytes)
     return yield* Process.usage(`${nameOf(file)}: is longer than ${Words.number(maxInputBytes)} bytes`)
-  const bytes = Buffer.concat(chunks)
-  if (isUtf8(bytes)) return bytes.toString()
-  const isUtf16 = /^(fffe|feff)/.test(bytes.toString("hex", 0, 2))
-  return yield* Process.usage(`${nameOf(file)}: is ${isUtf16 ? "UTF-16, " : ""}not UTF-8`)
+  const text = Effect.fromResult(decodeValue(Buffer.concat(chunks)))
+  return yield* Effect.mapError(text, (reason) => Process.usage(`${nameOf(file)}: is ${reason}`))
 })
 
 /** Indentation and escapes make a text longer than the JSON that is sent, but hardly by more than this factor. */

@@ -10,6 +10,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as NodeNames from "../../harness/world/nodes/NodeNames.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../node/kv/Services.ts"
+import * as Encoding from "../../node/text/Encoding.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as Flags from "./Flags.ts"
 import * as Process from "../Process.ts"
@@ -69,10 +70,10 @@ const refuse = (message: string) => new Process.UsageError({ message })
 const split = (list: string): ReadonlyArray<NodeId> => list.split(",").map((name) => name.trim())
 
 const readNames = Effect.fnUntraced(function* (path: string) {
-  const text = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(path)).pipe(
+  const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
     Effect.mapError(({ reason }) => refuse(`--nodes-file: ${path} cannot be read (${reason._tag})`))
   )
-  const names = text.split("\n").flatMap((line) => line.trim() || [])
+  const names = Encoding.decode(bytes).split("\n").flatMap((line) => line.trim() || [])
   return names.length === 0 ? yield* refuse(`--nodes-file: ${path} names no node`) : names
 })
 

@@ -4,6 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Redacted from "effect/Redacted"
+import * as Encoding from "../../node/text/Encoding.ts"
 import { isLoopback } from "../../service/http/Access.ts"
 import type { Options } from "../../service/http/Server.ts"
 import { defaultHost, variableOf } from "./ServeFlags.ts"
@@ -19,12 +20,12 @@ export interface HttpFlags {
 /** Printable ASCII, which an HTTP header carries unaltered in any language. */
 const tokenPattern = /^[!-~]{1,4096}$/
 
-/** Reads the token, trimming white space and a byte order mark. Errors never quote the file, because it is a secret. */
+/** Reads the token, without white space around it. Errors never quote the file, because it is a secret. */
 export const readToken = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
   const refusal = (reason: string) => Process.usage(`--http-token-file ${file}: ${reason}`)
-  const text = yield* Effect.mapError(fs.readFileString(file), ({ message }) => refusal(`cannot be read (${message})`))
-  const token = text.trim()
+  const bytes = yield* Effect.mapError(fs.readFile(file), ({ message }) => refusal(`cannot be read (${message})`))
+  const token = Encoding.decode(bytes).trim()
   if (tokenPattern.test(token)) return Redacted.make(token)
   const reason = token === "" ? "is empty" : "must be one line of at most 4096 ASCII characters, without spaces"
   return yield* refusal(`${reason}; "openssl rand -hex 32" makes a token`)

@@ -4,9 +4,11 @@
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
+import * as Stream from "effect/Stream"
 import * as Lines from "../../node/protocol/Lines.ts"
 import { findFlaw } from "../../node/protocol/Literals.ts"
 import { describeRepeatedKey } from "../../harness/readers/Invalid.ts"
+import * as Encoding from "../../node/text/Encoding.ts"
 import { number } from "../../node/text/Words.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { validate } from "../../harness/search/Validation.ts"
@@ -21,13 +23,14 @@ const maxJsonBytes = 200_000_000
 
 const refusal = (path: string, reason: string) => new Process.UsageError({ message: `--script: ${path} ${reason}` })
 
-/** The lines of a file, which must be UTF-8 and not blank. */
+/** The lines of a file, which must not be blank. */
 const readLines = Effect.fnUntraced(function* (path: string, limitBytes: number) {
   const fs = yield* FileSystem.FileSystem
   const bytes = yield* Effect.mapError(fs.readFile(path), () => refusal(path, "cannot be read"))
   if (bytes.length > limitBytes) return yield* refusal(path, `is longer than ${number(limitBytes)} bytes`)
+  const utf8 = yield* Stream.runCollect(Encoding.toUtf8(Stream.succeed(bytes), (reason) => refusal(path, reason)))
   const lines: Array<string> = []
-  for (const line of Lines.all(bytes)) {
+  for (const line of Lines.all(Buffer.concat(utf8))) {
     if (!Predicate.isString(line))
       return yield* refusal(path, `cannot be read: line ${lines.length + 1}: ${line.reason}`)
     lines.push(line)

@@ -20,7 +20,7 @@ import * as Text from "./Text.ts"
 /** Describes the inputs that `judge` accepts. It is appended to error messages. */
 export const forms =
   "judge reads a run's folder, its operations.jsonl, or the history.edn of Maelstrom or Jepsen, also as JSON; " +
-  "a file may be gzipped"
+  "a file may be gzipped, and is UTF-8, or UTF-16 with a byte order mark"
 
 const parseJson = ({ at, text }: Entry, readNumber: Numbers.ReadNumber): Result.Result<unknown, Invalid> =>
   Result.try({
@@ -86,7 +86,7 @@ export const read = Effect.fnUntraced(function* (bytes: Stream.Stream<Uint8Array
       const added = entry instanceof Invalid ? Result.fail(entry) : add(entry)
       if (Result.isFailure(added)) return added.failure
     }
-    const reason = isBeforeError ? "not text in UTF-8 or UTF-16; save it as UTF-8" : findHeapShortage()
+    const reason = isBeforeError ? "not UTF-8; save the file as UTF-8" : findHeapShortage()
     return reason === undefined ? undefined : splitter.invalidHere(reason)
   }
 

@@ -25,8 +25,6 @@ export interface PartialLine {
   readonly size: number
   /** The latest chunk, linked to the earlier ones. */
   readonly last?: Fragment
-  /** Whether the stream has already had a line in UTF-16. Only the first such line is reported. */
-  readonly isUtf16: boolean
 }
 
 interface Fragment {
@@ -35,7 +33,7 @@ interface Fragment {
 }
 
 /** The state at the start of a stream. */
-export const start: PartialLine = { size: 0, isUtf16: false }
+export const start: PartialLine = { size: 0 }
 
 /** The line length limit. JavaScript's strings and a node's memory are both limited. */
 export const maxBytes = 128 * 1024 * 1024
@@ -66,20 +64,10 @@ const decode = (bytes: Uint8Array): string | undefined => {
 }
 
 const notUtf8 = new Unreadable("not UTF-8")
-const utf16 = new Unreadable("UTF-16, but text must be UTF-8; further UTF-16 lines are not reported")
-const utf16Again = new Unreadable("")
-
-/**
- * Whether a line looks like UTF-16. It does if it begins with the byte order mark of UTF-16, or has a zero in its first
- * two bytes. That zero is one half of an ASCII character, or of the preceding line feed.
- */
-const isUtf16 = ([first, second]: Uint8Array): boolean =>
-  first === 0 || second === 0 || (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)
 
 const withoutMark = (line: string): string => (line.startsWith(byteOrderMark) ? line.slice(1) : line)
 
 const decodeLine = (bytes: Uint8Array): Line => {
-  if (isUtf16(bytes)) return utf16
   const text = decode(bytes)
   return text === undefined ? notUtf8 : withoutMark(text)
 }
@@ -87,7 +75,7 @@ const decodeLine = (bytes: Uint8Array): Line => {
 /** Decodes complete lines. The last one comes without its line feed. */
 const decodeLines = (bytes: Uint8Array): ReadonlyArray<Line> => {
   const text = decode(bytes)
-  if (text !== undefined && !text.includes("\0")) {
+  if (text !== undefined) {
     const all = text.split("\n")
     return text.includes(byteOrderMark) ? all.map(withoutMark) : all
   }
@@ -102,22 +90,16 @@ const decodeLines = (bytes: Uint8Array): ReadonlyArray<Line> => {
 }
 
 const append = (partial: PartialLine, bytes: Uint8Array): PartialLine => {
-  const { isUtf16: isReported, last } = partial
+  const { last } = partial
   const size = partial.size + bytes.length
-  if (size > maxBytes) return { size, isUtf16: isReported }
-  return { size, last: last === undefined ? { bytes } : { bytes, before: last }, isUtf16: isReported }
+  if (size > maxBytes) return { size }
+  return { size, last: last === undefined ? { bytes } : { bytes, before: last } }
 }
 
 const tooLong = new Unreadable(`longer than ${maxBytes} bytes`)
 
 const decodePartial = (partial: PartialLine): ReadonlyArray<Line> =>
   partial.size > maxBytes ? [tooLong] : decodeLines(join(partial))
-
-/** Blanks the reason of every UTF-16 line but the stream's first, so that the wrong encoding is reported only once. */
-const reportUtf16Once = (lines: ReadonlyArray<Line>, isReported: boolean): ReadonlyArray<Line> => {
-  const first = isReported ? -1 : lines.indexOf(utf16)
-  return lines.map((line, index) => (line === utf16 && index !== first ? utf16Again : line))
-}
 
 /** Feeds a chunk. Returns the new partial line, and the lines that the chunk completes. */
 export const push = (
@@ -131,14 +113,12 @@ export const push = (
     ...(first === -1 ? [] : decodePartial(append(partial, chunk.subarray(0, first)))),
     ...(first === end ? [] : decodeLines(chunk.subarray(first + 1, end)))
   ]
-  const fresh = { size: 0, isUtf16: partial.isUtf16 || lines.includes(utf16) }
-  const next = end === chunk.length - 1 ? fresh : append(fresh, chunk.subarray(end + 1))
-  return [next, next.isUtf16 ? reportUtf16Once(lines, partial.isUtf16) : lines]
+  return [end === chunk.length - 1 ? start : append(start, chunk.subarray(end + 1)), lines]
 }
 
 /** The unterminated last line of a stream, if any. */
 export const end = (partial: PartialLine): ReadonlyArray<Line> =>
-  partial.size === 0 ? [] : reportUtf16Once(decodePartial(partial), partial.isUtf16)
+  partial.size === 0 ? [] : decodePartial(partial)
 
 /**
  * Splits a whole file into lines. {@link push} checks the length only of lines that span chunks, so the file is fed to

@@ -7,6 +7,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto"
 import { readFile } from "node:fs/promises"
 import type { Authenticator } from "@nats-io/transport-node"
+import * as Encoding from "../../node/text/Encoding.ts"
 import * as ClientPackage from "./ClientPackage.ts"
 import { Misconfiguration } from "./Diagnosis.ts"
 import type { Options } from "./Options.ts"
@@ -28,19 +29,12 @@ const parseOr = <A>(parse: () => A, file: string, reason: string): A => {
 const readBytes = (file: string): Promise<Buffer> =>
   readFile(file).catch((error: Error) => Promise.reject(invalid(file, error.message)))
 
-/**
- * The lines that are not blank, without the white space around them. UTF-16 is detected too, because Windows
- * PowerShell's `>` writes it.
- */
-const linesOf = (bytes: Buffer): ReadonlyArray<string> => {
-  const isBigEndian = bytes[0] === 0xfe || bytes[0] === 0
-  const isLittleEndian = bytes[0] === 0xff || bytes[1] === 0
-  const text = new TextDecoder(isBigEndian ? "utf-16be" : isLittleEndian ? "utf-16le" : "utf-8").decode(bytes)
-  return text
+/** The lines that are not blank, without the white space around them. */
+const linesOf = (bytes: Buffer): ReadonlyArray<string> =>
+  Encoding.decode(bytes)
     .split(/[\r\n]/)
     .map((line) => line.trim())
     .filter((line) => line !== "")
-}
 
 const isSeed = (text: string): boolean => /^S[A-Z2-7]{57}$/.test(text)
 

@@ -18,11 +18,11 @@ const runScript = Effect.fnUntraced(function* (bytes: Uint8Array) {
 })
 
 describe("--script", () => {
-  it.live("--script ignores a byte order mark and CRLF", () =>
+  it.live("--script reads a file that PowerShell has written, in UTF-16 with CRLF", () =>
     live(
       Effect.gen(function* () {
         const plain = yield* runScript(Buffer.from(script))
-        const windows = yield* runScript(Buffer.from(`\uFEFF${script.replaceAll("\n", "\r\n")}`))
+        const windows = yield* runScript(Buffer.from(`\uFEFF${script.replaceAll("\n", "\r\n")}`, "utf16le"))
         assert.strictEqual(plain.exitCode, 0)
         assert.strictEqual(windows.stdout, plain.stdout)
       })
@@ -44,16 +44,6 @@ describe("--script", () => {
       Effect.map(runScript(bytes), ({ exitCode, stderr }) => {
         assertMentions(stderr, ...facts)
         assert.strictEqual(exitCode, 2)
-      })
-    )
-  )
-
-  it.live("--script rejects a UTF-16 file and names the encoding", () =>
-    live(
-      Effect.gen(function* () {
-        const { file, ...result } = yield* runScript(Buffer.from(`\uFEFF${script}`, "utf16le"))
-        const why = "cannot be read: line 1: UTF-16, but text must be UTF-8; further UTF-16 lines are not reported"
-        assertRefused(result, `--script: ${file} ${why}`)
       })
     )
   )

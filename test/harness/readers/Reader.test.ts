@@ -33,7 +33,6 @@ describe("the history reader", () => {
     { form: "CRLF and a byte order mark", contents: `\uFEFF${edn.replaceAll("\n", "\r\n\r\n")}` },
     { form: "UTF-16LE", contents: utf16(`\uFEFF${edn}`) },
     { form: "UTF-16BE", contents: utf16(`\uFEFF${edn}`).swap16() },
-    { form: "UTF-16 without a byte order mark", contents: utf16(edn) },
     { form: "gzipped UTF-16", contents: gzipSync(utf16(`\uFEFF${edn}`)) },
     { form: "concatenated gzip files", contents: Buffer.concat(maps.map((map) => gzipSync(`\uFEFF${map}\n`))) }
   ])("a history is read from $form, however the input is split into chunks", ({ contents }) =>
@@ -61,6 +60,8 @@ describe("the history reader", () => {
     { what: "broken JSON", contents: `${edn}{"type": ok}`, facts: ["line 5", "not JSON"] },
     { what: "Latin-1", contents: Buffer.from(`${ok(0, "echo", "1")}\n${edn}`, "latin1"), facts: ["line 4", "UTF-8"] },
     { what: "a cut-off character", contents: Buffer.from(`${edn};é`).subarray(0, -1), facts: ["line 5", "UTF-8"] },
+    { what: "cut-off UTF-16", contents: utf16(`\uFEFF${edn}`).subarray(0, -1), facts: ["UTF-16", "cut off"] },
+    { what: "UTF-16 without a mark", contents: utf16(edn), facts: ["line 1", "UTF-16", "byte order mark"] },
     { what: "cut-off gzip", contents: gzipSync(edn).subarray(0, 30), facts: ["decompressed"] },
     { what: "deep nesting", contents: `${edn}{:value ${"[".repeat(100_000)}`, facts: ["line 5", "1,000"] },
     {

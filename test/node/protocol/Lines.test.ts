@@ -56,7 +56,7 @@ const expected = (bytes: Uint8Array): ReadonlyArray<Line> => {
   return lines
 }
 
-/** Bytes that often are line feeds, parts of characters or of a byte order mark, or nonsense, but never part of UTF-16. */
+/** Bytes that often are line feeds, parts of characters or of a byte order mark, or nonsense. */
 const Byte = Schema.Union([
   Schema.Literals([0x0a, 0x0d, 0x41, 0xc3, 0xa9, 0xf0, 0x9f, 0xa6, 0x84, 0xef, 0xbf, 0xbd, 0xbb, 0x80, 0xfd]),
   Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 0xfd }))
@@ -122,25 +122,6 @@ describe("Lines", () => {
       "a",
       new Unreadable("not UTF-8")
     ])
-  })
-
-  it.each([
-    { order: "little-endian order", isLittle: true, mark: "" },
-    { order: "little-endian order and a byte order mark", isLittle: true, mark: "\uFEFF" },
-    { order: "big-endian order", isLittle: false, mark: "" },
-    { order: "big-endian order and a byte order mark", isLittle: false, mark: "\uFEFF" }
-  ])("UTF-16 with $order is reported once, and lines after it are read", ({ isLittle, mark }) => {
-    const text = `${mark}{"a": 1}\r\n{"b": "é"}\n\n`
-    const view = new DataView(new ArrayBuffer(2 * text.length))
-    for (let at = 0; at < text.length; at++) view.setUint16(2 * at, text.charCodeAt(at), isLittle)
-    const bytes = new Uint8Array([...new Uint8Array(view.buffer), ...encoder.encode("\nc\n")])
-    for (const size of [1, 2, 7, bytes.length]) {
-      const lines = linesOf(cut(bytes, [size]))
-      assert.match(lines[0] instanceof Unreadable ? lines[0].reason : "", /^UTF-16/)
-      assert.strictEqual(lines.at(-1), "c")
-      for (const line of lines.slice(1, -1))
-        assert.isTrue(line === "" || (line instanceof Unreadable && line.reason === ""))
-    }
   })
 
   it("bytes that are not UTF-8 make their line unreadable, and no other", () => {

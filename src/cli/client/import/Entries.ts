@@ -7,9 +7,10 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
+import * as Encoding from "../../../node/text/Encoding.ts"
 import type { Client } from "../../../service/client/Client.ts"
 import { limits, Put } from "../../../service/map/Messages.ts"
-import type * as Process from "../../Process.ts"
+import * as Process from "../../Process.ts"
 import * as ValueLines from "../ValueLines.ts"
 import { expand } from "./Addresses.ts"
 import { begins, JsonArray, type Parsed } from "./JsonArray.ts"
@@ -98,6 +99,7 @@ const readList = (list: List, template: Template, options: { readonly summarises
 
 /** An input whose format is decided. */
 export interface Recognised {
+  /** The input in UTF-8. */
   readonly source: Source
   /** Undefined unless it is a list of addresses. */
   readonly list: List | undefined
@@ -111,11 +113,12 @@ export interface Recognised {
  * list of addresses, which is read as a table if there is also a `query` (`--column` or `--where`).
  */
 export const recognise = Effect.fnUntraced(function* (
-  source: Source,
+  bytes: Source,
   limit: Client["limit"],
   template: Template | undefined,
   query?: Table.Query
 ): Effect.fn.Return<Recognised, Process.UsageError> {
+  const source = Encoding.toUtf8(bytes, (reason) => Process.usage(`the input ${reason}`))
   if (template === undefined) {
     const pass = readJson(source, limit)
     return { source, list: undefined, pass, summarisingPass: pass }

@@ -1,5 +1,5 @@
 /**
- * The text of a list: its encoding, lines, comments and fields. What they mean is decided elsewhere.
+ * The text of a list: its lines, comments and fields. What they mean is decided elsewhere.
  */
 import * as Stream from "effect/Stream"
 
@@ -45,21 +45,14 @@ export const parse = (whole: string, number: number): Line | undefined => {
   return fields[0] === "" && fields.every((field) => /^-?$/.test(field)) ? undefined : { number, raw, text, fields }
 }
 
-/** The encoding of a text that begins with these bytes. */
-export const encodingOf = ([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" => {
-  if (first === 0xff || second === 0) return "utf-16le"
-  return first === 0xfe || first === 0 ? "utf-16be" : "utf-8"
-}
-
 /**
  * The text of each chunk, with line feeds as line ends. A comment may be in any encoding, so bad bytes are replaced.
  */
 export const decode = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<string, E> =>
   Stream.suspend(() => {
-    let decoder: InstanceType<typeof TextDecoder> | undefined
+    const decoder = new TextDecoder()
     let isAfterCarriageReturn = false
     const decodeChunk = (chunk: Uint8Array): string => {
-      decoder ??= new TextDecoder(encodingOf(chunk))
       const decoded = decoder.decode(chunk, { stream: true })
       const text = isAfterCarriageReturn ? decoded.replace(/^\n/, "") : decoded
       if (decoded !== "") isAfterCarriageReturn = decoded.endsWith("\r")
@@ -67,7 +60,7 @@ export const decode = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<s
     }
     return Stream.concat(
       Stream.map(source, decodeChunk),
-      Stream.sync(() => decoder?.decode() ?? "")
+      Stream.sync(() => decoder.decode())
     )
   })
 

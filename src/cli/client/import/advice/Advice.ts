@@ -41,7 +41,7 @@ const addLines = (source: Source, advisers: ReadonlyArray<Adviser>): Effect.Effe
 
 /** Replaces an awk command if awk cannot read the lines of an input that begins with `head`. */
 const replaceIfAwkCannotRead = (advice: Advice | undefined, head: Buffer): Advice | undefined => {
-  const isReadable = Lines.encodingOf(head) === "utf-8" && !/\r[^\n]/.test(head.toString())
+  const isReadable = !/\r[^\n]/.test(head.toString())
   if (advice?.command === undefined || isReadable) return advice
   return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
 }
