@@ -7,6 +7,7 @@
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Lines from "../../node/protocol/Lines.ts"
+import { Scanner } from "../../node/protocol/Scanner.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Client } from "../../service/client/Client.ts"
 import * as Input from "./Input.ts"
@@ -29,23 +30,16 @@ interface Pending {
   last: number
   readonly lines: Array<string>
   length: number
-  /** The brackets that are open, the innermost last. */
-  readonly open: Array<string>
+  readonly scanner: Scanner
   /** The last character so far. */
   end: string
   flaw: string | undefined
 }
 
-/** Adds the brackets that a line opens, and removes those that it closes. No string of JSON spans lines. */
-const trackBrackets = (open: Array<string>, line: string): void => {
-  let isInString = false
-  for (let index = 0; index < line.length; index++) {
-    const character = line[index]
-    if (character === '"') isInString = !isInString
-    else if (isInString) index += character === "\\" ? 1 : 0
-    else if (character === "[" || character === "{") open.push(character)
-    else if (character === "]" || character === "}") open.pop()
-  }
+/** No string of JSON spans lines, so a missing quote does not hide the brackets of later lines. */
+const scanLine = (scanner: Scanner, line: string): void => {
+  for (let index = 0; index < line.length; index++) scanner.scan(line.charCodeAt(index))
+  scanner.endString()
 }
 
 const indentOf = (text: string): number => text.length - text.trimStart().length
@@ -55,7 +49,7 @@ const expectsValue = ({ end }: Pending): boolean => end === "[" || end === "," |
 /** Whether a value is pretty-printed, as by jq: its first line has only an opening bracket. */
 const isPrettyPrinted = ({ lines: [first = ""] }: Pending): boolean => /^\s*[[{]\s*$/.test(first)
 
-const expectsKey = ({ end, open }: Pending): boolean => end === "{" || (end === "," && open.at(-1) === "{")
+const expectsKey = ({ end, scanner }: Pending): boolean => end === "{" || (end === "," && scanner.isInObject)
 
 /** Whether a line is a value of its own, which shows that the pending one was cut off. */
 const standsAlone = (pending: Pending, line: string): boolean =>
@@ -101,7 +95,7 @@ export class Reader {
       last: number,
       lines: [],
       length: 0,
-      open: [],
+      scanner: new Scanner(),
       end: "",
       flaw: mayBeFragment ? "is indented, so it may be a part of the invalid value above" : undefined
     })
@@ -109,16 +103,16 @@ export class Reader {
     if (typeof line !== "string") {
       // The line is unreadable, so its last character is unknown. Within brackets, assume a comma. Otherwise,
       // `standsAlone` decides whether the next line begins a new value.
-      pending.flaw ??= line.reason || "not UTF-8"
-      pending.end = pending.open.length > 0 ? "," : ""
+      pending.flaw ??= line.reason
+      pending.end = pending.scanner.depth > 0 ? "," : ""
       return before
     }
     pending.length += line.length
     if (pending.length > Input.maxTextLength(this.#limit)) pending.flaw ??= Input.tooLarge(this.#limit)
     else pending.lines.push(line)
-    trackBrackets(pending.open, line)
+    scanLine(pending.scanner, line)
     pending.end = line.trimEnd().slice(-1)
-    return pending.open.length > 0 || expectsValue(pending) ? before : [...before, ...this.#finish()]
+    return pending.scanner.depth > 0 || expectsValue(pending) ? before : [...before, ...this.#finish()]
   }
 
   #finish(): ReadonlyArray<Item> {

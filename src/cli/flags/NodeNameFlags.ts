@@ -73,7 +73,9 @@ const readNames = Effect.fnUntraced(function* (path: string) {
   const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
     Effect.mapError(({ reason }) => refuse(`--nodes-file: ${path} cannot be read (${reason._tag})`))
   )
-  const names = Encoding.decode(bytes).split("\n").flatMap((line) => line.trim() || [])
+  const names = Encoding.decode(bytes)
+    .split("\n")
+    .flatMap((line) => line.trim() || [])
   return names.length === 0 ? yield* refuse(`--nodes-file: ${path} names no node`) : names
 })
 

@@ -6,6 +6,7 @@
  * of a string. Each operation keeps its line number.
  */
 import { maxBytes } from "../../node/protocol/Lines.ts"
+import { codeOf, Scanner } from "../../node/protocol/Scanner.ts"
 import { maxDepth } from "../../node/protocol/Value.ts"
 import * as Words from "../../node/text/Words.ts"
 import { excerpt, Invalid, type Location } from "./Invalid.ts"
@@ -16,8 +17,14 @@ export interface Entry {
   readonly at: Location
 }
 
-/** What the current character is part of. A `tag` is an EDN tag between operations, such as `#jepsen.history.Op`. */
-type Mode = "code" | "string" | "comment" | "tag"
+/**
+ * The syntax of EDN that the current character is part of. A `character` follows a backslash, as in `\{`. A `tag` stands
+ * between operations, as `#jepsen.history.Op` does.
+ */
+type Mode = "code" | "character" | "comment" | "tag"
+
+const [lineFeed, carriageReturn, semicolon, backslash] = [codeOf("\n"), codeOf("\r"), codeOf(";"), codeOf("\\")]
+const [openParenthesis, closeParenthesis, hash] = [codeOf("("), codeOf(")"), codeOf("#")]
 
 /** The nesting limit of an operation: the limit for values, plus a few levels for the operation's own structure. */
 const maxNesting = maxDepth + 10
@@ -27,11 +34,10 @@ const closers: Readonly<Record<string, string>> = { "[": "]", "(": ")" }
 /** Splits one history. It must not be used after an error. */
 export class Splitter {
   #line = 1
-  #previous = ""
+  #previous = 0
   #mode: Mode = "code"
-  #isEscaped = false
-  /** How many brackets of the current operation are open; 0 between operations. */
-  #depth = 0
+  /** Scans the operations, and nothing between them. */
+  readonly #scanner = new Scanner()
   /** Where the current or latest operation began. */
   #at: Location = { line: 0, nth: 0 }
   /** The current operation's text in earlier chunks. */
@@ -51,27 +57,29 @@ export class Splitter {
     const entries: Array<Entry> = []
     let from = 0
     for (let index = 0; index < chunk.length; index++) {
-      const char = chunk.charAt(index)
-      const isCode = this.#advance(char)
-      this.#previous = char
+      const code = chunk.charCodeAt(index)
+      const isCode = this.#advance(code)
+      this.#previous = code
       if (!isCode) continue
-      if (char === "{" && this.#depth === 0) {
-        from = index
-        this.#at = { line: this.#line, nth: this.#at.line === this.#line ? this.#at.nth + 1 : 1 }
-        this.#depth = 1
-      } else if (this.#depth === 0) {
-        if (this.#acceptBetween(char)) continue
-        const [rest = ""] = chunk.slice(index).split(/[\r\n]/, 1)
-        return [...entries, this.invalidHere(`expected an operation in braces, but found ${excerpt(rest)}`)]
-      } else if (this.#nest(char) === 0) {
+      if (this.#scanner.depth === 0) {
+        const char = chunk.charAt(index)
+        if (char === "{") {
+          from = index
+          this.#at = { line: this.#line, nth: this.#at.line === this.#line ? this.#at.nth + 1 : 1 }
+          this.#scanner.open(code)
+        } else if (!this.#acceptBetween(char)) {
+          const [rest = ""] = chunk.slice(index).split(/[\r\n]/, 1)
+          return [...entries, this.invalidHere(`expected an operation in braces, but found ${excerpt(rest)}`)]
+        }
+      } else if (this.#nest(code) === 0) {
         if (!this.#isDiscarded) entries.push({ text: this.#begun + chunk.slice(from, index + 1), at: this.#at })
         this.#begun = ""
         this.#isDiscarded = false
-      } else if (this.#depth > maxNesting) {
+      } else if (this.#scanner.depth > maxNesting) {
         return [...entries, this.#invalidEntry(`nests deeper than ${Words.number(maxDepth)} levels`)]
       }
     }
-    if (this.#depth > 0) this.#begun += chunk.slice(from)
+    if (this.#scanner.depth > 0) this.#begun += chunk.slice(from)
     return this.#begun.length > maxBytes
       ? [...entries, this.#invalidEntry(`does not end within ${Words.size(maxBytes)}`)]
       : entries
@@ -79,7 +87,7 @@ export class Splitter {
 
   /** To be called at the end of the file. Returns an error if an operation or the enclosing list is still open. */
   end(): Invalid | undefined {
-    if (this.#depth > 0) return this.#invalidEntry("does not end")
+    if (this.#scanner.depth > 0) return this.#invalidEntry("does not end")
     if (this.#outer === undefined) return undefined
     const { closer, line } = this.#outer
     return this.invalidHere(`the list that begins on line ${line} lacks its ${closer}; is the file cut off?`)
@@ -90,26 +98,25 @@ export class Splitter {
     return new Invalid({ reason, at: this.#at })
   }
 
-  /** Tracks lines, strings, comments and tags. Returns whether the character is outside all of them. */
-  #advance(char: string): boolean {
-    const isLineEnd = char === "\n" || char === "\r"
-    if (isLineEnd && !(char === "\n" && this.#previous === "\r")) this.#line++
-    if (this.#isEscaped) return (this.#isEscaped = false)
+  /** Tracks lines, characters, comments and tags. Returns whether the code is outside the last three. */
+  #advance(code: number): boolean {
+    const isLineEnd = code === lineFeed || code === carriageReturn
+    if (isLineEnd && !(code === lineFeed && this.#previous === carriageReturn)) this.#line++
     switch (this.#mode) {
-      case "string":
-        if (char === "\\") this.#isEscaped = true
-        else if (char === '"') this.#mode = "code"
+      case "code":
+        return true
+      case "character":
+        this.#mode = "code"
         return false
       case "comment":
         if (isLineEnd) this.#mode = "code"
         return false
-      case "tag":
-        if (char === "_" && this.#previous === "#") this.#isDiscarded = true
+      case "tag": {
+        const char = String.fromCharCode(code)
+        if (char === "_" && this.#previous === hash) this.#isDiscarded = true
         if (!/[\w.$/:-]/.test(char)) this.#mode = "code"
         return this.#mode === "code"
-      case "code":
-        if (char === ";") this.#mode = "comment"
-        return char !== ";"
+      }
     }
   }
 
@@ -117,6 +124,7 @@ export class Splitter {
   #acceptBetween(char: string): boolean {
     const closer = closers[char]
     if (char === "#") this.#mode = "tag"
+    else if (char === ";") this.#mode = "comment"
     else if (closer !== undefined && this.#outer === undefined) this.#outer = { closer, line: this.#line }
     else if (char === this.#outer?.closer) this.#outer = undefined
     // `\s` includes the byte order marks of concatenated files.
@@ -125,11 +133,13 @@ export class Splitter {
   }
 
   /** Handles a character within an operation, and returns the depth after it. The parser checks that brackets match. */
-  #nest(char: string): number {
-    if (char === '"') this.#mode = "string"
-    else if (char === "\\") this.#isEscaped = true
-    else if (char === "{" || char === "[" || char === "(") this.#depth++
-    else if (char === "}" || char === "]" || char === ")") this.#depth--
-    return this.#depth
+  #nest(code: number): number {
+    if (this.#scanner.scan(code)) {
+      if (code === semicolon) this.#mode = "comment"
+      else if (code === backslash) this.#mode = "character"
+      else if (code === openParenthesis) this.#scanner.open(code)
+      else if (code === closeParenthesis) this.#scanner.close()
+    }
+    return this.#scanner.depth
   }
 }

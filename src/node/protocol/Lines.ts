@@ -117,8 +117,7 @@ export const push = (
 }
 
 /** The unterminated last line of a stream, if any. */
-export const end = (partial: PartialLine): ReadonlyArray<Line> =>
-  partial.size === 0 ? [] : decodePartial(partial)
+export const end = (partial: PartialLine): ReadonlyArray<Line> => (partial.size === 0 ? [] : decodePartial(partial))
 
 /**
  * Splits a whole file into lines. {@link push} checks the length only of lines that span chunks, so the file is fed to

@@ -46,5 +46,8 @@ export const toUtf8 = <E>(
         try: () => Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined })),
         catch: () => onInvalid("begins as UTF-16, but is damaged or cut off; save it again, as UTF-8")
       })
-    return Stream.concat(Stream.mapEffect(all, (chunk) => convert(chunk)), Stream.fromEffect(convert()))
+    return Stream.concat(
+      Stream.mapEffect(all, (chunk) => convert(chunk)),
+      Stream.fromEffect(convert())
+    )
   })

@@ -401,6 +401,7 @@ describe("a JSON array of entries", () => {
   it.effect.each([
     ["on one line", JSON.stringify(entries)],
     ["indented, from Windows", `\uFEFF\r\n${JSON.stringify(entries, null, 2).replaceAll("\n", "\r\n")}\r\n`],
+    ["in UTF-16, from PowerShell", Buffer.from(`\uFEFF${JSON.stringify(entries)}\r\n`, "utf16le")],
     ["in several parts", `[]\n${entries.map((entry) => JSON.stringify([entry])).join("\n")}`]
   ] as const)("an array %s gives its entries", ([, input]) =>
     Effect.map(read(input), (found) => assert.deepStrictEqual(found, keys))

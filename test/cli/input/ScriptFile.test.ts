@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { assertMentions } from "../../Mentions.ts"
-import { assertRefused, emptyFolder, live } from "../../process/Executable.ts"
+import { emptyFolder, live } from "../../process/Executable.ts"
 import { run } from "../CommandLine.ts"
 
 const script = '500 cut-off n4\n1000 broadcast n4 {"größe": 17}\n'

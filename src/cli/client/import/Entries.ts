@@ -99,7 +99,6 @@ const readList = (list: List, template: Template, options: { readonly summarises
 
 /** An input whose format is decided. */
 export interface Recognised {
-  /** The input in UTF-8. */
   readonly source: Source
   /** Undefined unless it is a list of addresses. */
   readonly list: List | undefined
@@ -121,11 +120,11 @@ export const recognise = Effect.fnUntraced(function* (
   const source = Encoding.toUtf8(bytes, (reason) => Process.usage(`the input ${reason}`))
   if (template === undefined) {
     const pass = readJson(source, limit)
-    return { source, list: undefined, pass, summarisingPass: pass }
+    return { source: bytes, list: undefined, pass, summarisingPass: pass }
   }
   const list = yield* query === undefined ? LineList.open(source) : Table.open(source, query)
   return {
-    source,
+    source: bytes,
     list,
     pass: readList(list, template, { summarises: false }),
     summarisingPass: readList(list, template, { summarises: true })

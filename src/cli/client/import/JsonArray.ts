@@ -2,8 +2,8 @@
  * Splits a JSON array into its elements, so that one of any size is read in bounded memory. Further arrays may follow
  * it.
  */
-import { isUtf8 } from "node:buffer"
 import * as Result from "effect/Result"
+import { codeOf, Scanner } from "../../../node/protocol/Scanner.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import type { Client } from "../../../service/client/Client.ts"
 import * as Input from "../Input.ts"
@@ -15,10 +15,7 @@ export interface Parsed {
   readonly value: Result.Result<Value, string>
 }
 
-const byteOf = (character: string): number => character.charCodeAt(0)
-
-const [quote, backslash, comma, lineFeed] = [byteOf('"'), byteOf("\\"), byteOf(","), byteOf("\n")]
-const [openBracket, closeBracket, openBrace, closeBrace] = [byteOf("["), byteOf("]"), byteOf("{"), byteOf("}")]
+const [comma, lineFeed, openBracket, closeBracket] = [codeOf(","), codeOf("\n"), codeOf("["), codeOf("]")]
 
 /** White space, and the bytes of a byte order mark. */
 const blanks = new Set(Buffer.from(" \t\r\n\uFEFF"))
@@ -42,10 +39,9 @@ export class JsonArray {
   readonly #limit: Client["limit"]
   #line = 1
   #count = 0
-  /** How many brackets and braces are open, those of the array included. */
-  #depth = 0
-  #isInString = false
-  #isEscaped = false
+  #isInArray = false
+  /** Scans the elements, without the brackets of the array itself. */
+  readonly #scanner = new Scanner()
   #isAfterComma = false
   /** Set by a syntax error between elements. Parsing then stops, because the start of the next element is unknown. */
   #hasFailed = false
@@ -61,22 +57,21 @@ export class JsonArray {
     for (let at = 0; at < chunk.length && !this.#hasFailed; at++) {
       const byte = chunk[at] ?? 0
       if (byte === lineFeed) this.#line++
-      if (this.#isInString) {
-        this.#isInString = this.#isEscaped || byte !== quote
-        this.#isEscaped = !this.#isEscaped && byte === backslash
-      } else if (this.#depth === 0) {
-        if (byte === openBracket) this.#depth = 1
+      if (!this.#isInArray) {
+        if (byte === openBracket) this.#isInArray = true
         else if (!blanks.has(byte)) items.push(this.#fail("there is text after the end of the array"))
-      } else if (this.#depth === 1 && (byte === comma || byte === closeBracket)) {
+        continue
+      }
+      const isInBrackets = this.#scanner.depth > 0
+      if (!this.#scanner.scan(byte) || isInBrackets) continue
+      if (byte === comma || byte === closeBracket) {
         if (this.#pending !== undefined) items.push(this.#finish(this.#pending, chunk.subarray(from, at)))
         else if (byte === comma || this.#isAfterComma) items.push(this.#fail("there is a comma too many"))
         this.#isAfterComma = byte === comma
-        if (byte === closeBracket) this.#depth = 0
-      } else if (!blanks.has(byte)) {
-        if (this.#pending === undefined) [this.#pending, from] = [{ line: this.#line, chunks: [], bytes: 0 }, at]
-        this.#isInString = byte === quote
-        if (byte === openBracket || byte === openBrace) this.#depth++
-        else if (this.#depth > 1 && (byte === closeBracket || byte === closeBrace)) this.#depth--
+        this.#isInArray = byte === comma
+      } else if (this.#pending === undefined && !blanks.has(byte)) {
+        this.#pending = { line: this.#line, chunks: [], bytes: 0 }
+        from = at
       }
     }
     if (this.#pending !== undefined) this.#keep(this.#pending, chunk.subarray(from))
@@ -84,7 +79,7 @@ export class JsonArray {
   }
 
   end(): ReadonlyArray<Parsed> {
-    return this.#depth === 0 || this.#hasFailed ? [] : [this.#fail("the array does not end, so it may be cut off")]
+    return !this.#isInArray || this.#hasFailed ? [] : [this.#fail("the array does not end, so it may be cut off")]
   }
 
   #keep(pending: Pending, bytes: Uint8Array): void {
@@ -98,8 +93,8 @@ export class JsonArray {
     const place = `entry ${++this.#count}, line ${pending.line}`
     if (pending.bytes > Input.maxTextLength(this.#limit))
       return { place, value: Result.fail(Input.tooLarge(this.#limit)) }
-    const bytes = Buffer.concat(pending.chunks)
-    return { place, value: isUtf8(bytes) ? Input.parseText(bytes.toString(), this.#limit) : Result.fail("not UTF-8") }
+    const text = Input.decodeValue(Buffer.concat(pending.chunks))
+    return { place, value: Result.flatMap(text, (json) => Input.parseText(json, this.#limit)) }
   }
 
   #fail(reason: string): Parsed {

@@ -5,7 +5,8 @@
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
-import type * as Process from "../../../Process.ts"
+import * as Encoding from "../../../../node/text/Encoding.ts"
+import * as Process from "../../../Process.ts"
 import * as Lines from "../Lines.ts"
 import type { List } from "../List.ts"
 import type { Source } from "../Source.ts"
@@ -41,7 +42,7 @@ const addLines = (source: Source, advisers: ReadonlyArray<Adviser>): Effect.Effe
 
 /** Replaces an awk command if awk cannot read the lines of an input that begins with `head`. */
 const replaceIfAwkCannotRead = (advice: Advice | undefined, head: Buffer): Advice | undefined => {
-  const isReadable = !/\r[^\n]/.test(head.toString())
+  const isReadable = !/^(?:fffe|feff)/.test(head.toString("hex", 0, 2)) && !/\r[^\n]/.test(head.toString())
   if (advice?.command === undefined || isReadable) return advice
   return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
 }
@@ -51,10 +52,10 @@ export const forCompressed = (source: Source): Found =>
   Effect.map(headOf(source), (head) => (head.toString("hex", 0, 2) === "1f8b" ? gzip : undefined))
 
 /** Finds the advice for a refused input. `list` is undefined if the input was read as JSON entries. */
-export const find: (source: Source, list: List | undefined) => Found = Effect.fnUntraced(function* (source, list) {
+export const find: (source: Source, list: List | undefined) => Found = Effect.fnUntraced(function* (file, list) {
   if (list?.layout.format === "html") return html
-  const bytes = yield* headOf(source)
-  const head = bytes.toString()
+  const source = Encoding.toUtf8(file, Process.usage)
+  const [bytes, head] = [yield* headOf(file), (yield* headOf(source)).toString()]
   if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) {
     return (
       Json.forDump(head) ??
