@@ -117,7 +117,7 @@ browse("the page of a run", (it) => {
         [...set.lost]
       )
       assert.sameDeepMembers(
-        problems.filter(([, what]) => what?.includes("not exactly once")).map(([value, , nodes]) => [value, nodes]),
+        problems.filter(([, what]) => what?.includes("missing")).map(([value, , nodes]) => [value, nodes]),
         set.incomplete.map(({ nodes, value }) => [String(value), nodes.join(", ")])
       )
       const faults = yield* rowsOf(page, "Faults")

@@ -5,13 +5,14 @@ import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
 import { Broadcast } from "../../node/protocol/Broadcast.ts"
 import { key, type Value } from "../../node/protocol/Value.ts"
-import { number, plural } from "../../node/text/Words.ts"
+import { number, plural, shortList } from "../../node/text/Words.ts"
 import { finalReadFailed, isRequest } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
+import { shortenSentence } from "./PlainText.ts"
 import * as Terminal from "./Terminal.ts"
 
 /**
@@ -73,6 +74,14 @@ export const unansweredValues = ({ history: { pending = [] }, verdict }: Broadca
   const open = new Set(pending.flatMap(({ request }) => (isBroadcast(request) ? [key(request.message)] : [])))
   return verdict.set.unacknowledged.filter((value) => !open.has(key(value)))
 }
+
+/** Formats the first values of a list. */
+export const formatValues = (values: ReadonlyArray<Value>): string => shortenSentence(shortList(values.map(key)))
+
+/** Describes some {@link unansweredValues}. */
+export const formatUnanswered = (values: ReadonlyArray<Value>): string =>
+  `${plural(values.length, "value was", "values were")} never acknowledged, ` +
+  `and no read shows ${values.length === 1 ? "it" : "them"}: ${formatValues(values)}`
 
 /** The clause that limits a figure on the spread of values to the time before an abort; empty for a whole run. */
 export const untilAbort = ({ convergence_checked }: Judgement): string =>

@@ -7,7 +7,7 @@
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
 import * as Range from "../../node/text/Range.ts"
-import { key, type Value } from "../../node/protocol/Value.ts"
+import { key } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
 import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
@@ -28,6 +28,7 @@ import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as Traceability from "./Traceability.ts"
 
+const { formatValues } = Figures
 const { entry } = Terminal
 const { number, percent, plural, seconds } = Words
 
@@ -145,15 +146,8 @@ const missing = ({ history, verdict }: Report.BroadcastReport, suggestsExplain: 
 /** The values that were never acknowledged: no node has promised to keep them. */
 const unacknowledged = (report: Report.BroadcastReport): ReadonlyArray<string> => {
   const values = Figures.unansweredValues(report)
-  if (values.length === 0) return []
-  return entry(
-    "unanswered    ",
-    `${plural(values.length, "value was", "values were")} never acknowledged, ` +
-      `and no read shows ${values.length === 1 ? "it" : "them"}: ${formatValues(values)}`
-  )
+  return values.length === 0 ? [] : entry("unanswered    ", Figures.formatUnanswered(values))
 }
-
-const formatValues = (values: ReadonlyArray<Value>): string => shortenSentence(Words.shortList(values.map(key)))
 
 /** Separates the missing values that amnesia explains from those that it does not. */
 const forgottenLines = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {

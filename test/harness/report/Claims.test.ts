@@ -65,7 +65,7 @@ const aborted = assess(
 
 it.each(formats)("the $format report of an aborted run says when it ended, and cites no final read", ({ render }) => {
   assertMentions(render(aborted), "aborted", "13 ms", "seed")
-  assert.notMatch(render(aborted), /last reads show|exactly once at every node/)
+  assert.notMatch(render(aborted), /last reads show|every final read shows/)
 })
 
 it("the text report of an aborted run says that its success rate leaves out open requests", () =>

@@ -67,6 +67,7 @@ interface WrongValues extends Counted<Value> {
 export const formatProblems = (set: WrongValues, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
   const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
     values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
+  const duplicated = new Set(set.duplicated.map(key))
   return [
     ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
     ...about(set.duplicated, "is shown more than once by a read", "are shown more than once by a read"),
@@ -76,10 +77,11 @@ export const formatProblems = (set: WrongValues, unread: ReadonlyArray<string>):
       "are shown by reads, but no client added them"
     ),
     ...Words.truncateLines(
-      set.incomplete.map(
-        ({ nodes, value }) => `${key(value)} is not exactly once in the last read of ${Words.shortList(nodes)}`
-      ),
-      "values that are not exactly once in every last read"
+      set.incomplete.map(({ nodes, value }) => {
+        const what = duplicated.has(key(value)) ? "missing or repeated" : "missing"
+        return `${key(value)} is ${what} in the last read of ${Words.shortList(nodes)}`
+      }),
+      `values that are ${duplicated.size === 0 ? "missing" : "missing or repeated"} in a last read`
     ),
     ...unread
   ]

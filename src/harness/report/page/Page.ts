@@ -162,7 +162,7 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
       "Values with problems",
       ["value", "problem", "nodes"],
       values.problems.map(({ nodes, value, what }) => [value, what, Words.abbreviate(nodes, ", ")]),
-      verdict.complete ? "None: every known value is exactly once at every node." : "None that the reads show."
+      verdict.complete ? "None: every final read shows every known value." : "None that the reads show."
     ),
     ...(values.set.unacknowledged_count === 0
       ? []
@@ -193,7 +193,7 @@ const terms = ({ hasFinalRequests, values, verdict: { complete, valid } }: PageD
   if (!complete) return "<p>The run passes Maelstrom's rules, but something is missing at the end.</p>"
   return values === undefined
     ? `<p>The rules of the workload were kept${hasFinalRequests ? ", and every final request was answered in full" : ""}.</p>`
-    : "<p>No value was lost, and at the end every node has every value.</p>"
+    : "<p>No value was lost, and every final read shows every acknowledged value.</p>"
 }
 
 /** The page's budget for compressed message texts. */
@@ -288,8 +288,8 @@ ${Findings.warnings(data)}
 ${figures(data)}
 </dl>${untraceableNote(data)}${Findings.errors(data)}
 <details id="more"><summary>More: charts and tables</summary>
-${more(data)}
 <p>Drag over a chart to zoom in, double-click to zoom out.</p>
+${more(data)}
 </details>
 <footer>
 ${command === "" ? "" : `<p>This command runs it again:</p>\n<pre>${escape(command)}</pre>`}

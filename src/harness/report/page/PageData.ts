@@ -121,7 +121,7 @@ export interface PageData {
   readonly errorSummary: ReadonlyArray<string>
   /** The warnings about the run itself. */
   readonly caveats: ReadonlyArray<string>
-  /** The run in a sentence or two. */
+  /** The run in a few sentences. */
   readonly headline: string
   /** The evidence for the first findings. */
   readonly evidence: ReadonlyArray<Evidence.Evidence>
@@ -245,11 +245,14 @@ const typeCounts = (history: History): ReadonlyArray<TypeCount> => {
   return [...found.values()].toSorted((a, b) => b.betweenNodes + b.withClients - a.betweenNodes - a.withClients)
 }
 
-const problems = (set: SetFigures): ReadonlyArray<Problem> => {
+const problems = (report: Report.BroadcastReport, set: SetFigures): ReadonlyArray<Problem> => {
+  const finalReads = LastReads.find(report).filter(({ isFinal }) => isFinal)
+  // A value is also incomplete if every final read shows it, and one of them does so twice.
+  const isMissing = (value: Value): boolean => finalReads.some(({ shown }) => !shown.has(key(value)))
   const unacknowledged = new Set(set.unacknowledged.map(key))
   const found: ReadonlyArray<readonly [what: string, values: ReadonlyArray<Value>]> = [
     ["lost", set.lost],
-    ["not exactly once at the end", set.incomplete.map(({ value }) => value)],
+    ["missing at the end", set.incomplete.map(({ value }) => value).filter(isMissing)],
     ["never read", set.never_read.filter((value) => !unacknowledged.has(key(value)))],
     ["shown more than once by a read", set.duplicated],
     ["read, but never broadcast", set.unexpected]
@@ -307,7 +310,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const set = { ...report.verdict.set, unacknowledged, unacknowledged_count: unacknowledged.length }
   // In a run that was aborted early, a value that no read shows may have been on its way.
   const never_read = verdict.convergence_checked === false ? [] : set.never_read
-  const values = { set, problems: problems({ ...set, ...SetFindings.proven(history, set), never_read }) }
+  const values = { set, problems: problems(report, { ...set, ...SetFindings.proven(history, set), never_read }) }
   const whyUntraceable = Traceability.whyUntraceable(report)
   if (whyUntraceable !== undefined) return { ...general, charts, values, whyUntraceable }
   const { courses, spread } = report

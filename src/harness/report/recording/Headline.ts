@@ -1,5 +1,5 @@
 /**
- * The headline of a run, in a sentence or two: its worst fault and its outcome.
+ * The headline of a run, in a few sentences: its worst fault and its outcome.
  */
 import * as Record from "effect/Record"
 import { isRequest } from "../../checker/Failures.ts"
@@ -7,14 +7,17 @@ import type { OperationCause } from "../../history/History.ts"
 import { causeOf } from "../../history/OperationCause.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { isDisturbed } from "../../checker/propagation/Trace.ts"
-import type * as Report from "../../checker/Report.ts"
-import { key } from "../../../node/protocol/Value.ts"
-import { capitalize, list, number, plural, shortList } from "../../../node/text/Words.ts"
-import { descriptorOf } from "../../faults/Fault.ts"
+import * as Report from "../../checker/Report.ts"
+import { key, type Value } from "../../../node/protocol/Value.ts"
+import { capitalize, list, number, percent, plural, shortList } from "../../../node/text/Words.ts"
+import { descriptorOf, survivors } from "../../faults/Fault.ts"
 import type { Impact } from "../../faults/Impact.ts"
 import type { FaultPeriod } from "../../history/History.ts"
 import { spread, convergedAt } from "./Knowledge.ts"
+import { firstFailure } from "./Recorder.ts"
 import { type Recording, truncate } from "./Recording.ts"
+import * as Figures from "../Figures.ts"
+import * as LastReads from "../LastReads.ts"
 import * as Traceability from "../Traceability.ts"
 
 /** Formats a duration in ms or s, with a precision that suits its size. */
@@ -31,12 +34,13 @@ interface WorstFault {
 const describeFault = ({
   harmfulCount,
   impact: { isPlural, nodes, condition, subject: who },
-  period: { from, to }
+  period: { fault, from, to }
 }: WorstFault): string => {
   // Do not capitalize a node's name.
   const subject = nodes.some((node) => who.startsWith(node)) ? who : capitalize(who)
   const rank = harmfulCount === 1 ? "" : `, the worst of ${number(harmfulCount)} faults`
-  return `${subject} ${isPlural ? "were" : "was"} ${condition} for ${formatDuration(to - from)}${rank}.`
+  const duration = descriptorOf(fault).isPermanent === true ? "" : ` for ${formatDuration(to - from)}`
+  return `${subject} ${isPlural ? "were" : "was"} ${condition}${duration}${rank}.`
 }
 
 /** Picks the fault that did the most harm; the longest one on a tie. Faults without an impact are ignored. */
@@ -70,43 +74,69 @@ const valuesWiped =
       : forgotten.filter(({ by }) => by.some(({ forgot, node }) => forgot === from && nodes.includes(node))).length
   }
 
-/** Describes the values that are missing at the end, if any. */
-const missing = ({ forgotten, verdict: { set } }: Report.BroadcastReport, recording: Recording): string | undefined => {
-  const missed = new Map(recording.values.map(({ missing: nodes, text }) => [text, nodes]))
-  const lacking = set.incomplete.flatMap(({ value }) => {
-    const nodes = missed.get(key(value)) ?? []
-    return nodes.length === 0
-      ? []
-      : [{ text: truncate(key(value)), nodes: nodes.map((node) => recording.names[node] ?? "") }]
-  })
-  const [first] = lacking
-  if (first === undefined) return undefined
-  const count = lacking.length
-  if (forgotten.length === count) {
+/** Describes the values that are missing at the end, with `example` as the example; undefined if that is not missing. */
+const describeMissing = (report: Report.BroadcastReport, recording: Recording, example: Value): string | undefined => {
+  const missed = new Map(recording.values.map(({ missing, text }) => [text, missing]))
+  const nodesWithout = (value: Value) => (missed.get(key(value)) ?? []).map((node) => recording.names[node] ?? "")
+  if (nodesWithout(example).length === 0) return undefined
+  const count = report.verdict.set.incomplete.filter(({ value }) => nodesWithout(value).length > 0).length
+  const text = truncate(key(example))
+  if (report.forgotten.length === count) {
     return count === 1
-      ? `Value ${first.text} is forgotten: every node that had it lost its state.`
+      ? `Value ${text} is forgotten: every node that had it lost its state.`
       : `${number(count)} values are forgotten: every node that had them lost its state.`
   }
-  const where = `missing at ${shortList(first.nodes)}`
-  return count === 1
-    ? `Value ${first.text} is ${where}.`
-    : `${number(count)} values are missing somewhere; value ${first.text} is ${where}.`
+  const where = `missing at ${shortList(nodesWithout(example))}`
+  const missing =
+    count === 1
+      ? `Value ${text} is ${where}.`
+      : `${number(count)} values are missing somewhere; value ${text} is ${where}.`
+  return LastReads.contradictCoverage(report)
+    ? missing
+    : `${missing} Coverage: on average, a value reached ${percent(report.spread.coverage)} of the nodes.`
 }
 
-/** Describes how long values took to spread in a run without harmful faults. */
-const describeSpread = ({ values }: Recording, times: ReadonlyArray<number>): string => {
-  if (times.length === 0) return values.length === 0 ? "No value was broadcast." : "No value reached every node."
-  const longest = times.reduce((one, other) => Math.max(one, other))
-  return longest === 0
-    ? "Every node had every value at once."
-    : `Every node had every value within ${formatDuration(longest / 1000)}.`
+/** The values that were never acknowledged. After a message storm, they only show how far the nodes happened to get. */
+const findUnanswered = (report: Report.Report): ReadonlyArray<Value> =>
+  Report.isBroadcast(report) && report.history.storm === undefined ? Figures.unansweredValues(report) : []
+
+/** Describes the values that were never acknowledged, in the words of the text report. */
+const describeUnanswered = (report: Report.Report, values: ReadonlyArray<Value>): string | undefined => {
+  if (values.length === 0) return undefined
+  const sentence = `${Figures.formatUnanswered(values)}.`
+  const courses = Traceability.ifTraceable(report)?.courses.byKey
+  const nodeCounts = values.map((value) => courses?.get(key(value))?.lessons.size ?? 0)
+  if (courses === undefined || nodeCounts.includes(report.history.nodes.length)) return sentence
+  const reach = nodeCounts.every((count) => count === 0) ? "reached no node" : "did not reach every node"
+  return `${sentence} ${values.length === 1 ? "It" : "They"} ${reach}.`
 }
 
-/** Describes how soon the cluster converged after a fault. */
-const describeRecovery = (recording: Recording, { period }: WorstFault, faults: ReadonlyArray<FaultPeriod>): string => {
-  const convergedMs = convergedAt(recording, 1000 * period.to) / 1000
-  if (convergedMs <= period.to) return "Every node had everything by then."
-  return `Every node had everything ${formatDuration(convergedMs - period.to)} after that${isDisturbed(period, faults, convergedMs) ? ", with other faults meanwhile" : ""}.`
+/** Describes how far and how fast values spread in a run without a failure, apart from the `unanswered` values. */
+const describeSpread = (
+  { history, spread: { times }, verdict }: Report.BroadcastReport,
+  recording: Recording,
+  unanswered: ReadonlyArray<Value>,
+  fault: FaultPeriod | undefined
+): string | undefined => {
+  const excluded = new Set(unanswered.map(key))
+  const spreads = recording.values.flatMap(({ text }, index) => (excluded.has(text) ? [] : [spread(recording, index)]))
+  if (spreads.length === 0) return excluded.size === 0 ? "No value was broadcast." : undefined
+  const value = excluded.size === 0 ? "value" : "other value"
+  // A node that is gone for good never catches up, so only the final reads of the other nodes can tell.
+  if (verdict.complete && survivors(history.nodes, history.faults).length < history.nodes.length) {
+    return `In the end, every remaining node had every ${value}.`
+  }
+  const partialCount = spreads.filter((one) => (one?.everywhere ?? Infinity) === Infinity).length
+  if (partialCount > 0 || times === null) {
+    return `${plural(partialCount, value, `${value}s`)} did not reach every node${Figures.untilAbort(verdict)}.`
+  }
+  const convergedMs = fault === undefined ? 0 : convergedAt(recording, 1000 * fault.to) / 1000
+  if (fault === undefined || convergedMs <= fault.to || convergedMs === Infinity) {
+    return `Every node had every ${value} ${times["1"] === 0 ? "at once" : `within ${formatDuration(times["1"])}`}.`
+  }
+  const delay = formatDuration(convergedMs - fault.to)
+  const when = excluded.size === 0 ? `everything ${delay} after that` : `every ${value} ${delay} after the fault ended`
+  return `Every node had ${when}${isDisturbed(fault, history.faults, convergedMs) ? ", with other faults meanwhile" : ""}.`
 }
 
 const causeWords: Record<Exclude<OperationCause, "client-crash">, string> = {
@@ -138,14 +168,17 @@ export const introduce = (text: string): string =>
 
 /** Describes why a run failed; undefined if it did not, or merely had too little to check. */
 const describeFailure = (report: Report.Report, recording: Recording): string | undefined => {
-  const finding = report.verdict.findings?.find(({ fails, kind }) => fails && kind !== "unknown")
+  const finding = firstFailure(report)
   if (finding === undefined) return undefined
   const tracedReport = Traceability.ifTraceable(report)
-  const isAboutValues = tracedReport !== undefined && (finding.kind === "lost" || finding.kind === "missing")
-  return (isAboutValues ? missing(tracedReport, recording) : undefined) ?? `What is wrong: ${introduce(finding.text)}.`
+  const { kind, text, value } = finding
+  const isAboutValue = tracedReport !== undefined && value !== undefined && (kind === "lost" || kind === "missing")
+  return (
+    (isAboutValue ? describeMissing(tracedReport, recording, value) : undefined) ?? `What is wrong: ${introduce(text)}.`
+  )
 }
 
-/** Summarizes a run in a sentence or two: its worst fault and its outcome. */
+/** Summarizes a run in a few sentences: its worst fault and its outcome. */
 export const headline = (report: Report.Report, recording: Recording): string => {
   const { history } = report
   // An unacknowledged value may never reach some nodes, and the run is still complete.
@@ -156,22 +189,25 @@ export const headline = (report: Report.Report, recording: Recording): string =>
     (one, other) => (other.everywhere - other.start > one.everywhere - one.start ? other : one),
     { start: 0, everywhere: 0 }
   )
-  const forgotten = Traceability.ifTraceable(report)?.forgotten ?? []
+  const tracedReport = Traceability.ifTraceable(report)
+  const forgotten = tracedReport?.forgotten ?? []
   const harm =
     forgotten.length > 0 ? valuesWiped(forgotten) : lossDuring(slowest.start / 1000, slowest.everywhere / 1000)
   const worstFault = findWorstFault(history.faults, harm)
   const failure = describeFailure(report, recording)
   // Among several faults, the worst need not be the one behind a failure, and naming it would mislead.
-  if (failure !== undefined && forgotten.length === 0 && worstFault?.harmfulCount !== 1) return failure
-  const outcome = (): string => {
-    if (failure !== undefined) return failure
-    if (!recording.isReadable) return describeAvailability(report)
-    return worstFault === undefined
-      ? describeSpread(
-          recording,
-          known.map(({ everywhere, start }) => everywhere - start)
-        )
-      : describeRecovery(recording, worstFault, history.faults)
-  }
-  return [...(worstFault === undefined ? [] : [describeFault(worstFault)]), outcome()].join(" ")
+  const namesFault = failure === undefined || forgotten.length > 0 || worstFault?.harmfulCount === 1
+  const unanswered = findUnanswered(report)
+  const describeSuccess = () =>
+    tracedReport === undefined
+      ? describeAvailability(report)
+      : describeSpread(tracedReport, recording, unanswered, worstFault?.period)
+  return [
+    worstFault !== undefined && namesFault ? describeFault(worstFault) : undefined,
+    failure,
+    describeUnanswered(report, unanswered),
+    failure === undefined ? describeSuccess() : undefined
+  ]
+    .filter((sentence) => sentence !== undefined)
+    .join(" ")
 }

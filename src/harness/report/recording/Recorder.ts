@@ -4,6 +4,7 @@
 import { key } from "../../../node/protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import { isRequest } from "../../checker/Failures.ts"
+import type { Finding } from "../../checker/Finding.ts"
 import { type Carriage, carriages } from "../../checker/propagation/Propagation.ts"
 import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -78,9 +79,13 @@ const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cite
   return operation === undefined ? -1 : operations.indexOf(operation)
 }
 
+/** The failure that the headline names and the viewer selects; undefined if the run merely had too little to check. */
+export const firstFailure = ({ verdict }: Report.Report): Finding | undefined =>
+  verdict.findings?.find(({ fails, kind }) => fails && kind !== "unknown")
+
 /**
- * Builds the recording of a run. The viewer will at first select the first failure in the evidence. `withValues` says
- * whether it records the values of a broadcast run instead of the operations. Default: true if they can be traced.
+ * Builds the recording of a run. The viewer will at first select the first failure. `withValues` says whether it
+ * records the values of a broadcast run instead of the operations. Default: true if they can be traced.
  */
 export const record = (
   report: Report.Report,
@@ -167,7 +172,7 @@ export const record = (
   ]
   const failures = evidence.filter(({ finding }) => finding.fails)
   const [first] = failures
-  const value = first?.finding.value
+  const value = firstFailure(report)?.value
   const focusValue = value === undefined ? -1 : keys.texts.indexOf(key(value))
   const focus = isReadable || first === undefined ? focusValue : focusOperation(operations, first)
   return {

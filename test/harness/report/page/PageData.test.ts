@@ -87,8 +87,21 @@ describe("the page data", () => {
 
   it("the page data has a row for each value with problems, with the nodes that miss it", () => {
     assert.deepStrictEqual(pageData(losing({ b: 1, a: 2 }), "").values?.problems, [
-      { value: '{"a":2,"b":1}', what: "lost, not exactly once at the end", nodes: ["n0", "n1"] }
+      { value: '{"a":2,"b":1}', what: "lost, missing at the end", nodes: ["n0", "n1"] }
     ])
+  })
+
+  it("the page and the verdict call a value missing only if a final read lacks it", () => {
+    const reads = [read([1, 1], 100, { final: true }), read([1, 2], 101, { node: "n1", final: true })]
+    const run = happened({ operations: [broadcast(1, [0, 10]), broadcast(2, [0, 10]), ...reads] })
+    assert.sameDeepMembers(
+      [...(pageData(run, "").values?.problems ?? [])],
+      [
+        { value: "1", what: "shown more than once by a read", nodes: ["n0"] },
+        { value: "2", what: "missing at the end", nodes: ["n0"] }
+      ]
+    )
+    assert.match(run.verdict.problems.join("\n"), /^2 is missing in .* n0$/m)
   })
 
   it("the page data lists no problem for a value that was never acknowledged and that no read shows", () => {

@@ -2,6 +2,9 @@
  * A run in a sentence or two.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { applyScript } from "../../../../src/harness/playground/Script.ts"
+import { account } from "../../../../src/harness/report/TextReport.ts"
 import * as Report from "../../../../src/harness/checker/Report.ts"
 import { headline } from "../../../../src/harness/report/recording/Headline.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
@@ -9,7 +12,7 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import { Fault, type FaultPeriod } from "../../../../src/harness/history/History.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { broadcast, history, read } from "../../checker/Histories.ts"
-import { happened, message } from "../page/Runs.ts"
+import { happened, message, simulated } from "../page/Runs.ts"
 
 const headlineOf = (report: Report.Report): string => headline(report, record(report))
 
@@ -65,6 +68,58 @@ describe("the headline of a run", () => {
     ]
     const sent = [message(0, ["c0", "n0"], "broadcast", 1)]
     assertMentions(headlineOf(happened({ operations, transmissions: sent })), "1", "missing", "n1")
+  })
+
+  it("the headline of a failed run names the value that the viewer traces, and the coverage", () => {
+    // Value 0 is only missing. Value 1 is lost, because the last read misses it, and that is the first failure.
+    const reads = [read([1], 90, { final: true }), read([0], 91, { node: "n1", final: true })]
+    const run = happened({
+      operations: [broadcast(0, [0, 10]), broadcast(1, [1, 11]), ...reads],
+      transmissions: [message(0, ["c0", "n1"], "broadcast", 0), message(1, ["c0", "n0"], "broadcast", 1)]
+    })
+    const { focus = -1, values } = record(run)
+    assert.strictEqual(values[focus]?.text, "1")
+    assertMentions(headlineOf(run), "2 values", "value 1", "n1", "50.0 %")
+  })
+
+  it.effect.each([
+    { how: "sent to a node that is down", script: ["2000 crash n1", '3000 broadcast n1 "news"'] },
+    {
+      how: "waiting at a paused node that is wiped",
+      script: ["2000 pause n1", '3000 broadcast n1 "news"', "4000 wipe n1"]
+    },
+    {
+      how: "not yet synced at a crash",
+      script: ['3000 broadcast n1 "news"', "3001 crash n1"]
+    }
+  ])("the headline of a run says what the text report says of a value that was $how", ({ script }) =>
+    Effect.gen(function* () {
+      const idle = { ...Scenario.defaults, rate: 0.001, sync_time: 500 }
+      for (const others of [["1000 broadcast n0 1"], []]) {
+        const run = yield* simulated(yield* applyScript(idle, [...others, ...script]))
+        const [, sentence = "?"] = /unanswered (.*"news")/.exec(account(run).join(" ").replaceAll(/ +/g, " ")) ?? []
+        const text = headlineOf(run)
+        assert.include(text, sentence)
+        assert.notMatch(text, /everything|every value/)
+        assertMentions(text, "no node")
+      }
+    })
+  )
+
+  it("the headline of a run claims nothing for a node that is gone for good", () => {
+    const run = happened({
+      operations: [broadcast(1, [0, 10]), read([1], 9000, { final: true })],
+      transmissions: [message(0, ["c0", "n0"], "broadcast", 1)],
+      faults: [{ fault: Fault.Die({ nodes: ["n1"] }), from: 0, to: 4000 }]
+    })
+    assertMentions(headlineOf(run), "n1", "remaining node")
+    assert.notMatch(headlineOf(run), /Every node|∞|4\.0 s/)
+  })
+
+  it("the headline of a run measures no recovery if no value was waiting when the fault ended", () => {
+    const reads = ["n0", "n1"].map((node) => read([], 9000, { node, final: true }))
+    assertMentions(headlineOf(happened({ operations: reads, faults: [cutOff] })), "cut off", "No value")
+    assertMentions(headlineOf(late(200, [cutOff])), "cut off", "0.20 s")
   })
 
   it("the headline of a run says that a value is forgotten if every node that had it forgot it", () => {
