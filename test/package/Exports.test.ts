@@ -7,28 +7,15 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import manifest from "../../package.json" with { type: "json" }
 import { root } from "../process/Executable.ts"
-import { documentation, examples, formerPaths, publicModules, sources } from "./Reference.ts"
+import { documentation, examples, publicModules, sources } from "./Reference.ts"
 
 const read = (file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`${root}/${file}`))
 
 describe("the exports of the package", () => {
-  it("the package exports every public module at its path, and at its former path", () => {
+  it("the package exports every public module at exactly one path", () => {
     assert.strictEqual(manifest.exports["."], "./dist/lib/index.js")
     assert.strictEqual(manifest.exports["./package.json"], "./package.json")
-    assert.deepStrictEqual(formerPaths, {
-      "analysis/Courses": "judge/Courses",
-      "analysis/Explain": "report/Explain",
-      "analysis/Forgotten": "judge/Forgotten",
-      "analysis/History": "world/History",
-      "analysis/Quantiles": "judge/Quantiles",
-      "analysis/Report": "judge/Report",
-      "analysis/SetFull": "judge/SetFull",
-      "analysis/Spread": "judge/Spread",
-      "analysis/Verdict": "judge/Verdict",
-      "node/ClusterError": "world/ClusterError",
-      "node/StdioTransport": "transport/StdioTransport"
-    })
-    assert.includeMembers([...publicModules], Object.values(formerPaths))
+    assert.lengthOf(new Set(sources.values()), publicModules.length)
   })
 
   it.effect("the index re-exports every public module under a distinct name", () =>

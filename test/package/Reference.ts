@@ -6,26 +6,15 @@ import * as FileSystem from "effect/FileSystem"
 import manifest from "../../package.json" with { type: "json" }
 import { root } from "../process/Executable.ts"
 
-/** The import paths without the package name, such as `node/Rpc`, each with its file. */
-const paths = Object.entries(manifest.exports)
-  .filter(([path]) => path !== "." && path !== "./package.json")
-  .map(([path, file]) => [path.slice(2), /^\.\/dist\/lib\/(?<module>.+)\.js$/.exec(file)?.groups?.["module"]] as const)
-
-/** The first path of a file is canonical; later ones are aliases. */
-const canonicalPath = (file: string | undefined): string | undefined => paths.find(([, other]) => other === file)?.[0]
-
-/** The file of each public module, without `src/` and `.ts`, by the path that users import. */
+/** The file of each public module, without `src/` and `.ts`, by the path that users import, such as `node/Rpc`. */
 export const sources: ReadonlyMap<string, string> = new Map(
-  paths.flatMap(([path, file]) => (file !== undefined && canonicalPath(file) === path ? [[path, file] as const] : []))
+  Object.entries(manifest.exports)
+    .filter(([path]) => path !== "." && path !== "./package.json")
+    .map(([path, file]) => [path.slice(2), file.replace(/^\.\/dist\/lib\/|\.js$/g, "")])
 )
 
-/** The public modules, by their canonical paths. */
+/** The public modules, by their import paths. */
 export const publicModules: ReadonlyArray<string> = [...sources.keys()]
-
-/** The aliases that released programs import, each with the canonical path. */
-export const formerPaths: Readonly<Record<string, string | undefined>> = Object.fromEntries(
-  paths.filter(([path]) => !sources.has(path)).map(([path, file]) => [path, canonicalPath(file)])
-)
 
 /** An export of a public module, or the module itself, with the comment before it. */
 export interface Documented {

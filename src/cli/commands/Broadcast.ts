@@ -6,7 +6,6 @@ import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
-import * as Flag from "effect/cli/Flag"
 import * as Words from "../../node/text/Words.ts"
 import type { Client, Outcome } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
@@ -52,8 +51,6 @@ export const broadcast = Command.make(
   "broadcast",
   {
     ...Cluster.flags,
-    // Kept so that old scripts still run: 0.4.0 needed `--floats` to restore large floats.
-    floats: Flag.withHidden(Cluster.toggle("floats", "Has no effect")),
     text: Argument.String("VALUE").pipe(Argument.withDescription("Any JSON, or - to read values from standard input"))
   },
   Effect.fnUntraced(function* ({ text, ...options }) {

@@ -34,7 +34,7 @@ export const codeInReason = (reason: string): number | undefined =>
 const malformedReply = /^(answered with |\w+_ok: )/
 
 /**
- * Infers the cause from the `reason`. Operations from Jepsen, older versions or users' workloads may lack a `cause`.
+ * Infers the cause from the `reason`. Operations from Jepsen or users' workloads may lack a `cause`.
  */
 const inferCause = (reason: string): OperationCause => {
   if (reason === timedOut) return "timeout"

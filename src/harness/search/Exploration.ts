@@ -28,13 +28,8 @@ export const within = <A, E, R>(timeMs: number, effect: Effect.Effect<A, E, R>):
       ? Effect.undefined
       : Effect.timeoutOrElse(effect, { duration: timeMs, orElse: () => Effect.undefined })
 
-// The type of the counts that were added to `Tally` after its release. Users' code must be able both to omit them in a
-// literal and to read them as plain numbers. Only `any` allows both: any other optional field may be `undefined`.
-// oxlint-disable-next-line typescript/no-explicit-any -- see above
-type OptionalCount = any
-
 /**
- * What a search has tried. A search gives all the counts, as numbers: see {@link FullTally}.
+ * What a search has tried.
  *
  * @category models
  * @since 0.3.0
@@ -48,43 +43,30 @@ export interface Tally {
    *
    * @since 0.4.0
    */
-  readonly unconfirmed?: OptionalCount
+  readonly unconfirmed: number
   /**
    * How many runs had wrong final reads, but passed with a longer quiet period.
    *
    * @since 0.5.0
    */
-  readonly late?: OptionalCount
+  readonly late: number
   /**
    * How many runs were stopped before their end. They are not counted in `runs`.
    *
    * @since 0.5.0
    */
-  readonly unfinished?: OptionalCount
+  readonly unfinished: number
   readonly requests: number
   /**
    * How many of the requests succeeded.
    *
    * @since 0.4.0
    */
-  readonly succeeded?: OptionalCount
+  readonly succeeded: number
   /** The sizes of the clusters, ascending. */
   readonly node_counts: ReadonlyArray<number>
   /** How many faults of each kind were injected. */
   readonly faults: Readonly<Record<string, number>>
-}
-
-/**
- * A {@link Tally} as a search returns it, with all counts. A function that sums results should take and return this.
- *
- * @category models
- * @since 0.6.0
- */
-export interface FullTally extends Tally {
-  readonly unconfirmed: number
-  readonly late: number
-  readonly unfinished: number
-  readonly succeeded: number
   /**
    * The allowed kinds of fault that had no effect in any run, so that the search did not test them. Absent if there
    * are none.
@@ -94,7 +76,7 @@ export interface FullTally extends Tally {
   readonly ineffective_faults?: ReadonlyArray<IneffectiveFault>
 }
 
-const count = (tally: FullTally, outcome: Outcome): FullTally => {
+const count = (tally: Tally, outcome: Outcome): Tally => {
   const faults = { ...tally.faults }
   for (const kind of outcome.faults) faults[kind] = (faults[kind] ?? 0) + 1
   return {
@@ -111,7 +93,7 @@ const count = (tally: FullTally, outcome: Outcome): FullTally => {
 
 /** The state of an exploration. */
 export interface State {
-  readonly tally: FullTally
+  readonly tally: Tally
   readonly caveats: Caveats.Caveats
   /** All runs with a confirmed or unconfirmed failure. The run that is preferred for shrinking comes first. */
   readonly failures: ReadonlyArray<FailedRun>
@@ -133,7 +115,7 @@ export const initial: State = {
 }
 
 /** The tally for the user. It adds the kinds of fault that were allowed, but had no effect in any run. */
-export const summarize = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): FullTally => {
+export const summarize = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): Tally => {
   const ineffective = Caveats.findIneffective(caveats, nemesis)
   return ineffective.length === 0 ? tally : { ...tally, ineffective_faults: ineffective }
 }

@@ -25,7 +25,7 @@ import * as Swarm from "./Swarm.ts"
 import { type Failure, isConfirmed, outcomeOf } from "./Trial.ts"
 import * as Validation from "./Validation.ts"
 
-export type { FullTally, Tally } from "./Exploration.ts"
+export type { Tally } from "./Exploration.ts"
 
 /**
  * The nodes and the workload under test.
@@ -120,7 +120,7 @@ const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, 
  */
 export const search: <A, E, R, Op extends Operation>(
   options: Options<A, E, R, Op>
-) => Effect.Effect<Exploration.FullTally, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> =
+) => Effect.Effect<Exploration.Tally, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> =
   Effect.fnUntraced(function* <A, E, R, Op extends Operation>(options: Options<A, E, R, Op>) {
     const { fixed = {}, nemesis = [], runs = 100, seed = Scenario.defaults.seed, workload } = options
     if (!(Number.isInteger(runs) && runs > 0)) {

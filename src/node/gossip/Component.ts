@@ -8,7 +8,6 @@ import * as Schema from "effect/Schema"
 import type { NodeId } from "../protocol/Message.ts"
 import { type Value, Values } from "../protocol/Value.ts"
 import type * as Component from "../runtime/parts/Component.ts"
-import { underBothNames } from "../runtime/parts/Kept.ts"
 import * as Output from "../runtime/contract/Output.ts"
 import { withParticipants } from "../runtime/parts/Participants.ts"
 import { requireKind } from "../runtime/persistence/UnknownKind.ts"
@@ -202,7 +201,7 @@ export const make = (
   members: (state, env) => withParticipants(name, env, (own) => Protocol.onMembers(state, own)),
   drain: (state, env, isDurable) => withParticipants(name, env, (own) => Protocol.onDrain(state, own, isDurable)),
   health: Protocol.health,
-  ...underBothNames(persistence),
+  persistence,
   violations
 })
 

@@ -40,15 +40,6 @@ export interface Service<State> {
     request: Request<RawBody>,
     random: Random.Random
   ) => readonly [state: State, reply: WireBody | undefined]
-  /**
-   * `handle`, typed for a caller that knows the request to be valid. For an invalid request the reply is undefined here
-   * too, despite the type.
-   */
-  readonly answer: (
-    state: State,
-    request: Request<RawBody>,
-    random: Random.Random
-  ) => readonly [state: State, reply: WireBody]
 }
 
 /** Makes a service. */
@@ -62,9 +53,7 @@ export const make = <State, Body extends Tagged, Reply extends WireBody>(
       onFailure: () => [state, undefined],
       onSuccess: (request) => step(state, { from, body: request }, random)
     })
-  // The cast keeps programs compiling that were written for earlier releases. Some of them use the reply of `answer`
-  // without a check, and others compare it with undefined.
-  return { name, initial, handle, answer: handle as Service<State>["answer"] }
+  return { name, initial, handle }
 }
 
 /** A running service. It returns the reply, or undefined if there is none. */

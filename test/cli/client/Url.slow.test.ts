@@ -238,7 +238,6 @@ describe("the commands at a node's HTTP port", () => {
         assertMentions(refused.stderr, "line 1", "2^53")
         const input = '{"size":1234567890123456800}\n'
         yield* outputOf(url, ["broadcast", "-"], { input })
-        yield* outputOf(url, ["broadcast", "--floats", "-"], { input })
         yield* outputOf(url, ["broadcast", input])
         assert.strictEqual(yield* outputOf(url, ["read"]), input)
       })

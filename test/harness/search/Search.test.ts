@@ -40,14 +40,7 @@ describe("a search", () => {
         tried.ineffective_faults?.map(({ fault }) => fault),
         ["loss"]
       )
-      expectTypeOf(tried).toEqualTypeOf<Search.FullTally>()
+      expectTypeOf(tried).toEqualTypeOf<Search.Tally>()
     })
   )
-
-  it("the type Tally accepts objects without the counts added after 0.3.0, and still types those as numbers", () => {
-    const counts = { runs: 0, inconclusive: 0, unconfirmed: 0, requests: 0, succeeded: 0 }
-    expectTypeOf({ ...counts, node_counts: [1], faults: {} }).toExtend<Search.Tally>()
-    expectTypeOf({ runs: 1, inconclusive: 0, requests: 1, node_counts: [1], faults: {} }).toExtend<Search.Tally>()
-    expectTypeOf(({ late, unfinished }: Search.Tally): number => late + unfinished).returns.toBeNumber()
-  })
 })

@@ -7,7 +7,6 @@ import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
 import * as Rpc from "../../../src/node/runtime/loop/Rpc.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
-import type { RawBody } from "../../../src/node/protocol/Wire.ts"
 import * as LinKv from "../../../src/node/kv/LinKv.ts"
 import * as LinTso from "../../../src/node/kv/LinTso.ts"
 import * as LwwKv from "../../../src/node/kv/LwwKv.ts"
@@ -69,24 +68,11 @@ describe("a service", () => {
   )
 })
 
-// `npm run check` compiles these as users wrote them against the releases.
-describe("the public `answer` of a service", () => {
-  it.effect("a program reads the reply to a request without checking it for undefined", () =>
+describe("a service", () => {
+  it.effect("an invalid request gets no reply, and leaves the state of a service unchanged", () =>
     Effect.gen(function* () {
-      const random = yield* seeded(1)
-      const ask = <State>({ answer, initial }: Service.Service<State>, body: RawBody): Message.WireBody =>
-        answer(initial, { from: "n1", body }, random)[1]
-      assert.strictEqual(ask(LinKv.service, write("x", 1)).type, "write_ok")
-      assert.strictEqual(ask(SeqKv.service, write("x", 1)).type, "write_ok")
-      assert.strictEqual(ask(LwwKv.service, read("x"))["code"], 20)
-      assert.strictEqual(ask(LinTso.service, { type: "ts" })["ts"], 0)
-    })
-  )
-
-  it.effect("a program detects an invalid request by comparing the reply with undefined", () =>
-    Effect.gen(function* () {
-      const { answer, initial } = LinKv.service
-      const [state, reply] = answer(initial, { from: "n1", body: { type: "delete" } }, yield* seeded(1))
+      const { handle, initial } = LinKv.service
+      const [state, reply] = handle(initial, { from: "n1", body: { type: "delete" } }, yield* seeded(1))
       assert.isTrue(reply === undefined)
       assert.strictEqual(state, initial)
     })

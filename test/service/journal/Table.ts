@@ -41,7 +41,7 @@ const put = (state: State, key: string, value: string | null): State => ({
 
 const recordOf = (rows: Array<[string, string | null]>) => ({ kind: "put", at: 0, rows })
 
-const kept = {
+const persistence = {
   added: (before, after) => {
     const keys: Array<string> = []
     for (let write = after.writes; write !== undefined && write !== before.writes; write = write.previous) {
@@ -67,7 +67,7 @@ const kept = {
     }
     yield recordOf(chunk)
   }
-} satisfies Component.Kept<State>
+} satisfies Component.Persistence<State>
 
 const Requests = Message.union(
   Message.body("put", { key: Schema.String, value: Schema.NullOr(Schema.String) }),
@@ -84,7 +84,7 @@ export const layer = Component.layer({
   requests: Requests,
   sends: Sent,
   initial,
-  kept,
+  persistence,
   step: (state: State, input) => {
     if (input._tag !== "Received") return [state, []]
     const { message } = input

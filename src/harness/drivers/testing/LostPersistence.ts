@@ -10,12 +10,15 @@ import * as SetupLog from "../../../node/runtime/diagnostics/SetupLog.ts"
 import * as Slices from "../../../node/runtime/contract/Slices.ts"
 
 /** Whether the persistent state of a part is blank after the restart, and was not blank at the crash. */
-const isReset = ({ kept, name }: Part, crashed: Slices.Slices, restarted: Slices.Slices): boolean => {
-  if (kept === undefined) return false
+const isReset = ({ persistence, name }: Part, crashed: Slices.Slices, restarted: Slices.Slices): boolean => {
+  if (persistence === undefined) return false
   const sliceOf = (slices: Slices.Slices): unknown => Slices.get(slices, { name, initial: undefined })
-  const isBlank = (slices: Slices.Slices): boolean => Equal.equals(sliceOf(slices), sliceOf(kept.without(slices)))
+  const isBlank = (slices: Slices.Slices): boolean =>
+    Equal.equals(sliceOf(slices), sliceOf(persistence.without(slices)))
   // `without` may also reset state that is not journaled, so only `added` can tell whether records are missing.
-  const checked = Result.try(() => kept.added(restarted, crashed).length > 0 && isBlank(restarted) && !isBlank(crashed))
+  const checked = Result.try(
+    () => persistence.added(restarted, crashed).length > 0 && isBlank(restarted) && !isBlank(crashed)
+  )
   // No node calls `added` across a restart, so an exception here is no defect of the component.
   return Result.getOrElse(checked, () => false)
 }

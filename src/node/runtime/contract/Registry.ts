@@ -237,15 +237,6 @@ export interface Persistence<State> {
 }
 
 /**
- * The former name of {@link Persistence}.
- *
- * @deprecated Use `Persistence`.
- * @category models
- * @since 0.2.0
- */
-export type Kept<State> = Persistence<State>
-
-/**
  * A component or a handler as the node sees it.
  *
  * @category models
@@ -287,8 +278,8 @@ export interface Part {
         readonly health?: (slices: Slices) => Health
       }
     | undefined
-  /** Persistence: which part of its state is journaled, if the node has a disk. Default: nothing. */
-  readonly kept?: Persistence<Slices>
+  /** Which part of its state is journaled, if the node has a disk. Default: nothing. */
+  readonly persistence?: Persistence<Slices>
   /** The invariants that a node step has violated, one sentence each. Expensive, so only the simulator calls it. */
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
 }

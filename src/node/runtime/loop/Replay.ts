@@ -47,9 +47,9 @@ export const recordsOf = (
 ): ReadonlyArray<Entry> => {
   if (after.slices === before.slices) return []
   const records = parts.flatMap((part) => {
-    const { kept, name } = part
-    if (kept === undefined) return []
-    const added = perStepRecords?.get(part) ?? kept.added(before.slices, after.slices)
+    const { persistence, name } = part
+    if (persistence === undefined) return []
+    const added = perStepRecords?.get(part) ?? persistence.added(before.slices, after.slices)
     return added.map((record) => ({ set: name, ...validate(name, record) }))
   })
   const { initialSync: earlier = InitialSync.begun } = before
@@ -67,15 +67,15 @@ export const recordsOf = (
  * data, but still advances the node's time.
  */
 const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"]) => {
-  const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
+  const byName = new Map(parts.map(({ persistence, name }) => [name, persistence]))
   const begun = new Map<string, ReturnType<NonNullable<Persistence<Slices>["beginReplay"]>>>()
   const restore = (slices: Slices, { in_initial_sync: _flag, set, ...record }: Entry): Slices => {
-    const kept = byName.get(set)
+    const persistence = byName.get(set)
     if (record.kind === anew) begun.delete(set)
-    if (kept === undefined) return slices
-    if (record.kind === anew) return kept.without(slices)
-    const builder = begun.get(set) ?? kept.beginReplay?.(slices)
-    if (builder === undefined) return kept.restore(slices, record)
+    if (persistence === undefined) return slices
+    if (record.kind === anew) return persistence.without(slices)
+    const builder = begun.get(set) ?? persistence.beginReplay?.(slices)
+    if (builder === undefined) return persistence.restore(slices, record)
     begun.set(set, builder)
     builder.add(record)
     return slices
@@ -102,8 +102,8 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
 }
 
 const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyArray<SnapshotSource> =>
-  parts.flatMap(({ kept, name }) => {
-    const [liveBytes, snapshot] = [kept?.liveBytes?.bind(kept), kept?.snapshot?.bind(kept)]
+  parts.flatMap(({ persistence, name }) => {
+    const [liveBytes, snapshot] = [persistence?.liveBytes?.bind(persistence), persistence?.snapshot?.bind(persistence)]
     if (liveBytes === undefined || snapshot === undefined) return []
     const slices = () => Ref.getUnsafe(state).slices
     const takeSnapshot = () => {

@@ -68,7 +68,7 @@ export const make = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   const journal = yield* Journal.Journal
   const hasJournal = journal !== Journal.none
-  const perStepParts = hasJournal ? parts.parts.filter(({ kept }) => kept?.perStep === true) : []
+  const perStepParts = hasJournal ? parts.parts.filter(({ persistence }) => persistence?.perStep === true) : []
   let time = Time.start(clock, (yield* Ref.get(state)).time)
 
   /** Derives the next `msg_id` from the clock, so that a restarted node never reuses an id. */

@@ -28,7 +28,6 @@ import * as EffectCopies from "../diagnostics/EffectCopies.ts"
 import { Journal, none } from "../persistence/Journal.ts"
 import { journalCheck } from "./JournalCheck.ts"
 import type { Health } from "../transport/Link.ts"
-import { persistenceOf } from "./Kept.ts"
 import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
 import {
@@ -49,8 +48,8 @@ import type { LocalEvent } from "../step/Step.ts"
 import { NodeState, update } from "../step/State.ts"
 
 export type { Received } from "../../protocol/Wire.ts"
-export type { Fact, JournalRecord } from "../persistence/Journal.ts"
-export type { Ended, Env, Kept, Persistence, Tick } from "../contract/Registry.ts"
+export type { JournalRecord } from "../persistence/Journal.ts"
+export type { Ended, Env, Persistence, Tick } from "../contract/Registry.ts"
 
 /**
  * The result of a call that the component made: a reply or a failure. Calls that are pending when the node crashes are
@@ -203,12 +202,6 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly persistence?: NoInfer<Persistence<State>>
   /**
-   * The former name of `persistence`.
-   *
-   * @deprecated Use `persistence`.
-   */
-  readonly kept?: NoInfer<Persistence<State>>
-  /**
    * Returns the invariants that were violated between two states, one sentence each. The simulator calls it once for
    * all messages that arrive together, so `before` and `after` may be many component steps apart, or none. Check
    * rules such as "the count never falls", and not "a step adds at most 1". A node in production never calls it.
@@ -260,7 +253,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   providedRandom: Random.Random | undefined
 ): StepPart => {
   const { drain, due, health, members, name, requests, returns, sends, step, violations } = component
-  const persistence = persistenceOf(component)
+  const { persistence } = component
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
   const encodeLocalReply = Output.encoder<Body>((body) =>
@@ -335,7 +328,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
       }),
       ...(health && { health: (slices) => health(Slices.get(slices, component)) })
     },
-    ...(persistence === undefined ? {} : { kept: liftPersistence(persistence, component) }),
+    ...(persistence === undefined ? {} : { persistence: liftPersistence(persistence, component) }),
     violations: (before, after) =>
       violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
   }
@@ -423,7 +416,7 @@ export const register = Effect.fnUntraced(function* <
   const self = yield* Self
   const journal = yield* Journal
   const { recover = identity<State> } = component
-  const persistence = persistenceOf(component)
+  const { persistence } = component
   if (persistence !== undefined) yield* SetupWarnings.declare(journalCheck)
   yield* EffectCopies.warn([component.sends, component.returns])
   const onRegister = yield* OnRegister

@@ -34,15 +34,6 @@ export interface JournalRecord {
 }
 
 /**
- * The former name of {@link JournalRecord}.
- *
- * @deprecated Use `JournalRecord`.
- * @category models
- * @since 0.2.0
- */
-export type Fact = JournalRecord
-
-/**
  * A record as the journal stores it, with the name of its component. No record refers to the position of another
  * record.
  *

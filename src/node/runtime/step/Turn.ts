@@ -126,8 +126,8 @@ export class Draft implements Turn {
     this.state.slices = slices
     if (this.perStepRecords === undefined || slices === before) return
     // Every such part is asked, because a shared message changes several components.
-    for (const [{ kept }, records] of this.perStepRecords) {
-      if (kept !== undefined) for (const record of kept.added(before, slices)) records.push(record)
+    for (const [{ persistence }, records] of this.perStepRecords) {
+      if (persistence !== undefined) for (const record of persistence.added(before, slices)) records.push(record)
     }
   }
 
