@@ -75,20 +75,6 @@ export const warnOfIgnoredPrefixes = (args: ReadonlyArray<string>): Effect.Effec
   return Effect.logWarning(`--prefix: ${ignored.join(", ")} ${ignored.length === 1 ? "is" : "are"} ignored; ${advice}`)
 }
 
-/**
- * A hint to append to an error if a flag has stray characters, which a terminal may not show. `warnOfStrays` covers the
- * values of `verbatimFlags`. The hint never quotes a value.
- */
-export const hintOf = (args: ReadonlyArray<string>): string =>
-  flagsOf(args)
-    .flatMap(([name, value = ""]) => {
-      // `--value` takes JSON, in which quotes are intended.
-      const isExempt = verbatimFlags.includes(name) || name === "value" || value.startsWith("--")
-      const stray = Stray.describe(name) ?? (isExempt ? undefined : Stray.describe(value))
-      return stray === undefined ? [] : [`. Note that --${name.trim()} has ${stray}`]
-    })
-    .join("")
-
 /** Kubernetes sets these for a Service that is called maelstrom-gossip. */
 const isServiceLink = (name: string, value = ""): boolean =>
   /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/.test(name) || /^(tcp|udp|sctp):\/\//.test(value)

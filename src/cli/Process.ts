@@ -66,7 +66,7 @@ export class OutputFailed extends Data.TaggedError("OutputFailed")<{ readonly me
 }
 
 /** Reports a failure on stderr. The runtime's own report would go to stdout. */
-const report = (cause: Cause.Cause<unknown>, format: Logging.Format, args: ReadonlyArray<string>) => {
+const report = (cause: Cause.Cause<unknown>, format: Logging.Format) => {
   const error = Cause.squash(cause)
   if (
     error instanceof UsageError ||
@@ -75,7 +75,7 @@ const report = (cause: Cause.Cause<unknown>, format: Logging.Format, args: Reado
     error instanceof NoResult
   ) {
     // Escape carriage returns, or a terminal would print the rest of the message over its beginning.
-    const message = error.message.replaceAll("\r", "\\r") + Environment.hintOf(args)
+    const message = error.message.replaceAll("\r", "\\r")
     return format === "json" ? Effect.logFatal(message) : Console.error(`maelstrom-gossip: ${message}`)
   }
   return Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(error) ? Effect.void : Effect.logFatal(cause)
@@ -170,7 +170,7 @@ export const withStderrLogging = Effect.fnUntraced(
     return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
       Effect.mapError(toUsageError),
       Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
-      Effect.tapCause((cause) => report(cause, format, args)),
+      Effect.tapCause((cause) => report(cause, format)),
       Effect.provide(Logging.layer(format))
     )
   },

@@ -103,7 +103,7 @@ describe("TLS and logins", () => {
     live(
       Effect.gen(function* () {
         const url = yield* configured(`authorization { user: ann, password: "a/b,c%", timeout: 60 }`)
-        yield* assertFails({ servers: url, user: "ann", password: "a/b,c%\n" }, "NATS_PASSWORD", "line end")
+        yield* assertFails({ servers: url, user: "ann", password: "a/b,c%\n" }, "NATS_PASSWORD", "white space")
         const login = { NATS_USER: "ann", NATS_PASSWORD: "a/b,c%" }
         const a = yield* node(url, "a", login)
         const env = { ...login, NATS_URL: url, MAELSTROM_GOSSIP_CLUSTER: "shop" }

@@ -26,7 +26,7 @@ export const simulated: Flags.Described<number> = {
   defaultText,
   parser: Flags.last(Flag.String(name)).pipe(
     Flag.withMetavar("time"),
-    Flag.mapEffect((text) => Effect.mapError(parseMs(text), (reason) => Flags.invalid(name, reason))),
+    Flag.mapEffect((text) => Effect.mapError(parseMs(text), (reason) => Flags.invalidValue(name, text, reason))),
     Flag.withDefault(FailureTimeout.defaultMs),
     Flag.withDescription(`${description}; ${FailureTimeout.expected} (${defaultText})`)
   )

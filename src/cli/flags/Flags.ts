@@ -33,6 +33,10 @@ export interface Described<A> extends Doc {
 export const invalid = (name: string, reason: string) =>
   new CliError.ValidationError({ message: Issue.withPath([`--${name}`], reason) })
 
+/** Like {@link invalid}, but quotes the value, so that stray quotes or a line end in it show. Not for secrets. */
+export const invalidValue = (name: string, text: string, reason: string): CliError.ValidationError =>
+  invalid(name, `${reason}, not ${JSON.stringify(text)}`)
+
 /** Lets a flag be repeated, for instance by a script that appends its own flags. The last occurrence wins. */
 export const last = <A>(flag: Flag.Flag<A>): Flag.Flag<A> =>
   Flag.atLeast(flag, 1).pipe(Flag.filterMap(Arr.last, () => "a value"))
@@ -42,7 +46,9 @@ export const number = (name: string, range: Range.Range): Flag.Flag<number> => {
   const decode = Schema.decodeEffect(Range.fromText(range))
   return last(Flag.String(name)).pipe(
     Flag.withMetavar("number"),
-    Flag.mapEffect((text) => Effect.mapError(decode(text), ({ issue }) => invalid(name, Issue.format(issue))))
+    Flag.mapEffect((text) =>
+      Effect.mapError(decode(text), ({ issue }) => invalidValue(name, text, Issue.format(issue)))
+    )
   )
 }
 

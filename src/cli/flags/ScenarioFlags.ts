@@ -108,7 +108,9 @@ const nemesisInterval = (): Flags.Described<number> => {
   const parser = Flags.last(Flag.String(flagOf(name))).pipe(
     Flag.withMetavar("number"),
     Flag.mapEffect((text) =>
-      Effect.mapError(decode(evaluateRatio(text)), ({ issue }) => Flags.invalid(flagOf(name), Issue.format(issue)))
+      Effect.mapError(decode(evaluateRatio(text)), ({ issue }) =>
+        Flags.invalidValue(flagOf(name), text, Issue.format(issue))
+      )
     ),
     Flag.map((seconds) => 1000 * seconds),
     Flag.withDefault(defaults[name]),

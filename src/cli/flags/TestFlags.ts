@@ -79,11 +79,10 @@ const maxWritesPerKey = (): Flags.Described<number> => {
   const [name, accepts] = ["max-writes-per-key", "1 or more"]
   const parser = Flags.last(Flag.String(name)).pipe(
     Flag.withMetavar("number"),
-    Flag.map(Number),
-    Flag.mapEffect((count) =>
-      Number.isInteger(count) && count > 0
-        ? Effect.succeed(count)
-        : Effect.fail(Flags.invalid(name, `must be an integer, ${accepts}`))
+    Flag.mapEffect((text) =>
+      Number.isInteger(Number(text)) && Number(text) > 0
+        ? Effect.succeed(Number(text))
+        : Effect.fail(Flags.invalidValue(name, text, `must be an integer, ${accepts}`))
     ),
     Flag.withDefault(defaultMaxWrites),
     Flag.withDescription(`${description}. ${accepts} (${defaultMaxWrites})`)

@@ -10,7 +10,9 @@ export const make = (description: string): Flag.Flag<number | undefined> =>
     Flag.withMetavar("time"),
     Flag.mapEffect((text): Effect.Effect<number | undefined, ReturnType<typeof Flags.invalid>> => {
       const ms = Ttl.parseMs(text)
-      return ms === undefined ? Effect.fail(Flags.invalid("ttl", `must be ${Ttl.expected}`)) : Effect.succeed(ms)
+      return ms === undefined
+        ? Effect.fail(Flags.invalidValue("ttl", text, `must be ${Ttl.expected}`))
+        : Effect.succeed(ms)
     }),
     Flag.withDefault(undefined),
     Flag.withDescription(`${description}: ${Ttl.expected} (never)`)

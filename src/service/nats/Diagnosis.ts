@@ -93,13 +93,9 @@ const explainSilence = (error: Error, { options }: Attempt): Error => {
  * Names any stray characters in the login, such as a line end or quotes. They are not stripped before sending, because
  * the server may have read its copy of the login from the same secret.
  */
-const explainLogin = ({ endpoint: { login } }: Attempt): string => {
-  const [user, password] = [Stray.describe(login?.user ?? ""), Stray.describe(login?.password ?? "")]
-  return (
-    (user === undefined ? "" : `; the user or token (NATS_USER) has ${user}`) +
-    (password === undefined ? "" : `; the password (NATS_PASSWORD) has ${password}`)
-  )
-}
+const explainLogin = ({ endpoint: { login } }: Attempt): string =>
+  (Stray.isIn(login?.user ?? "") ? `; the user or token (NATS_USER) has ${Stray.description}` : "") +
+  (Stray.isIn(login?.password ?? "") ? `; the password (NATS_PASSWORD) has ${Stray.description}` : "")
 
 /** Replaces an error of the NATS client with an error that names the cause, if the cause is known. */
 export const explain = (error: unknown, attempt: Attempt): unknown => {

@@ -80,8 +80,7 @@ const flawOf = (url: string): string | undefined => {
   // sent unencrypted.
   const lacksSlashes = /^(tls|wss?|https?):(?!\/\/)[^@]*:[^@]*@/i.test(url)
   if (!lacksSlashes && parseUrl(url) !== undefined) return undefined
-  const stray = Stray.describe(url)
-  return `${stray === undefined ? "is not valid" : `has ${stray}`}; write nats://host:4222 or tls://user:password@host, with commas between several, and percent-encode , / ? # % in a password`
+  return `${Stray.isIn(url) ? `has ${Stray.description}` : "is not valid"}; write nats://host:4222 or tls://user:password@host, with commas between several, and percent-encode , / ? # % in a password`
 }
 
 const refuse = (reason: string) => Result.fail(new NatsError({ message: `cannot connect to NATS: ${reason}` }))

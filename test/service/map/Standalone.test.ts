@@ -60,7 +60,7 @@ describe("the options of a node", () => {
   })
 
   it("a name with a line end is warned of", async () => {
-    assert.match(await logOf({ cluster: "shop\n" }), /options\.cluster.*line end/)
+    assert.match(await logOf({ cluster: "shop\n" }), /options\.cluster.*shop\\+n/)
   })
 
   it("an unnamed node is called standalone, and warns once if its folder has another node's journal", async () => {

@@ -22,8 +22,8 @@ describe("advertised servers", () => {
 })
 
 it.each([
-  ["nats://app:secret@m1:4222 # broker", "comment"],
-  ["nats://app:secret@m1:4222\nnats://m2:4222", "line end"],
+  ["nats://app:secret@m1:4222 # broker", "not valid"],
+  ["nats://app:secret@m1:4222\nnats://m2:4222", "not valid"],
   ['"nats://app:secret@m1:4222","nats://m2:4222"', "quotes"]
 ])("the NATS URL %j is refused with its cause, and without its password", (servers, cause) => {
   const { message } = Result.getOrThrow(Result.flip(parse({ servers })))
