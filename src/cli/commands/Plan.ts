@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect"
 import * as Runtime from "effect/Runtime"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import * as Columns from "../../node/text/Columns.ts"
 import { mean } from "../../harness/checker/propagation/Spread.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -103,7 +104,7 @@ const measure = Effect.fnUntraced(function* (scenario: Scenario.Scenario, settin
 })
 
 const row = (label: string, cells: ReadonlyArray<string>): string =>
-  `${label.padEnd(22)}${cells.map((cell) => cell.padStart(12)).join("")}`
+  Columns.formatRow([Columns.left(22), Columns.right(12)], [label, ...cells])
 
 /** A table of the limits beside the predicted and measured figures. */
 const table = (limits: Plan.Limits, predicted: Figures, measured: Figures | undefined): ReadonlyArray<string> => {

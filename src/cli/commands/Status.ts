@@ -4,6 +4,7 @@
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
+import * as Columns from "../../node/text/Columns.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -32,17 +33,8 @@ const describeTrouble = (status: Status): string => {
   return Terminal.line(`${status.node} ${reportsReady(status) ? "is not current" : "has not caught up"}${reason}`)
 }
 
-/** Formats rows as lines with aligned columns. */
-const alignColumns = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<string> =>
-  rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(Math.max(...rows.map((other) => other[column]?.length ?? 0))))
-      .join("  ")
-      .trimEnd()
-  )
-
 const formatTable = (all: ReadonlyArray<Status>, nowMs: number): ReadonlyArray<string> => [
-  ...alignColumns([
+  ...Columns.formatTable([
     ["node", "values", "keys", "unconfirmed", "lag", "last meeting", "settings"],
     ...all.map((one) => [
       Terminal.line(one.node),

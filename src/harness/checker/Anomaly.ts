@@ -2,6 +2,7 @@
  * Anomalies: violations that a checker finds in a history, with the operations that prove them.
  */
 import * as Arr from "effect/Array"
+import { cutMiddle } from "../../node/text/Untrusted.ts"
 import type { Operation } from "../history/History.ts"
 import * as JsonBodies from "../history/JsonBodies.ts"
 import { print } from "../../node/protocol/JsonText.ts"
@@ -49,8 +50,7 @@ const maxOperations = 12
 const maxChars = 200
 
 /** Cuts the middle out of a long text and keeps more of its end, which holds the most recent additions. */
-const shorten = (text: string): string =>
-  text.length > maxChars ? `${text.slice(0, maxChars / 4)} … ${text.slice(-(maxChars * 3) / 4)}` : text
+const shorten = (text: string): string => cutMiddle(text, maxChars, 1 / 4)
 
 /** Drops early the elements that {@link shorten} would cut anyway. A read may return many thousands of values. */
 const shortenList = (value: unknown): unknown =>

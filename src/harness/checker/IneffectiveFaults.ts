@@ -3,6 +3,7 @@
  * nothing about such a fault.
  */
 import * as Arr from "effect/Array"
+import { firstIndexWhere } from "../../node/collections/Sorted.ts"
 import { plural, shortList } from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type History, type Transmission } from "../history/History.ts"
@@ -40,15 +41,7 @@ export interface Settings {
 const within = (periods: ReadonlyArray<FaultPeriod>): ((at: number) => boolean) => {
   /** For each period, the earliest start of it and all later ones. */
   const starts = Arr.scanRight(periods, Infinity, (earliest, { from }) => Math.min(earliest, from))
-  return (at) => {
-    let [low, high] = [0, periods.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((periods[middle]?.to ?? 0) < at) low = middle + 1
-      else high = middle
-    }
-    return (starts[low] ?? Infinity) <= at
-  }
+  return (at) => (starts[firstIndexWhere(periods, ({ to }) => to >= at)] ?? Infinity) <= at
 }
 
 /** Whether a message was delivered before an earlier one on the same link. */

@@ -3,6 +3,7 @@
  * as in the text report of a single run.
  */
 import * as Arr from "effect/Array"
+import * as Columns from "../../node/text/Columns.ts"
 import * as TextReport from "./TextReport.ts"
 import { type Figure, type FigurePath, type Outline, type Summary, summarise, withoutEarlyCoverage } from "./Summary.ts"
 import * as Figures from "./Figures.ts"
@@ -96,15 +97,15 @@ const formatCells = (
   columns: ReadonlyArray<Column>,
   cells: ReadonlyArray<string>
 ): string =>
-  [
-    name.padStart(seedWidth),
-    ` ${verdict.padEnd(verdictWidth)}`,
-    ...cells.map((cell, index) =>
-      cell.padStart(Math.max(columns[index]?.width ?? 0, ...(columns[index]?.head ?? []).map(({ length }) => length)))
-    )
-  ]
-    .join(" ")
-    .trimEnd()
+  Columns.formatRow(
+    [
+      Columns.right(seedWidth),
+      Columns.left(1 + verdictWidth),
+      ...columns.map(({ head, width = 0 }) => Columns.right(Math.max(width, Columns.widthOf(head))))
+    ],
+    [name, ` ${verdict}`, ...cells],
+    " "
+  )
 
 const summariseProven = (outlines: ReadonlyArray<Outline>): Summary =>
   summarise(outlines.map((outline) => ({ ...withoutEarlyCoverage(outline), figures: Figures.proven(outline) })))

@@ -6,6 +6,7 @@
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
+import * as Columns from "../../node/text/Columns.ts"
 import * as Range from "../../node/text/Range.ts"
 import { key } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
@@ -66,7 +67,7 @@ const columnWidth = 8
 /** How many nodes fit into a row of the table, beside the value and the time of its broadcast. */
 const maxNodes = Terminal.terminalWidth / columnWidth - 2
 
-const row = (cells: ReadonlyArray<string>): string => cells.map((cell) => cell.padStart(columnWidth)).join("")
+const row = (cells: ReadonlyArray<string>): string => Columns.formatRow([Columns.right(columnWidth)], cells)
 
 /** The words for a delivery of a value to a node. */
 interface Wording {

@@ -22,12 +22,8 @@ const stackFrames = /(?:\r?\n[ \t]+(?:at (?=.*(?:\(|:\d)).*|\.\.\. \d+ more)){1,
 /** Replaces the stack frames in a text with an ellipsis. */
 const dropFrames = (text: string): string => text.replaceAll(stackFrames, "…")
 
-/**
- * Shortens a text of more than `maxChars` characters. Its stack frames go first, because they would displace the
- * exception. If the text is still too long, its middle is cut out. `headShare` of what remains is its beginning.
- */
-export const shorten = (fullText: string, maxChars: number, headShare = 0.5): string => {
-  const text = fullText.length <= maxChars ? fullText : dropFrames(fullText)
+/** Cuts the middle out of a text of more than `maxChars` characters. `headShare` of what remains is its beginning. */
+export const cutMiddle = (text: string, maxChars: number, headShare = 0.5): string => {
   if (text.length <= maxChars) return text
   const headChars = Math.floor(maxChars * headShare)
   // Do not keep half of a surrogate pair.
@@ -35,6 +31,10 @@ export const shorten = (fullText: string, maxChars: number, headShare = 0.5): st
   const tail = text.slice(headChars - maxChars).replace(/^[\udc00-\udfff]/, "")
   return `${head}…${tail}`
 }
+
+/** Like {@link cutMiddle}, but drops the stack frames of a long text first, because they would displace the exception. */
+export const shorten = (text: string, maxChars: number, headShare?: number): string =>
+  text.length <= maxChars ? text : cutMiddle(dropFrames(text), maxChars, headShare)
 
 /** The longest text of a node that a log line or a report quotes in full. */
 const maxQuoteChars = 200

@@ -33,15 +33,15 @@ export const abbreviate = (texts: ReadonlyArray<string>, separator = ","): strin
 export const size = (bytes: number | bigint): string =>
   ByteSize.format(ByteSize.bytes(bytes), { system: "decimal", precision: 1 })
 
-/** Joins words as prose: `a`, `a and b`, `a, b and c`. */
-export const list = (words: ReadonlyArray<string>, conjunction = "and"): string =>
-  words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} ${conjunction} ${words.at(-1)}`
+/** Joins words as prose: `a`, `a and b`, `a, b and c`. The British locale puts no comma before the conjunction. */
+export const list = (words: ReadonlyArray<string>, conjunction: "and" | "or" = "and"): string =>
+  new Intl.ListFormat("en-GB", { type: conjunction === "and" ? "conjunction" : "disjunction" }).format(words)
 
 /** How many entries of a long list are shown. */
 export const maxListed = 10
 
 /** Like {@link list}, but shows at most {@link maxListed} words, followed by a count of the rest. */
-export const shortList = (words: ReadonlyArray<string>, conjunction = "and"): string =>
+export const shortList = (words: ReadonlyArray<string>, conjunction: "and" | "or" = "and"): string =>
   words.length > maxListed
     ? `${words.slice(0, maxListed).join(", ")} ${conjunction} ${number(words.length - maxListed)} more`
     : list(words, conjunction)

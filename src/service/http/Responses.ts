@@ -3,6 +3,7 @@
  */
 import { STATUS_CODES } from "node:http"
 import type * as Stream from "effect/Stream"
+import { cutMiddle } from "../../node/text/Untrusted.ts"
 import { printCompact } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Measured, Text } from "./Texts.ts"
@@ -64,17 +65,12 @@ export interface Failure {
 /** Limits `detail`, because it may quote the request, and an error body is buffered whole instead of streamed. */
 const maxDetailLength = 4096
 
-const shorten = (detail: string): string =>
-  detail.length > maxDetailLength
-    ? `${detail.slice(0, maxDetailLength / 2)}…${detail.slice(-maxDetailLength / 2)}`
-    : detail
-
 /** An error as problem details (RFC 9457). */
 export const problem = ({ detail, status, title = STATUS_CODES[status] }: Failure): Response<Content<string>> => ({
   status,
   headers: {},
   content: {
     type: contentTypes.problem,
-    body: JSON.stringify({ detail: detail && shorten(detail), type: "about:blank", status, title })
+    body: JSON.stringify({ detail: detail && cutMiddle(detail, maxDetailLength), type: "about:blank", status, title })
   }
 })

@@ -3,6 +3,7 @@
  * and must disappear when that process ends. All times are in ms since the start.
  */
 import * as Arr from "effect/Array"
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
@@ -19,7 +20,6 @@ import {
   type Withdraw
 } from "./KeyHistory.ts"
 import { detectionMs, healMs, heartbeatIntervalMs, missedHeartbeats, watcherCount } from "./Membership.ts"
-import { firstIndexWhere } from "./Periods.ts"
 import { boundMs } from "./Staleness.ts"
 
 /**

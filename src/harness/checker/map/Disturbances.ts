@@ -2,12 +2,13 @@
  * Tells the map's checks what the faults and the network of a run can explain: lost state, TTL timers that stood still,
  * and late messages. All times are in ms since the start.
  */
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Fault, FaultPeriod, History } from "../../history/History.ts"
 import * as Faults from "./Faults.ts"
 import { defaultFailureTimeoutMs } from "./Membership.ts"
-import { firstIndexWhere, type Period, Periods } from "./Periods.ts"
+import { type Period, Periods } from "./Periods.ts"
 
 /** The timing parameters of a run that its history does not record. */
 export interface Timing {

@@ -4,13 +4,13 @@
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import type { GossipStatus, GossipStatusOk } from "../../../node/api/Status.ts"
 import type * as Messages from "../../../service/map/Messages.ts"
 import { key as textOf, type Value } from "../../../node/protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { History, Operation } from "../../history/History.ts"
 import { Cursors } from "./Cursors.ts"
-import { firstIndexWhere } from "./Periods.ts"
 
 export type Put = Operation<typeof Messages.Put.Type, typeof Messages.PutOk.Type>
 export type Remove = Operation<typeof Messages.Remove.Type, typeof Messages.RemoveOk.Type>

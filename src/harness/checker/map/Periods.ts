@@ -2,18 +2,7 @@
  * Sets of time intervals that answer overlap queries in O(log n).
  */
 import * as Arr from "effect/Array"
-
-/** Binary search for the first element that satisfies a monotonic condition. Returns its index, or else the length. */
-export const firstIndexWhere = <A>(sorted: ReadonlyArray<A>, holds: (element: A) => boolean): number => {
-  let [low, high] = [0, sorted.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    const element = sorted[middle]
-    if (element !== undefined && holds(element)) high = middle
-    else low = middle + 1
-  }
-  return low
-}
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 
 /** A closed interval, in ms since the start. */
 export interface Period {

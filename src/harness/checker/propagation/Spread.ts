@@ -8,6 +8,7 @@
  * @module
  * @since 0.1.0
  */
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import { type Course, type Courses, started } from "./Propagation.ts"
 import { convergedAt, isDisturbed } from "./Trace.ts"
 import type { FaultPeriod, History } from "../../history/History.ts"
@@ -69,16 +70,8 @@ export const coverageOf = (courses: Courses, nodeCount: number): ((after: number
   const delays = Float64Array.from(
     known.flatMap(({ lessons, start }) => [...lessons.values()].map(({ at }) => at - start))
   ).toSorted()
-  return (after) => {
-    // Binary search for the number of delays that are not longer than `after`.
-    let [from, to] = [0, delays.length]
-    while (from < to) {
-      const middle = (from + to) >> 1
-      if ((delays[middle] ?? Infinity) <= after) from = middle + 1
-      else to = middle
-    }
-    return known.length === 0 ? 0 : from / (nodeCount * known.length)
-  }
+  return (after) =>
+    known.length === 0 ? 0 : firstIndexWhere(delays, (delay) => delay > after) / (nodeCount * known.length)
 }
 
 const redundancy = ({ carried, lessons }: Course): number => carried / (lessons.size - 1) - 1

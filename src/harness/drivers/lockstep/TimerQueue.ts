@@ -2,8 +2,9 @@
  * The pending timers of one process, ordered by deadline and then by insertion. Unlike the world's `EventQueue`, it can
  * remove a timer, so that a cancelled timer does not wake the process for a needless step.
  *
- * The Node.js shim bundles this module, so it imports nothing.
+ * The Node.js shim bundles this module, so it must not import Effect.
  */
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 
 /** A timer. Its deadline must not change while it is queued. */
 export interface Timer {
@@ -30,14 +31,8 @@ export class TimerQueue<T extends Timer> {
     return index !== -1
   }
 
-  /** The number of timers that are due by this time (binary search). */
+  /** The number of timers that are due by this time. */
   #countUntil(deadlineNs: number): number {
-    let [low, high] = [0, this.#timers.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#timers[middle]?.deadlineNs ?? Infinity) <= deadlineNs) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndexWhere(this.#timers, (timer) => timer.deadlineNs > deadlineNs)
   }
 }

@@ -6,6 +6,7 @@
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Description } from "./Messages.ts"
 
@@ -47,15 +48,10 @@ const digestOf = (name: NodeId, { process, seq = 0 }: Description): number => ha
 /** The index of a name on the ring, or the index at which it would be inserted. */
 const indexOn = (ring: ReadonlyArray<NodeId>, name: NodeId): number => {
   const hash = hashOf(name)
-  let [low, high] = [0, ring.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    const other = ring[middle] ?? name
+  return firstIndexWhere(ring, (other) => {
     const otherHash = hashOf(other)
-    if (otherHash < hash || (otherHash === hash && other < name)) low = middle + 1
-    else high = middle
-  }
-  return low
+    return otherHash > hash || (otherHash === hash && other >= name)
+  })
 }
 
 /** A node that knows only itself. */

@@ -84,7 +84,7 @@ export class Misses {
 
   /** The warnings, once all rows have been added. */
   describe(): ReadonlyArray<string> {
-    const list = (values: ReadonlySet<string>, conjunction: string): string =>
+    const list = (values: ReadonlySet<string>, conjunction: "and" | "or"): string =>
       Words.shortList([...values].map(Columns.show), conjunction)
     const warnings = this.#seen.flatMap(({ condition: { index }, examples, missing }) => {
       if (missing.size === 0) return []
