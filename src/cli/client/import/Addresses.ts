@@ -2,6 +2,7 @@
  * What a list may name: IP addresses, CIDR networks, ranges of addresses, domains and e-mail addresses.
  */
 import { isIP, SocketAddress } from "node:net"
+import ipaddr from "ipaddr.js"
 
 /** Networks and ranges are of the kind `ip`. */
 export type Kind = "ip" | "domain" | "e-mail"
@@ -15,25 +16,16 @@ export const isNetwork = (text: string): boolean => {
 }
 
 const toInteger = (address: string): bigint => {
-  if (isIP(address) === 4) return BigInt(address.split(".").reduce((sum, byte) => 256 * sum + Number(byte), 0))
-  // The URL parser rewrites an embedded IPv4 address as hex groups. It refuses a zone such as `%eth0`, so drop that.
-  const canonical = new URL(`http://[${address.replace(/%.*/, "")}]`).hostname.slice(1, -1)
-  const [head = "", tail = ""] = canonical.split("::").map((half) =>
-    half
-      .split(":")
-      .map((group) => group.padStart(4, "0"))
-      .join("")
-  )
-  return BigInt(`0x${head.padEnd(32 - tail.length, "0")}${tail}`)
+  // ipaddr.js refuses some zones, such as `%eth0.7`, and would take `::192.0.2.7` for `::ffff:192.0.2.7`.
+  const bytes = ipaddr.parse(address.replace(/%.*/, "").replace(/^::(?=\d+\.)/, "0::")).toByteArray()
+  return bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n)
 }
 
 const toAddress = (integer: bigint, widthBits: number): string => {
-  if (widthBits === 32) return [24n, 16n, 8n, 0n].map((shift) => (integer >> shift) & 255n).join(".")
-  const address = integer
-    .toString(16)
-    .padStart(32, "0")
-    .replaceAll(/.{4}(?!$)/g, "$&:")
-  return new SocketAddress({ address, family: "ipv6" }).address
+  const bytes = Buffer.from(integer.toString(16).padStart(widthBits / 4, "0"), "hex")
+  const address = ipaddr.fromByteArray([...bytes]).toString()
+  // Keys have the spelling of a socket's address: `::ffff:192.0.2.7`, where ipaddr.js writes `::ffff:c000:207`.
+  return widthBits === 32 ? address : new SocketAddress({ address, family: "ipv6" }).address
 }
 
 /**

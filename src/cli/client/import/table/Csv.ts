@@ -8,7 +8,7 @@ import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../../Process.ts"
-import { maxLineLength, separators } from "../Lines.ts"
+import { maxLineLength } from "../Lines.ts"
 
 /** The cells of a row, without their quotes and without white space around them. */
 export type Cells = ReadonlyArray<string>
@@ -32,27 +32,9 @@ export const splitStrictly = (text: string, separator: string): Cells | undefine
     Result.getOrUndefined
   )
 
-/** Matches a separator and the cell after it. The first group is a cell in quotes, and the second any other cell. */
-const cellPatternOf = (sep: string): RegExp => {
-  const space = String.raw`[^\S${sep}]*`
-  return new RegExp(`[${sep}](?:${space}"([^"]*(?:""[^"]*)*)"${space}(?![^${sep}])|([^${sep}]*))`, "g")
-}
-
-const cellPatterns: ReadonlyMap<string, RegExp> = new Map(separators.map((sep) => [sep, cellPatternOf(sep)]))
-
-/**
- * Splits one line, and never fails. This is for the lines of a list that is not read as a table: csv-parse would slow
- * down every import, and would take the lines after a stray quote for one cell.
- */
-export const splitLine = (line: string, separator: string): Cells => {
-  const pattern = line.includes('"') ? cellPatterns.get(separator) : undefined
-  if (pattern === undefined) return line.split(separator).map((cell) => cell.trim())
-  const [text, cells] = [separator + line, new Array<string>()]
-  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
-    cells.push((match[2] ?? match[1]?.replaceAll('""', '"') ?? "").trim())
-  }
-  return cells
-}
+/** Splits one line, and never fails: a stray quote is text. A line without quotes needs no parser, which is slow. */
+export const splitLine = (line: string, separator: string): Cells =>
+  (line.includes('"') ? splitStrictly(line, separator) : undefined) ?? line.split(separator).map((cell) => cell.trim())
 
 const unclosedQuote = (line: number, orElse = ""): Process.UsageError =>
   Process.usage(`line ${line}: this row has a quote that is not closed${orElse}; close the quote, or remove it`)
