@@ -2,11 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as ChildProcess from "effect/process/ChildProcess"
 import * as Random from "effect/Random"
 import * as Stream from "effect/Stream"
 import { assertMentions } from "../../Mentions.ts"
-import { emptyFolder, live, root, run, text as textOf } from "../../process/Executable.ts"
+import { emptyFolder, live, root, run } from "../../process/Executable.ts"
 import { standalone } from "../../service/http/Sidecar.ts"
 import { ask, outputOf } from "./Ask.ts"
 import { addresses, keysOf, read, template } from "./ImportReader.ts"
@@ -123,117 +122,6 @@ it.live("importing an empty list warns, and fails with the flags of the blocklis
       }
       const input = '{"cidr":"192.0.2.0/24"}\n{"cidr":"oops"}\n'
       assertMentions(yield* outputOf(url, ["import", ...flags, "-"], { input }), "1 key")
-    })
-  )
-)
-
-const base64 = (text: string) => Buffer.from(text).toString("base64")
-
-const domains = { "a.example": true, "b.example": true }
-const settings = { "app/colour": "grün", "app/empty": "" }
-
-/** The name of a format, a sample, and the map that it stands for. A list has the value `true`. */
-const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]> = [
-  [
-    "Adblock",
-    "[Adblock Plus]\r\n! c\r\n||a.example^\r\n||b.example^$third-party\r\n@@||c.example^\r\n||d.example/ad\r\ne.example##.ad\r\n",
-    domains
-  ],
-  ["Adblock", "||a.example^$all\n||b.example^|$document,important\n||c.example^$all,domain=d.example\n", domains],
-  [
-    "zeros",
-    "192.000.002.000 - 192.000.002.015 , 000 , Example\n192.000.002.016-192.000.002.031,200,Allowed one\n",
-    { "192.0.2.0/28": true }
-  ],
-  ["dnsmasq", "# c\naddress=/a.example/#\nserver=/b.example/a.example/\n", domains],
-  ["column 2", "ALL: a.example\nALL: b.example\n", domains],
-  ["nginx", "allow c.example;\ndeny a.example; # why\ndeny b.example;\ndeny all;\n", domains],
-  [
-    "Apache",
-    "# c\n\n<RequireAll>\n  Require all granted\n  Require not ip 192.0.2.0/24\n  Require not ip ::2\n</RequireAll>\n",
-    { "192.0.2.0/24": true, "::2": true }
-  ],
-  [
-    "Apache",
-    "\uFEFF<Files login.php>\r\nOrder allow,deny\r\nAllow from c.example\r\nDeny from a.example\r\n</Files>\r\n" +
-      "<Limit GET POST>\r\ndeny from b.example\r\n</Limit>\r\n<Files config.php>\r\nDeny from all\r\n</Files>\r\n",
-    domains
-  ],
-  [
-    "Adblock",
-    "\uFEFFa.example\n||B.example^$doc,popup\n||c.example^\n||x.c.example^\n" +
-      "@@||c.example^\n||d.example/x^$all\nads.js\n",
-    domains
-  ],
-  ["dnsmasq", "local=/a.example/b.example/\r\nserver=/c.example/#\r\naddress=/d.example/192.0.2.1\r\n", domains],
-  [
-    "Unbound",
-    'server:\nlocal-zone: "A.example." static\nlocal-zone: "c.example" transparent\n' +
-      `local-data: 'b.example A 0.0.0.0'\nlocal-zone: "d.example" static\nlocal-data: "nas.d.example A 10.0.0.1"\n`,
-    domains
-  ],
-  [
-    "cloud",
-    JSON.stringify({ date: "12/2026", prefixes: [{ ip_prefix: "192.0.2.0/24" }], v6: ["2001:db8::/32"] }),
-    { "192.0.2.0/24": true, "2001:db8::/32": true }
-  ],
-  ["cloud", '["192.0.2.0/24", "a note"]', { "192.0.2.0/24": true }],
-  ["JSON array", '\uFEFF[\r\n  "a.example",\r\n  "b.example"\r\n]\r\n', domains],
-  [
-    "JSON array",
-    '["192.0.2.0/24","192.0.3.1","a.example"]',
-    { "192.0.2.0/24": true, "192.0.3.1": true, "a.example": true }
-  ],
-  [
-    "range",
-    '# c\nfirst,last\n192.0.2.0,192.0.2.3,XX\r\n"2001:db8::","2001:db8::1","XX"\n',
-    { "192.0.2.0/30": true, "2001:db8::/127": true }
-  ],
-  [
-    "Consul",
-    JSON.stringify(
-      Object.entries(settings).map(([key, value]) => ({ key, flags: 0, value: base64(value) })),
-      null,
-      "\t"
-    ),
-    settings
-  ],
-  [
-    "etcd",
-    JSON.stringify({
-      header: { revision: 3 },
-      kvs: [
-        { key: base64("app/colour"), version: 1, value: base64("grün") },
-        { key: base64("app/empty") },
-        { key: base64("leased"), lease: 7 },
-        { key: base64("binary"), value: "CJb/" }
-      ]
-    }),
-    settings
-  ]
-]
-
-it.live("import refuses an unsupported format by name, and prints a working command that converts it", () =>
-  live(
-    Effect.gen(function* () {
-      const [fs, cwd, { url }] = [yield* FileSystem.FileSystem, yield* emptyFolder, yield* standalone()]
-      for (const [name, sample, expected] of samples) {
-        const args = ["import", ...(expected === settings ? [] : ["--value", "true"]), "-"]
-        const { exitCode, stderr } = yield* ask(url, args, { input: sample })
-        const refusal = stderr.trimEnd().split("\n").at(-1) ?? ""
-        assert.strictEqual(exitCode, 2)
-        assertMentions(refusal, name)
-        const [command] = /\b(?:awk|sed|jq) .* FILE$/.exec(refusal) ?? assert.fail(refusal)
-        yield* fs.writeFileString(`${cwd}/FILE`, sample)
-        const child = yield* ChildProcess.make("sh", ["-c", command], { cwd, stderr: "ignore" })
-        yield* outputOf(url, args, { input: yield* textOf(child.stdout) })
-        const entries = (yield* outputOf(url, ["list"]))
-          .split("\n")
-          .slice(0, -1)
-          .map((line) => JSON.parse(line))
-        assert.deepStrictEqual(Object.fromEntries(entries.map(({ key, value }) => [key, value])), expected, command)
-        yield* outputOf(url, ["remove", "--prefix", "", "--all"])
-      }
     })
   )
 )

@@ -1,7 +1,6 @@
 /**
  * What `import` says about an input. `--dry-run` shows it without a node.
  */
-import { gzipSync } from "node:zlib"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -57,77 +56,4 @@ it.live(
 
 it.live("a line whose comment might mean allow, such as OK, is imported with a warning", () =>
   Effect.map(dryRun("a.example,spam\nb.example,OK"), ({ stderr }) => assertMentions(stderr, "line 2", "2 keys"))
-)
-
-it.live("a compressed list is refused with the command that unpacks it", () =>
-  Effect.map(dryRun(gzipSync("192.0.2.1\n")), ({ exitCode, stderr }) => {
-    assert.strictEqual(exitCode, 2)
-    assertMentions(stderr, "gzip -dc", "FILE")
-  })
-)
-
-it.live.each([
-  { flaw: "is cut off", input: '["a.example","b.example"', fact: "line 1" },
-  { flaw: "has a null", input: '["a.example","b.example",null]', fact: "entry 3" },
-  { flaw: "has a network and many notes", input: '["192.0.2.0/24","a.example","note","note"]', fact: ".[]" }
-])("the refusal of a JSON array of domains that $flaw still names the format", ({ fact, input }) =>
-  Effect.map(dryRun(input), ({ stderr }) => assertMentions(stderr, "JSON array", "domains", fact))
-)
-
-it.live.each([
-  { how: "without --value", flags: [] },
-  { how: "with --value", flags: ["--value", "1"] }
-])("$how, a JSON array of domains is refused with its format and a jq command", ({ flags }) =>
-  Effect.map(dryRun('["a.example","b.example"]', flags), ({ exitCode, stderr }) => {
-    assert.strictEqual(exitCode, 2)
-    assertMentions(stderr, "JSON array", "domains", "jq", "FILE")
-  })
-)
-
-it.live.each([undefined, 2])(
-  "a JSON array of objects with indent %s is refused with advice that names no field",
-  (indent) =>
-    Effect.map(dryRun(JSON.stringify([{ source: "192.0.2.1" }, { source: "192.0.2.2" }], null, indent)), (result) => {
-      const advice = result.stderr.trim().split("\n").at(-1) ?? ""
-      assert.strictEqual(result.exitCode, 2)
-      assertMentions(advice, "JSON array of objects", "jq")
-      assert.notMatch(advice, /source|FILE/)
-    })
-)
-
-it.live.each(["a", "192.0.2.0/24"])(
-  "with --value, an array of entries with the key %s gets the advice to omit it",
-  (key) =>
-    Effect.map(dryRun(JSON.stringify([{ key, value: 1 }])), ({ exitCode, stderr }) => {
-      assert.strictEqual(exitCode, 2)
-      assertMentions(stderr, "entries", "leave out --value")
-      assert.notInclude(stderr, "jq")
-    })
-)
-
-it.live("a JSON array of objects that has only networks still gets the command that prints them", () =>
-  Effect.map(dryRun('[{"prefix":"192.0.2.0/24"}]'), ({ stderr }) => assertMentions(stderr, "networks", "jq", "FILE"))
-)
-
-it.live.each<readonly [string, Buffer | string]>([
-  ["a row that allows", "-d a.example\n+d b.example"],
-  ["two entries in one rule", "ALL: a.example\nALL: b.example c.example"],
-  ["pairs that are not all ranges", "192.0.2.1,192.0.2.9\n192.0.2.7,192.0.2.2"],
-  ["an action that allows in a longer word", "whitelist_from a@a.example\nblacklist_from b@b.example"],
-  ["three addresses and a remark", "192.0.2.1 198.51.100.1 203.0.113.1,spam"],
-  ["netmasks", "192.0.2.0 255.255.255.0"],
-  ["leading zeros in a domain too", "192.000.002.001\n007.example"],
-  ["only forwarded domains", "server=/a.example/192.0.2.1"],
-  ["rules in UTF-16", Buffer.from("\uFEFF||a.example^\n", "utf16le")],
-  ["a JSON array of words", '["spam","scanner","a.example"]'],
-  ["an object in a JSON array of domains", '["a.example","b.example",{"allow":["c.example"]}]'],
-  ["a line break in a JSON array of domains", String.raw`["a.example","b.example","not\nc.example"]`],
-  ["a JSON array of domains that is cut off", '["a.example","b.example","c.exa'],
-  ["allowed networks in JSON", '{"deny":["192.0.2.0/24"],"allow":["192.0.2.0/28"]}'],
-  ["addresses and their networks in JSON", '[{"ip":"192.0.2.1","route":"192.0.2.0/24"}]']
-])("import refuses a file with %s, and suggests no command to convert it", ([, input]) =>
-  Effect.map(dryRun(input), ({ exitCode, stderr, stdout }) => {
-    assert.deepStrictEqual([exitCode, stdout], [2, ""])
-    assert.notInclude(stderr, "FILE")
-  })
 )

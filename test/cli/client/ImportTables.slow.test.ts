@@ -132,7 +132,6 @@ describe("the advice for a table that is refused", () => {
     Effect.gen(function* () {
       const { exitCode, stderr } = yield* dryRun(input)
       assert.strictEqual(exitCode, 2)
-      assert.notInclude(stderr, "awk")
       assert.strictEqual((yield* dryRun(input, ...paste(stderr))).keys, "a.example b.example")
     })
   )

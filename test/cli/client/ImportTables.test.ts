@@ -1,5 +1,5 @@
 /**
- * Tables in `import`: the note on columns that differ, `--column`, `--where`, and the advice to use them.
+ * Tables in `import`: the note on columns that differ, `--column` and `--where`.
  */
 import { gzipSync } from "node:zlib"
 import { assert, describe, it, vi } from "@effect/vitest"
@@ -183,7 +183,7 @@ describe("--column and --where", () => {
     ["no match, with --fail-if-empty", table, "--column IP --where 3=ja --fail-if-empty", ["ja"]],
     ["an error message in place of the table", "Error\nToo many requests, try later", "--column 2", ["line 2"]],
     ["HTML", "<html>\n@1\n@2\n@3", "--column 1 --skip-invalid", ["HTML"]],
-    ["gzip", gzipSync(table), "--column IP", ["gzip -dc"]]
+    ["gzip", gzipSync(table), "--column IP", ["gzip"]]
   ])("a refusal has exit code 2 and says why: %s", ([, input, flags, mentions]) =>
     Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) => {
       assert.deepStrictEqual([exitCode, keys], [2, ""])
@@ -242,48 +242,6 @@ describe("--column and --where", () => {
       const endless = Stream.concat(Stream.make('a,b\nc,"d\n'), Stream.forever(Stream.make("e,f\n".repeat(10_000))))
       const { message } = yield* Effect.flip(Stream.runDrain(Csv.read(endless, ",")))
       assertMentions(message, "line 2", "quote")
-    })
-  )
-})
-
-describe("the advice for a table that is refused", () => {
-  it.live.each<readonly [string, string, Flags]>([
-    ["two columns of addresses", "Id,From,To\n1,@8,@1\n2,@9,@2", ["From", "To", "--column"]],
-    ["ranges in later columns", "Id,From,To\n1,@1,@8\n2,@2,@9", ["ranges", "--column From"]],
-    ["a row that may allow", "DOMAIN,a.example,REJECT\nDOMAIN,b.example,PROXY", ["line 2", "--where", "--column 2"]],
-    ["a row that may allow before a comment", "1,a.example,ads\n2,b.example,DIRECT # ours", ["line 2", "--where"]],
-    ["a row that may allow in single quotes", "1,a.example,'ads'\n2,b.example,'DIRECT'", ["line 2", "--where"]],
-    ["a section that allows", "1,a.example\n2,b.example\n[allow]\n3,c.example", ["line 4", "allow"]],
-    ["columns that tabs align", "ALL:\t\ta.example\nsendmail:\tb.example", ["column 2", "awk"]],
-    ["tabs in only some rows", "ALL:\ta.example\nALL: b.example", ["column 2", "awk"]],
-    ["a row without an address", "1,@1\n2,@2\n3,@999", ["line 3", "--column 2"]]
-  ])("when import refuses a table with %s, it says what is ambiguous", ([, input, mentions]) =>
-    Effect.map(dryRun(input), ({ exitCode, stderr }) => {
-      assert.strictEqual(exitCode, 2)
-      assertMentions(stderr.trimEnd().split("\n").at(-1), ...mentions)
-    })
-  )
-
-  it.live(
-    "when import refuses a table of ranges, it suggests an awk command that joins start and end, not --column",
-    () =>
-      Effect.map(dryRun("Start,End\n@1,@8\n@16,@31"), ({ stderr }) => {
-        assert.match(stderr, /range.*awk .* FILE$/m)
-        assert.notInclude(stderr, "--column Start")
-      })
-  )
-
-  it.live.each([
-    "1,http://a.example/x,c.example\n2,http://b.example/x,d.example",
-    "1,source.example\n2,source.example",
-    "1,elf\n2,tag.example\n3,arm",
-    "id,source.ip\n1,@1\n2,@2",
-    "1,a.example,c.example\n2,b..example,d.example",
-    "@1,x\n@2,y\n@999,z"
-  ])("import suggests no column if it cannot be sure which column has the addresses: %j", (input) =>
-    Effect.map(dryRun(input), ({ exitCode, stderr }) => {
-      assert.strictEqual(exitCode, 2)
-      assert.notMatch(stderr, /--column \S|FILE/)
     })
   )
 })

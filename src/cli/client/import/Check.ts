@@ -7,8 +7,8 @@ import * as Words from "../../../node/text/Words.ts"
 import * as Process from "../../Process.ts"
 import * as Input from "../Input.ts"
 import * as Output from "../Output.ts"
-import * as Advice from "./advice/Advice.ts"
 import type { Finding, Recognised, Template } from "./Entries.ts"
+import * as Formats from "./Formats.ts"
 import { Notes } from "./Notes.ts"
 import type { Source } from "./Source.ts"
 import { Suspects } from "./Suspects.ts"
@@ -27,9 +27,7 @@ const refuse = (file: string, reason: string): Process.UsageError =>
 
 /** Refuses a compressed input, before its bytes are taken for lines or cells. */
 export const refuseCompressed = (source: Source, { file }: Rules): Effect.Effect<void, Process.UsageError> =>
-  Effect.flatMap(Advice.forCompressed(source), (advice) =>
-    advice === undefined ? Effect.void : Effect.fail(refuse(file, Advice.describe(advice)))
-  )
+  Effect.flatMap(Formats.ofCompressed(source), (hint) => (hint ? Effect.fail(refuse(file, hint)) : Effect.void))
 
 /** Checks the whole input, and prints its warnings. Returns the number of valid entries, or refuses the input. */
 export const check = Effect.fnUntraced(function* (
@@ -40,8 +38,10 @@ export const check = Effect.fnUntraced(function* (
   const [invalid, warnings, suspects] = [new Notes(), new Notes(), new Suspects()]
   const summaries: Array<string> = []
   let entryCount = 0
+  let fatal: string | undefined
   const count = (finding: Finding): void => {
-    if (finding._tag === "Invalid") invalid.add(finding.message)
+    if (finding._tag === "Invalid" && finding.isFatal) fatal ??= finding.message
+    else if (finding._tag === "Invalid") invalid.add(finding.message)
     else if (finding._tag === "Warning") warnings.add(finding.message)
     else if (finding._tag === "Summary") summaries.push(finding.message)
     else {
@@ -50,17 +50,18 @@ export const check = Effect.fnUntraced(function* (
     }
   }
   yield* Stream.runForEach(summarisingPass, (findings) => Effect.sync(() => findings.forEach(count)))
+  if (fatal !== undefined) return yield* refuse(file, `of ${fatal}`)
 
   // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not
   // succeed with those.
   const isSkippable = isList && invalid.count <= entryCount
   const advise = Effect.gen(function* () {
-    // The values in the output of `list` may look like a dump of etcd or Consul. So JSON gets advice on its format only
+    // The values in the output of `list` may look like a dump of etcd or Consul. So JSON gets a hint on its format only
     // if no entry is valid.
     if (!isList && entryCount > 0) return ""
-    const advice = yield* Advice.find(source, list)
+    const hint = yield* Formats.ofRefused(source, list)
     const skipping = isSkippable ? "; --skip-invalid imports the good lines and reports the others" : ""
-    if (advice !== undefined) return `${skipping}; ${Advice.describe(advice)}`
+    if (hint !== undefined) return `${skipping}; ${hint}`
     if (isSkippable) return skipping
     return isList ? "; most of it is no list of addresses" : "; a list of addresses needs --value"
   })
@@ -69,7 +70,7 @@ export const check = Effect.fnUntraced(function* (
     return yield* refuse(file, `of ${Words.plural(invalid.count, "bad entry", "bad entries")}${yield* advise}`)
   }
   yield* warnings.print()
-  if (list?.layout.isAllowlist) yield* Output.note(`warning: ${name}: it allows its addresses, so it is no blocklist`)
+  if (list?.isAllowlist) yield* Output.note(`warning: ${name}: it allows its addresses, so it is no blocklist`)
   yield* suspects.print()
   for (const summary of summaries) yield* Output.note(`warning: ${summary}`)
   if (entryCount > 0) return entryCount

@@ -15,8 +15,9 @@ import * as ValueLines from "../ValueLines.ts"
 import { expand } from "./Addresses.ts"
 import { begins, JsonArray, type Parsed } from "./JsonArray.ts"
 import * as LineList from "./LineList.ts"
-import type { List, Numbered } from "./List.ts"
+import type * as List from "./List.ts"
 import type { Source } from "./Source.ts"
+import * as StringArray from "./StringArray.ts"
 import * as Table from "./table/Table.ts"
 
 const Entry = Schema.Struct({
@@ -33,13 +34,10 @@ export type Placed = typeof Entry.Type & { readonly place: string }
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
 const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error" })
 
-/** Whether a value is a valid entry. */
-export const isEntry = (value: Value): boolean => Result.isSuccess(decodeEntry(value))
-
 /** A result of reading the input. Each message begins with its position, such as `line 7`, except in a `Summary`. */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }
-  | { readonly _tag: "Invalid"; readonly message: string }
+  | { readonly _tag: "Invalid"; readonly message: string; readonly isFatal?: boolean | undefined }
   | { readonly _tag: "Warning"; readonly message: string }
   | { readonly _tag: "Summary"; readonly message: string }
 
@@ -79,16 +77,15 @@ export interface Template {
   readonly value: Value
 }
 
-const findingsOf = ({ lineNumber, outcome }: Numbered, { prefix, value }: Template): ReadonlyArray<Finding> => {
-  const place = `line ${lineNumber}`
-  if (Result.isFailure(outcome)) return [{ _tag: "Invalid", message: `${place}: ${outcome.failure}` }]
+const findingsOf = ({ isFatal, outcome, place }: List.Placed, { prefix, value }: Template): ReadonlyArray<Finding> => {
+  if (Result.isFailure(outcome)) return [{ _tag: "Invalid", message: `${place}: ${outcome.failure}`, isFatal }]
   const { addresses, warning } = outcome.success
   const keys = addresses.flatMap(expand).map((address) => prefix + address)
   const entries = keys.map((key) => toFinding({ place, value: Result.succeed({ key, value }) }))
   return warning === undefined ? entries : [...entries, { _tag: "Warning", message: `${place}: ${warning}` }]
 }
 
-const readList = (list: List, template: Template, options: { readonly summarises: boolean }): Pass =>
+const readList = (list: List.List, template: Template, options: { readonly summarises: boolean }): Pass =>
   Stream.suspend(() => {
     const { outcomes, summarise } = list.begin(options)
     return Stream.concat(
@@ -99,13 +96,20 @@ const readList = (list: List, template: Template, options: { readonly summarises
 
 /** An input whose format is decided. */
 export interface Recognised {
+  /** The input in UTF-8. */
   readonly source: Source
   /** Undefined unless it is a list of addresses. */
-  readonly list: List | undefined
+  readonly list: List.List | undefined
   readonly pass: Pass
   /** Like `pass`, but slower: it ends with the warnings about the whole list, such as that on columns that differ. */
   readonly summarisingPass: Pass
 }
+
+const openList = Effect.fnUntraced(function* (source: Source, query: Table.Query | undefined) {
+  if (!(yield* StringArray.begins(source))) return yield* query ? Table.open(source, query) : LineList.open(source)
+  if (query === undefined) return yield* StringArray.open(source)
+  return yield* Process.usage("the input is a JSON array of strings, and no table; leave out --column and --where")
+})
 
 /**
  * Detects the format of the input. Without `template` (`--value`), the input is JSON entries. With it, the input is a
@@ -120,11 +124,11 @@ export const recognise = Effect.fnUntraced(function* (
   const source = Encoding.toUtf8(bytes, (reason) => Process.usage(`the input ${reason}`))
   if (template === undefined) {
     const pass = readJson(source, limit)
-    return { source: bytes, list: undefined, pass, summarisingPass: pass }
+    return { source, list: undefined, pass, summarisingPass: pass }
   }
-  const list = yield* query === undefined ? LineList.open(source) : Table.open(source, query)
+  const list = yield* openList(source, query)
   return {
-    source: bytes,
+    source,
     list,
     pass: readList(list, template, { summarises: false }),
     summarisingPass: readList(list, template, { summarises: true })

@@ -13,6 +13,8 @@ export interface Parsed {
   /** Where it is, for a message. */
   readonly place: string
   readonly value: Result.Result<Value, string>
+  /** Whether the rest of the input is unreadable, as after a syntax error between the elements of an array. */
+  readonly isFatal?: boolean
 }
 
 const [comma, lineFeed, openBracket, closeBracket] = [codeOf(","), codeOf("\n"), codeOf("["), codeOf("]")]
@@ -99,6 +101,6 @@ export class JsonArray {
 
   #fail(reason: string): Parsed {
     this.#hasFailed = true
-    return { place: `line ${this.#pending?.line ?? this.#line}`, value: Result.fail(reason) }
+    return { place: `line ${this.#pending?.line ?? this.#line}`, value: Result.fail(reason), isFatal: true }
   }
 }

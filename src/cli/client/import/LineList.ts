@@ -7,7 +7,7 @@ import type * as Process from "../../Process.ts"
 import * as Hosts from "./Hosts.ts"
 import * as Layout from "./Layout.ts"
 import * as Lines from "./Lines.ts"
-import type { List, Numbered } from "./List.ts"
+import type { List, Placed } from "./List.ts"
 import * as ListLines from "./ListLines.ts"
 import type { Source } from "./Source.ts"
 import * as Csv from "./table/Csv.ts"
@@ -49,14 +49,14 @@ export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Retu
     const leaveOutAllowed = ListLines.makeAllowFilter(layout)
     const differences = summarises && mayHaveColumns(layout, shape) ? new Differences(shape) : undefined
     const evidence = layout.header?.raw.includes(separator) ? undefined : new ColumnEvidence()
-    const read = (line: Lines.Line): Numbered => {
+    const read = (line: Lines.Line): Placed => {
       const outcome = leaveOutAllowed(line, ListLines.read(line, layout))
       if (differences !== undefined) {
         evidence?.add(line.text, separator)
         const cells = Csv.splitLine(line.raw, separator)
         differences.add(outcome, cells, addressIndexOf(cells, layout))
       }
-      return { lineNumber: line.number, outcome }
+      return { place: `line ${line.number}`, outcome }
     }
     return {
       outcomes: Stream.map(lines, (chunk) => chunk.map(read)),
@@ -64,5 +64,6 @@ export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Retu
     }
   }
   const rows = Stream.map(Shape.readRows(source, shape), (chunk) => chunk.filter((row) => Shape.isData(shape, row)))
-  return { layout, description: Layout.describe(layout), table: { shape, column: undefined, rows }, begin }
+  const { format, isAllowlist } = layout
+  return { format, isAllowlist, description: Layout.describe(layout), table: { shape, column: undefined, rows }, begin }
 })

@@ -1,22 +1,25 @@
 /**
- * What the two ways to read a list of addresses have in common: line by line, and as a table.
+ * What the ways to read a list of addresses have in common: line by line, as a table, and as a JSON array.
  */
 import type * as Stream from "effect/Stream"
 import type * as Process from "../../Process.ts"
-import type { Layout } from "./Layout.ts"
+import type { Format } from "./Layout.ts"
 import type { Outcome } from "./ListLines.ts"
 import type { Row } from "./table/Csv.ts"
 import type { Shape } from "./table/Shape.ts"
 
-/** What was read from a line, or from the row that begins on it. */
-export interface Numbered {
-  readonly lineNumber: number
+/** What was read from a line, a row or an element. */
+export interface Placed {
+  /** Such as `line 7`. */
+  readonly place: string
   readonly outcome: Outcome
+  /** Whether a failure refuses the whole list, even with `--skip-invalid`. */
+  readonly isFatal?: boolean | undefined
 }
 
 /** One pass over a list. */
 export interface Reading {
-  readonly outcomes: Stream.Stream<ReadonlyArray<Numbered>, Process.UsageError>
+  readonly outcomes: Stream.Stream<ReadonlyArray<Placed>, Process.UsageError>
   /** The warnings about the list as a whole. Call it after `outcomes` has ended. */
   readonly summarise: () => ReadonlyArray<string>
 }
@@ -32,10 +35,11 @@ export interface TableView {
 
 /** A list whose layout is decided. */
 export interface List {
-  readonly layout: Layout
+  readonly format: Format
+  readonly isAllowlist: boolean
   /** Names the format for the user. */
   readonly description: string
   /** If the list is refused, this shows whether `--column` would help. */
-  readonly table: TableView
+  readonly table: TableView | undefined
   readonly begin: (options: { readonly summarises: boolean }) => Reading
 }

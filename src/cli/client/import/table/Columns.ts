@@ -14,7 +14,7 @@ export const maxShownLength = 60
 /** Shows a heading or a value in quotes, shortened and with its control characters escaped. */
 export const show = (text: string): string => Output.json(shorten(text, maxShownLength))
 
-/** Whether a text can be part of a flag that a message advises: it is short, and printing it does not change it. */
+/** Whether a text can be part of a flag that a message suggests: it is short, and printing it does not change it. */
 export const isPasteable = (text: string): boolean =>
   text.length <= maxShownLength && printable(text) === text && !/[\t\n\uFFFD]/.test(text)
 

@@ -1,6 +1,6 @@
 /**
- * Finds the separator and the header of a table from its first lines. The warnings, the advice, `--column` and
- * `--where` all use this module, so a column name that a message prints means the same column in a flag.
+ * Finds the separator and the header of a table from its first lines. The messages, `--column` and `--where`
+ * all use this module, so a column name that a message prints means the same column in a flag.
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"

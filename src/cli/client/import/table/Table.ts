@@ -11,7 +11,7 @@ import { hasDefanged } from "../Defanged.ts"
 import * as Layout from "../Layout.ts"
 import * as LineList from "../LineList.ts"
 import * as Lines from "../Lines.ts"
-import type { List, Numbered, Reading, TableView } from "../List.ts"
+import type { List, Placed, Reading, TableView } from "../List.ts"
 import * as ListLines from "../ListLines.ts"
 import type { Source } from "../Source.ts"
 import * as Columns from "./Columns.ts"
@@ -60,8 +60,7 @@ const locate = Effect.fnUntraced(function* (shape: Shape.Shape, allRows: Rows, f
 })
 
 /** A whole row as one line of a list. */
-export const asLine = ({ firstLine, raw }: Row): Lines.Line | undefined =>
-  Lines.parse(raw.replaceAll("\n", " "), firstLine)
+const asLine = ({ firstLine, raw }: Row): Lines.Line | undefined => Lines.parse(raw.replaceAll("\n", " "), firstLine)
 
 /** A row as a line that begins with its address, which is where the rules for allow and deny expect it. */
 const withAddressFirst = ({ cells, firstLine }: Row, column: number, separator: string): Lines.Line => {
@@ -73,7 +72,7 @@ const withAddressFirst = ({ cells, firstLine }: Row, column: number, separator: 
 }
 
 /** Reads each line of a cell like a line of a list. Returns undefined if the cell is empty. */
-export const readCell = (cell: string): ListLines.Outcome | undefined => {
+const readCell = (cell: string): ListLines.Outcome | undefined => {
   const lines = cell.split("\n").flatMap((text) => Lines.parse(text, 0) ?? [])
   const outcomes = lines.map((line) => ListLines.read(line, Layout.plain))
   if (outcomes.length < 2) return outcomes[0]
@@ -148,12 +147,12 @@ const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Readin
     differences?.add(outcome, row.cells, column)
     return outcome
   }
-  const readNumbered = (row: Row): ReadonlyArray<Numbered> =>
+  const readPlaced = (row: Row): ReadonlyArray<Placed> =>
     [read(row), warnOfSwallowed(table, row)]
       .filter((outcome) => outcome !== undefined)
-      .map((outcome) => ({ lineNumber: row.firstLine, outcome }))
+      .map((outcome) => ({ place: `line ${row.firstLine}`, outcome }))
   return {
-    outcomes: Stream.map(allRows, (chunk) => chunk.flatMap(readNumbered)),
+    outcomes: Stream.map(allRows, (chunk) => chunk.flatMap(readPlaced)),
     summarise: () => [misses, differences].flatMap((summary) => summary?.describe() ?? [])
   }
 }
@@ -181,7 +180,8 @@ export const open = Effect.fnUntraced(function* (
   const layout = yield* detectLayout(table)
   const rows = filter(allRows, (row) => Shape.isData(shape, row) && Where.matches(conditions, row.cells))
   return {
-    layout,
+    format: layout.format,
+    isAllowlist: layout.isAllowlist,
     description: describe(shape),
     table: { shape, column, rows },
     begin: ({ summarises }) => begin(table, layout, summarises)
