@@ -145,6 +145,33 @@ browse("the page of a run", (it) => {
       }
     })
   )
+
+  it.effect("a drag zooms each chart in, and a double click zooms it out", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open("light")
+      /** The time under the pointer, at a fraction of a chart's width. */
+      const timeAt = async (chart: string, share: number) => {
+        const plot = page.locator(`#${chart} .u-over`)
+        await plot.hover({ position: { x: share * ((await plot.boundingBox())?.width ?? NaN), y: 100 } })
+        await page.evaluate("new Promise(requestAnimationFrame)")
+        return Number.parseFloat((await page.locator(`#${chart} .u-value`).first().innerText()).replace(",", ""))
+      }
+      for (const chart of ["coverage", "everywhere", "traffic"]) {
+        yield* Effect.promise(async () => {
+          const end = await timeAt(chart, 0.99)
+          await timeAt(chart, 0.4)
+          await page.mouse.down()
+          const until = await timeAt(chart, 0.6)
+          await page.mouse.up()
+          assert.isBelow(until, end)
+          assert.isAtMost(await timeAt(chart, 0.99), until, chart)
+          await page.locator(`#${chart} .u-over`).dblclick()
+          assert.strictEqual(await timeAt(chart, 0.99), end, chart)
+        })
+      }
+    })
+  )
+
   it.effect.each([390, 700, 1200])("a logarithmic axis labels its powers of ten, %s pixels wide", (width) =>
     Effect.gen(function* () {
       const { page } = yield* open("light", width)

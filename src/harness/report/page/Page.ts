@@ -45,6 +45,7 @@ const stableLatencyFigure = (verdict: PageData["verdict"]): ReadonlyArray<string
 /** The figures that rest on the trace of a broadcast run's values. */
 const spreadFigures = (
   spread: Spread,
+  { unacknowledged_count }: SetFigures,
   { isCoverageContradicted = false }: Charts,
   verdict: PageData["verdict"]
 ): ReadonlyArray<string> => [
@@ -63,7 +64,8 @@ const spreadFigures = (
     isCoverageContradicted
       ? "of the nodes received a value; " +
           "the diagrams, the charts and these figures count messages, not what nodes kept"
-      : `of the nodes learned a value${Figures.untilAbort(verdict)}`
+      : `of the nodes learned a value${Figures.untilAbort(verdict)}` +
+          (unacknowledged_count === 0 ? "" : "; values that reached no node do not count")
   ),
   figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
   figure("LDH", number(spread.ldh, 2), "hops to the last node")
@@ -87,7 +89,7 @@ const checkerFigures = (verdict: PageData["verdict"]): ReadonlyArray<string> =>
     figure(
       escape(Words.capitalize(Figures.label(name))),
       Figures.format(value),
-      Figures.meaning(name) ?? "by the checker"
+      Figures.meaning(name) ?? "as the checker counts them"
     )
   )
 
@@ -119,7 +121,7 @@ const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData):
       ? checkerFigures(verdict)
       : values.spread === undefined
         ? valueFigures(values.set, verdict)
-        : spreadFigures(values.spread, charts, verdict)),
+        : spreadFigures(values.spread, values.set, charts, verdict)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])
@@ -138,12 +140,12 @@ const valueCharts = ({ isCoverageContradicted = false }: Charts): string =>
       "coverage",
       "Coverage of a value",
       `The share of nodes that ${isCoverageContradicted ? "received" : "know"} a value: ` +
-        "the mean over all values, and a band that holds nine of ten values."
+        "the mean over the values that reached any node, and a band that holds nine of ten of them."
     ),
     chart(
       "everywhere",
       "Values that reached every node",
-      `The share of values that every node ${isCoverageContradicted ? "has received" : "knows"} ` +
+      `Among the values that reached any node, the share that every node ${isCoverageContradicted ? "has received" : "knows"} ` +
         "this long after the broadcast."
     )
   ].join("\n")

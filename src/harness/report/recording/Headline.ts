@@ -27,18 +27,21 @@ const formatDuration = (ms: number): string =>
 interface WorstFault {
   readonly period: FaultPeriod
   readonly impact: Impact
+  /** Its score; 0 if no fault did measurable harm, so that this fault is merely the longest. */
+  readonly harm: number
   /** The number of harmful faults, of which this is the worst. */
   readonly harmfulCount: number
 }
 
 const describeFault = ({
+  harm,
   harmfulCount,
   impact: { isPlural, nodes, condition, subject: who },
   period: { fault, from, to }
 }: WorstFault): string => {
   // Do not capitalize a node's name.
   const subject = nodes.some((node) => who.startsWith(node)) ? who : capitalize(who)
-  const rank = harmfulCount === 1 ? "" : `, the worst of ${number(harmfulCount)} faults`
+  const rank = harmfulCount === 1 ? "" : `, the ${harm > 0 ? "worst" : "longest"} of ${number(harmfulCount)} faults`
   const duration = descriptorOf(fault).isPermanent === true ? "" : ` for ${formatDuration(to - from)}`
   return `${subject} ${isPlural ? "were" : "was"} ${condition}${duration}${rank}.`
 }

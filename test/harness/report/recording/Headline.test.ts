@@ -60,6 +60,11 @@ describe("the headline of a run", () => {
     assertMentions(headlineOf(late(4340, [lossy, cutOff])), "n1", "cut off", "4.0 s", "2 faults", "other faults")
   })
 
+  it("the headline of a run calls no fault the worst if none delayed a value", () => {
+    const faults = [5000, 7000].map((from) => ({ ...cutOff, from, to: from + 1000 }))
+    assertMentions(headlineOf(late(200, faults)), "longest", "2 faults")
+  })
+
   it("the headline of a run names the value that is missing, and where", () => {
     const operations = [
       broadcast(1, [0, 10]),

@@ -1,7 +1,7 @@
 /**
  * The browser script that draws the charts of a run's page from its embedded data.
  *
- * It draws all charts when their section is opened, and again when the window is resized or the colour scheme changes.
+ * It draws all charts when their section is opened, and again when the window's width or the colour scheme changes.
  */
 import uPlot from "uplot"
 import type { Charts, Curves, Traffic } from "../PageData.ts"
@@ -67,12 +67,24 @@ const ticks = [
   ).flat()
 ]
 
+/** Whether a range of a logarithmic axis is so narrow that it may have none of the labelled {@link ticks}. */
+const isNarrow = (min: number, max: number): boolean => max < Math.max(20, 5 * min)
+
+/** Evenly spaced ticks at round numbers, about five of them. */
+const evenTicks = (min: number, max: number): Array<number> => {
+  const power = 10 ** Math.floor(Math.log10((max - min) / 5))
+  const step = power * ([1, 2, 5].find((digit) => max - min <= 6 * digit * power) ?? 10)
+  return Array.from({ length: 7 }, (_, index) => (Math.ceil(min / step) + index) * step).filter((tick) => tick <= max)
+}
+
 /** A logarithmic axis. It labels the powers of ten, and some ticks between them when zoomed in. */
 const logarithmic = (label: string): uPlot.Axis => ({
   ...axis(label),
-  splits: (_, __, min, max) => ticks.filter((tick) => tick >= min && tick <= max),
+  splits: (_, __, min, max) =>
+    isNarrow(min, max) ? evenTicks(min, max) : ticks.filter((tick) => tick >= min && tick <= max),
   filter: ({ scales }, splits) => {
     const { max = 0, min = 0 } = scales["x"] ?? {}
+    if (isNarrow(min, max)) return splits
     const labelled = max < 100 * min ? /^[125]/ : /^[01]/
     return splits.map((tick) => (labelled.test(String(tick)) ? tick : null))
   }
@@ -92,8 +104,8 @@ const shares = (
   return [
     {
       scales: {
-        // Limit the range to the data: uPlot would extend it to the next power of ten, and to −10 on the left.
-        x: { time: false, range: [0, after.at(-1) ?? 0], ...(isLogarithmic ? { distr: 4, asinh: 10 } : {}) },
+        // uPlot would extend the range to the next power of ten, and to −10 on the left. A constant range cannot zoom.
+        x: { time: false, range: (_, min, max) => [min, max], ...(isLogarithmic ? { distr: 4, asinh: 10 } : {}) },
         y: { range: [0, 1.02] }
       },
       axes: [
@@ -217,5 +229,10 @@ const drawAll = (): void => {
 }
 
 more?.addEventListener("toggle", drawAll)
-addEventListener("resize", drawAll)
+let width = innerWidth
+addEventListener("resize", () => {
+  // Drawing again resets the zoom, and a phone changes its height whenever it hides the address bar.
+  if (innerWidth !== width) drawAll()
+  width = innerWidth
+})
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", drawAll)
