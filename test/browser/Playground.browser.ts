@@ -10,14 +10,8 @@ import type { RunData } from "../../src/harness/playground/Engine.ts"
 import { unpack } from "../../src/harness/report/recording/Recording.ts"
 import { assertMentions } from "../Mentions.ts"
 import { dist, emptyFolder, file, run } from "../process/Executable.ts"
-import { browse, type PageOptions, textsOf, visit } from "./Browser.ts"
-
-/** Opens the playground, and waits until it shows a run. */
-const open = Effect.fnUntraced(function* (options: PageOptions = {}) {
-  const opened = yield* visit(`${yield* dist}/playground.html`, options)
-  yield* Effect.promise(() => opened.page.locator("#cluster svg").waitFor())
-  return opened
-})
+import { browse, textsOf, visit } from "./Browser.ts"
+import { act, open, seekToEnd } from "./Playground.ts"
 
 const addressOf = (page: Page): string => new URL(page.url()).hash.slice(1)
 
@@ -106,7 +100,7 @@ browse("the playground", (it) => {
         await page.locator(".message pre").waitFor()
         await page.evaluate(`(() => {
           document.querySelector(".tools button").click()
-          document.querySelectorAll("#scenes a")[1].click()
+          document.querySelector("#scenes a[href*=cut-off]").click()
         })()`)
         await page.locator("#headline", { hasText: "n4 was cut off" }).waitFor()
         assert.isTrue(await page.getByRole("button", { name: "Play" }).isVisible())
@@ -123,20 +117,15 @@ browse("the playground", (it) => {
       Effect.gen(function* () {
         const { consoleOutput, page } = yield* open()
         const titled = (name: string | RegExp) => page.getByRole("heading", { name }).waitFor()
-        const act = async (node: string, action: string) => {
-          await page.getByLabel("Node", { exact: true }).selectOption(node)
-          await page.getByRole("button", { name: action, exact: true }).click()
-        }
         yield* Effect.promise(async () => {
-          const scrubber = page.getByRole("slider", { name: "Moment" })
-          await scrubber.fill((await scrubber.getAttribute("max")) ?? "")
-          await act("n3", "Crash it")
+          await seekToEnd(page)
+          await act(page, "n3", "Crash it")
           await titled(/^All messages from 1\.3 s to /)
 
           // In this run, disk syncs take time before clients start.
           await page.evaluate(`location.hash = "rate=0.001&latency=100&do=300+broadcast+n0+1&do=400+crash+n3"`)
           await titled("Trace of value 1")
-          await act("n1", "Broadcast")
+          await act(page, "n1", "Broadcast")
           await titled('Trace of value "news"')
           await page.getByLabel("Node", { exact: true }).selectOption("n3")
           await page.getByLabel("Value", { exact: true }).press("Enter")
@@ -153,8 +142,7 @@ browse("the playground", (it) => {
       const { page } = yield* visit(`${yield* dist}/playground.html${address}`)
       const script = yield* Effect.promise(async () => {
         await page.locator("#cluster svg").waitFor()
-        const scrubber = page.getByRole("slider", { name: "Moment" })
-        await scrubber.fill((await scrubber.getAttribute("max")) ?? "")
+        await seekToEnd(page)
         await page.getByRole("button", { name: "Crash it" }).click()
         await page.locator("#headline.alert", { hasText: "10,000 ms" }).waitFor()
         await page.getByRole("button", { name: "Broadcast", exact: true }).click()
@@ -176,7 +164,9 @@ browse("the playground", (it) => {
         const undo = page.getByRole("button", { name: "Undo" })
         await undo.nth(3).focus()
         await page.keyboard.press("Enter")
+        await undo.nth(3).waitFor({ state: "detached" })
         await page.keyboard.press("Enter")
+        await undo.nth(2).waitFor({ state: "detached" })
         assert.strictEqual(await undo.count(), 2)
 
         await page.getByLabel("Seed").fill("3")

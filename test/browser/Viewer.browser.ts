@@ -123,7 +123,7 @@ browse("the diagrams of a run", (it) => {
       const { page } = yield* open({}, flags)
       const bars = yield* allTexts(page, "#timeline .fault title")
       assert.isAbove(bars.length, 4)
-      const names = yield* allTexts(page, "#timeline text.alert")
+      const names = yield* allTexts(page, "#timeline text.alert:not(.name)")
       assert.sameMembers(
         bars.map((bar) => bar.split(",")[0] ?? ""),
         [...names]

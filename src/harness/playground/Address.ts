@@ -2,8 +2,9 @@
  * Encodes the flags and the script of a run in the playground's URL fragment, the part after `#`. A fragment works with
  * any copy of the page.
  *
- * Both the browser and the command line use this module, so it has no imports.
+ * Both the browser and the command line use this module, so it imports nothing from Effect.
  */
+import { quote } from "../../node/text/Shell.ts"
 
 /** The inputs that determine a run, as text. */
 export interface Play {
@@ -24,6 +25,13 @@ export const write = ({ flags, script }: Play): string =>
       .filter((action) => action.trim() !== "")
       .map((action): [name: string, value: string] => [scriptParameter, action])
   ]).toString()
+
+/** The command that simulates a run, if the file `script.txt` has its script. */
+export const commandOf = ({ flags, script }: Play): string => {
+  const words = Object.entries(flags).flatMap(([name, text]) => [`--${name}`, text])
+  const all = ["maelstrom-gossip", "simulate", ...words, ...(script.length === 0 ? [] : ["--script", "script.txt"])]
+  return all.map(quote).join(" ")
+}
 
 /** Decodes a run from a URL fragment. */
 export const read = (text: string): Play => {

@@ -40,18 +40,15 @@ const toRunData = (scenario: Scenario.Scenario, history: Report.BroadcastReport[
 }
 
 /** Simulates a run, or fails if its flags or script are invalid. `progress` is called with the fraction completed. */
-export const simulate = Effect.fnUntraced(function* (
-  { flags, script }: Play,
-  progress: (share: number) => Effect.Effect<void>
-) {
-  const { node, scenario: unscripted } = yield* Flags.read(flags)
-  yield* Limits.checkScenario(unscripted)
-  const scenario = yield* applyScript(unscripted, script)
+export const simulate = Effect.fnUntraced(function* (inputs: Play, progress: (share: number) => Effect.Effect<void>) {
+  const { node, scenario: unscripted } = yield* Flags.read(inputs.flags)
+  yield* Limits.checkScenario(unscripted, inputs)
+  const scenario = yield* applyScript(unscripted, inputs.script)
   const durationMs = scenario.time_limit + scenario.quiet
   const run = yield* Run.start({ scenario, parts: parts(node), workload: broadcast }, ({ at }) =>
     progress(at / durationMs)
   )
   const history = yield* play(run, scenario)
-  yield* Limits.checkHistory(history)
+  yield* Limits.checkHistory(history, inputs)
   return toRunData(scenario, history)
 }, Effect.scoped)

@@ -57,11 +57,18 @@ ${numberInput("nemesis_interval", "seconds on, and then off, on average")}
 <details><summary>Settings of the nodes</summary>
 ${Record.keys(Settings.descriptions).map(settingInput).join("\n")}
 </details>
+${labelled("Keep the script of this run", '<input type="checkbox" id="keep-script">')}
 <button>Simulate</button>
 </form>`
 
-const sceneItem = (one: Scene): string => `<li><a href="#${escape(Address.write(one))}">${escape(one.title)}</a>
-<p>${escape(one.description)} <strong>Try it:</strong> ${escape(one.task)}</p></li>`
+const link = (text: string, play: Address.Play): string =>
+  `<a href="#${escape(Address.write(play))}">${escape(text)}</a>`
+
+const sceneItem = ({ description, flags, script, task, title, variants = {} }: Scene): string => {
+  const others = Record.collect(variants, (text, changes) => link(text, { flags: { ...flags, ...changes }, script }))
+  return `<li>${link(title, { flags, script })}
+<p>${escape(description)} <strong>Try it:</strong> ${escape(task)} ${others.join(" ")}</p></li>`
+}
 
 /** The page as HTML. */
 export const page = (): string =>
@@ -69,7 +76,7 @@ export const page = (): string =>
     "Gossip playground",
     `<header>
 <h1>Gossip playground</h1>
-<p>A value that a client broadcasts to one node must reach all of them. Press Play, pause at any moment, click a node, and break it.</p>
+<p>A value that a client broadcasts to one node must reach all of them. <span class="with-motion">Press Play, pause at any moment,</span><span class="without-motion">Step to any moment with Next event,</span> click a node, and break it.</p>
 </header>
 <ol id="scenes">
 ${scenes.map(sceneItem).join("\n")}
@@ -80,7 +87,7 @@ ${scenes.map(sceneItem).join("\n")}
 <section><h2>The script of this run</h2>
 <p>Each of your actions is a line: the time in ms, the action, and the node.</p>
 <ol id="script"></ol>
-<p>The URL of this page reproduces the run. So does this command, if <code>script.txt</code> has these lines:</p>
+<p>The URL of this page reproduces the run. So does this command, with any lines above saved as <code>script.txt</code>:</p>
 <pre id="command"></pre>
 </section>
 <section><h2>Another cluster</h2>

@@ -9,10 +9,12 @@ export interface Scene extends Play {
   /** What happens, in two sentences. */
   readonly description: string
   readonly task: string
+  /** Links after the task: the same scene with other flags, by the text of the link. */
+  readonly variants?: Readonly<Record<string, Play["flags"]>>
 }
 
 /**
- * The flags that all scenes share. The request rate is so low that only scripted actions happen. Fsyncs take no time,
+ * The flags of the scenes that have a script. The request rate is so low that only scripted actions happen. Fsyncs take no time,
  * because nodes get disks only in a run with a crash: with slow fsyncs, adding a crash would also change what happens
  * before the crash.
  */
@@ -28,6 +30,25 @@ export const scenes: ReadonlyArray<Scene> = [
     task: "Broadcast something at another node: does forwarding miss the same nodes?",
     flags: { ...quiet, "node-count": "12", latency: "100", "meeting-ms": "1000" },
     script: ['300 broadcast n0 "hello"']
+  },
+  {
+    title: "Plain fanout",
+    description:
+      "Each of 25 nodes forwards a new value to K = 2 random peers, and that is all: no meetings, no repair. " +
+      "A node that nobody picks never gets the value, so the coverage stays below 100 %.",
+    task: "Raise K. Can you rely on any K?",
+    variants: Object.fromEntries([3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),
+    // Clients broadcast the values, so that the coverage is a mean over many, and the form can change K as well.
+    // On Maelstrom's network, values would delay each other, and adding a crash would change these delays.
+    flags: {
+      "sync-time": "0",
+      network: "ideal",
+      "node-count": "25",
+      latency: "100",
+      "meeting-ms": "0",
+      "repair-interval-ms": "0"
+    },
+    script: []
   },
   {
     title: "Cut off, and back",

@@ -2,6 +2,7 @@
  * Scripts of manual actions for a run, one action per line. For example, `2000 cut-off n4` partitions n4 from
  * all other nodes 2000 ms after clients start.
  */
+import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
 import * as Result from "effect/Result"
@@ -9,8 +10,14 @@ import { readValue } from "../../node/protocol/Literals.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import { list, number } from "../../node/text/Words.ts"
-import { InvalidOptions } from "../world/ClusterError.ts"
 import { Fault } from "../history/History.ts"
+
+/** A line of a script is invalid. */
+export class InvalidLine extends Data.TaggedError("InvalidLine")<{
+  /** Quotes the line, and gives the reason. */
+  readonly message: string
+  readonly reason: string
+}> {}
 
 /** The faults that a script can inject. Each lasts until its node is healed. */
 const faults: Readonly<Record<string, (node: NodeId, others: ReadonlyArray<NodeId>, age: number) => Fault>> = {
@@ -42,15 +49,18 @@ const isMs = (text: string): boolean => /^\d+(?:\.\d+)?$/.test(text)
 /** Parses a line, or fails with the reason. */
 const parseLine = (
   line: string,
-  { node_count, quiet, time_limit }: Scenario.Scenario
+  { node_count, quiet, random_names = false, time_limit }: Scenario.Scenario
 ): Result.Result<Action, string> => {
   const [, time = "", verb = "", node = "", rest = ""] = /^(\S+)\s*(\S*)\s*(\S*)\s*(.*)$/.exec(line) ?? []
   const at = Number(time)
   const nodes = Scenario.nodeIds(node_count)
   if (!isMs(time)) return Result.fail("it must begin with a time in ms, as in 2000 cut-off n4")
   if (!verbs.includes(verb)) return Result.fail(`the action must be ${list(verbs, "or")}`)
+  if (random_names)
+    return Result.fail("with --random-names, each seed gives the nodes other names; leave out that flag")
   if (!nodes.includes(node)) return Result.fail(`the nodes are n0 to n${node_count - 1}`)
-  if (at >= time_limit + quiet) return Result.fail(`the run ends at ${number(time_limit + quiet)} ms`)
+  if (at >= time_limit + quiet)
+    return Result.fail(`the run ends at ${number(time_limit + quiet)} ms; choose an earlier time`)
   if (verb === "broadcast") {
     const value = readValue(rest, "value", "a value is JSON, as in 2000 broadcast n4 17")
     return Result.map(value, (message) => ({ at, verb, node, message, age: 0 }))
@@ -63,7 +73,7 @@ const parseLine = (
   if (verb !== "restore" && rest !== "")
     return Result.fail(`nothing may follow the node, as in ${time} ${verb} ${node}`)
   if (at < time_limit) return Result.succeed({ at, verb, node, message: undefined, age })
-  return Result.fail(`clients stop at ${number(time_limit)} ms, and everything is healed then`)
+  return Result.fail(`clients stop at ${number(time_limit)} ms, and everything is healed then; choose an earlier time`)
 }
 
 /**
@@ -76,7 +86,7 @@ export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scena
   for (const [index, line] of lines.entries()) {
     if (line.trim() === "") continue
     const refuse = (reason: string) =>
-      new InvalidOptions({ message: `line ${index + 1} of the script, ${JSON.stringify(line)}: ${reason}` })
+      new InvalidLine({ reason, message: `line ${index + 1} of the script, ${JSON.stringify(line)}: ${reason}` })
     actions.push(yield* Effect.mapError(Effect.fromResult(parseLine(line.trim(), scenario)), refuse))
   }
   actions.sort((a, b) => a.at - b.at)

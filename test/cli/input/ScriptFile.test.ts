@@ -11,10 +11,10 @@ import { run } from "../CommandLine.ts"
 const script = '500 cut-off n4\n1000 broadcast n4 {"größe": 17}\n'
 
 /** Simulates the script in a file with these bytes. */
-const runScript = Effect.fnUntraced(function* (bytes: Uint8Array) {
+const runScript = Effect.fnUntraced(function* (bytes: Uint8Array, flags: ReadonlyArray<string> = []) {
   const file = `${yield* emptyFolder}/script.txt`
   yield* FileSystem.FileSystem.use((fs) => fs.writeFile(file, bytes))
-  return { file, ...(yield* run(["simulate", "--time-limit", "2", "--json", "--script", file])) }
+  return { file, ...(yield* run(["simulate", "--time-limit", "2", "--json", "--script", file, ...flags])) }
 })
 
 describe("--script", () => {
@@ -43,6 +43,21 @@ describe("--script", () => {
     live(
       Effect.map(runScript(bytes), ({ exitCode, stderr }) => {
         assertMentions(stderr, ...facts)
+        assert.strictEqual(exitCode, 2)
+      })
+    )
+  )
+
+  it.live.each([
+    { text: "1000 broadcast n0 1", flags: [] },
+    { text: "1000 broadcast n0 1", flags: ["--runs", "2", "--shrink"] },
+    { text: "1000 crash n0-kcjg", flags: [] },
+    { text: json("1"), flags: ["--time-limit", "10"] }
+  ])("--script with --random-names is a usage error: $text $flags", ({ flags, text }) =>
+    live(
+      Effect.map(runScript(Buffer.from(text), ["--random-names", ...flags]), ({ exitCode, stderr }) => {
+        assertMentions(stderr, "--random-names")
+        assert.notMatch(stderr, /^\s+at /m)
         assert.strictEqual(exitCode, 2)
       })
     )

@@ -8,8 +8,8 @@ import { scenes } from "../../../src/harness/playground/Scenes.ts"
 import { type Recording, unpack } from "../../../src/harness/report/recording/Recording.ts"
 import { assertMentions } from "../../Mentions.ts"
 
-const runScene = Effect.fnUntraced(function* (index: number, more: ReadonlyArray<string> = []) {
-  const { flags = {}, script = [] } = scenes[index] ?? {}
+const runScene = Effect.fnUntraced(function* (title: string, more: ReadonlyArray<string> = []) {
+  const { flags = {}, script = [] } = scenes.find((scene) => scene.title === title) ?? {}
   const { columns, headline } = yield* simulate({ flags, script: [...script, ...more] }, () => Effect.void)
   return { headline, recording: unpack(columns) }
 })
@@ -24,7 +24,7 @@ const learned = ({ messages, names, types, values }: Recording, value = 0) =>
 describe("the scenes of the playground", () => {
   it.effect("in the first scene, forwarding misses some nodes, and the next gossip round reaches them", () =>
     Effect.gen(function* () {
-      const { headline, recording } = yield* runScene(0)
+      const { headline, recording } = yield* runScene("Word gets around")
       const all = learned(recording)
       const first = all.filter(({ from }) => from === "n0")
       assert.lengthOf(first, 2)
@@ -40,9 +40,9 @@ describe("the scenes of the playground", () => {
     Effect.gen(function* () {
       const before = ({ messages }: Recording) =>
         messages.flatMap(({ from, sent, to, type }) => (sent < 1_900_000 ? [[sent, from, to, type]] : []))
-      for (const index of scenes.keys()) {
-        const { recording: untouched } = yield* runScene(index)
-        const { recording: touched } = yield* runScene(index, ["1900 crash n2"])
+      for (const { title } of scenes) {
+        const { recording: untouched } = yield* runScene(title)
+        const { recording: touched } = yield* runScene(title, ["1900 crash n2"])
         assert.isAbove(before(untouched).length, 5)
         assert.deepStrictEqual(before(touched), before(untouched))
       }
@@ -50,10 +50,10 @@ describe("the scenes of the playground", () => {
   )
 
   it.effect(
-    "in the second scene, a node that was cut off gets what it lacks once it is back, and so do the others",
+    "in the scene of a partition, a node that was cut off gets what it lacks once it is back, and so do the others",
     () =>
       Effect.gen(function* () {
-        const { headline, recording } = yield* runScene(1)
+        const { headline, recording } = yield* runScene("Cut off, and back")
         const [here = [], there = []] = recording.values.map((_, value) => learned(recording, value))
         assert.deepStrictEqual(
           here.map(({ at, node }) => [node, at > 5000]).toSorted(),
@@ -67,25 +67,27 @@ describe("the scenes of the playground", () => {
       })
   )
 
-  it.effect("in the third scene, a round's coordinator crashes with the values, and later rounds deliver them", () =>
-    Effect.gen(function* () {
-      const { headline, recording } = yield* runScene(2)
-      for (const value of recording.values.keys()) {
-        const [, host, ...others] = learned(recording, value)
-        assert.deepInclude(host, { node: "n0" })
-        assert.isBelow(host?.at ?? Infinity, 560)
-        for (const { at } of others) assert.isAbove(at, 1000)
-        assert.include(
-          others.map(({ from }) => from),
-          "n6"
-        )
-      }
-      assertMentions(headline, "n0", "down", "2.4 s", "Every node")
+  it.effect(
+    "in the scene of a crash, a round's coordinator crashes with the values, and later rounds deliver them",
+    () =>
+      Effect.gen(function* () {
+        const { headline, recording } = yield* runScene("The host dies")
+        for (const value of recording.values.keys()) {
+          const [, host, ...others] = learned(recording, value)
+          assert.deepInclude(host, { node: "n0" })
+          assert.isBelow(host?.at ?? Infinity, 560)
+          for (const { at } of others) assert.isAbove(at, 1000)
+          assert.include(
+            others.map(({ from }) => from),
+            "n6"
+          )
+        }
+        assertMentions(headline, "n0", "down", "2.4 s", "Every node")
 
-      // The experiment that the scene suggests.
-      const { recording: again } = yield* runScene(2, ["1480 crash n6"])
-      const nodes = learned(again).map(({ at, node }) => (at > 1480 ? node : undefined))
-      assert.includeMembers(nodes, ["n2", "n3", "n4", "n5", "n7"])
-    })
+        // The experiment that the scene suggests.
+        const { recording: again } = yield* runScene("The host dies", ["1480 crash n6"])
+        const nodes = learned(again).map(({ at, node }) => (at > 1480 ? node : undefined))
+        assert.includeMembers(nodes, ["n2", "n3", "n4", "n5", "n7"])
+      })
   )
 })

@@ -1,23 +1,28 @@
 /**
- * The playground's main script. The URL determines what is simulated. Every action changes the URL, so the browser's
- * Back button undoes it.
+ * The playground's main script. The URL determines what is shown. An action asks for another run, and changes the URL and
+ * the page only once that run has been simulated. So a refused action changes nothing, and the Back button undoes any
+ * other action.
  */
 import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
-import { type Play, read, write } from "../Address.ts"
-import { quote } from "../../../node/text/Shell.ts"
+import { commandOf, type Play, read, write } from "../Address.ts"
 import type { RunData } from "../Engine.ts"
+import { element } from "./Elements.ts"
+import * as Form from "./Form.ts"
 import type { Reply } from "./Worker.ts"
 
-const element = <Found extends HTMLElement>(id: string, kind: new () => Found): Found => {
-  const found = document.getElementById(id)
-  if (found instanceof kind) return found
-  throw new Error(`the page has no ${id}`)
+/** A run that is being simulated. */
+interface Pending {
+  readonly play: Play
+  /** Whether the run comes from the URL, rather than from an action or the form. */
+  readonly isFromUrl: boolean
+  /** If only its script differs from the displayed run: the script time at which playback resumes. */
+  readonly resumeAtMs?: number
 }
 
 const links = [...document.querySelectorAll<HTMLAnchorElement>("#scenes a")]
 const headline = element("headline", HTMLElement)
-const form = element("settings", HTMLFormElement)
+const container = element("viewer", HTMLElement)
 const lines = element("script", HTMLElement)
 const command = element("command", HTMLElement)
 
@@ -26,20 +31,14 @@ const stopButton = element("stop", HTMLButtonElement)
 const engineUrl = URL.createObjectURL(new Blob([element("engine", HTMLElement).textContent]))
 /** The worker that simulates; undefined until it is needed, and after it has been stopped. */
 let engine: Worker | undefined
-/** Whether the worker has a run in progress. */
-let isBusy = false
+let pending: Pending | undefined
 
-/** The requested run; reset to the displayed run if the request was rejected. */
-let play: Play = { flags: {}, script: [] }
-let shown = play
+/** The run in the URL. */
+let current: Play = { flags: {}, script: [] }
 /** The message texts of the displayed run. */
 let texts: ReadonlyArray<string> = []
-/** Whether the displayed run and the requested run differ only in their latest actions. */
-let isSame = false
 /** When clients started in the displayed run. Actions are timed relative to it, in ms. */
 let clientStartUs = 0
-/** The script time at which playback resumes once the same run has been simulated again. */
-let resumeAtMs = 0
 
 // Manual actions.
 
@@ -69,13 +68,23 @@ const timeOf = (line: string): number => Number.parseFloat(line)
 /** The displayed time, in ms since clients started. */
 const nowMs = (): number => Math.max(0, (viewer.moment() - clientStartUs) / 1000)
 
+/** Changes the script of the displayed run, after any changes that are still being simulated. */
+const edit = (change: (script: Play["script"]) => Play["script"], resumeAtMs: number): void => {
+  const { flags, script } = pending?.resumeAtMs === undefined ? current : pending.play
+  const play = { flags, script: change(script) }
+  // A URL may have several invalid lines, and the user must be able to undo one after another.
+  if (tools.inert) location.hash = write(play)
+  else simulate({ play, isFromUrl: false, resumeAtMs })
+}
+
 /** Applies an action to the selected node at the displayed time. */
 const perform = (verb: string): void => {
   // Two actions at the same time would have no defined order, so the second comes 1 ms later.
+  const taken = new Set((pending?.play ?? current).script.map(timeOf))
   let at = Math.ceil(nowMs())
-  while (play.script.some((line) => timeOf(line) === at)) at++
+  while (taken.has(at)) at++
   const line = [at, verb, node.value, ...(verb === "broadcast" ? [toJson(value.value)] : [])].join(" ")
-  navigate({ ...play, script: [...play.script, line].toSorted((a, b) => timeOf(a) - timeOf(b)) }, at)
+  edit((script) => [...script, line].toSorted((a, b) => timeOf(a) - timeOf(b)), at)
 }
 
 const tools = html(
@@ -92,41 +101,9 @@ const tools = html(
 
 value.addEventListener("keydown", ({ key }) => key === "Enter" && perform("broadcast"))
 
-const viewer = mount(element("viewer", HTMLElement), (message) => Promise.resolve(texts[message] ?? ""), {
-  element: tools,
-  pick: (name) => (node.value = name)
-})
+const viewer = mount(container, (message) => Promise.resolve(texts[message] ?? ""), { element: tools, node })
 
-// The settings form, the script and the simulation.
-
-type Field = HTMLInputElement | HTMLSelectElement
-
-const fields: ReadonlyArray<Field> = [...form.elements].filter(
-  (field) => field instanceof HTMLInputElement || field instanceof HTMLSelectElement
-)
-const isCheckbox = (field: Field): field is HTMLInputElement => field.type === "checkbox"
-const defaultOf = (field: Field): string =>
-  (field instanceof HTMLInputElement ? field.defaultValue : field.options[0]?.value) ?? ""
-
-/** Fills the form from flags. */
-const fillForm = ({ nemesis = "", ...flags }: Play["flags"]): void => {
-  for (const field of fields) {
-    if (isCheckbox(field)) field.checked = nemesis.split(",").includes(field.value)
-    else field.value = flags[field.name] ?? defaultOf(field)
-  }
-}
-
-/** Reads the flags from the form, omitting defaults. Flags that have no field in the form are kept. */
-const readForm = (): Play["flags"] => {
-  const names = new Set(fields.map(({ name }) => name))
-  const faults = fields.flatMap((field) => (isCheckbox(field) && field.checked ? [field.value] : []))
-  const changed = fields.filter((field) => !isCheckbox(field) && field.value !== defaultOf(field))
-  return Object.fromEntries([
-    ...Object.entries(play.flags).filter(([name]) => !names.has(name)),
-    ...changed.map((field) => [field.name, field.value]),
-    ...(faults.length === 0 ? [] : [["nemesis", faults.join()]])
-  ])
-}
+// The script and the simulation.
 
 /** Suggests a value that the script does not have yet, because broadcasting a known value does nothing. */
 const suggestValue = (script: ReadonlyArray<string>): void => {
@@ -134,23 +111,34 @@ const suggestValue = (script: ReadonlyArray<string>): void => {
   for (let more = 2; isUsed(value.value); more++) value.value = `news ${more}`
 }
 
-/** Renders the script and the command that reproduces the run. */
-const renderScript = ({ flags, script }: Play): void => {
-  suggestValue(script)
+/** Renders the script, with a button that undoes each line. */
+const renderScript = (script: Play["script"]): void => {
+  const undoButtons = () => [...lines.querySelectorAll("button")]
+  const focused = undoButtons().findIndex((button) => button === document.activeElement)
   lines.replaceChildren(
-    ...script.map((line, index) => {
-      const remove = html("button", { type: "button", "aria-label": `Undo ${line}` }, "Undo")
-      remove.addEventListener("click", ({ detail }) => {
-        navigate({ flags, script: script.toSpliced(index, 1) }, nowMs())
-        // Keep the focus in the list for keyboard users.
-        if (detail === 0) lines.querySelectorAll("button")[Math.min(index, script.length - 2)]?.focus()
-      })
-      return html("li", {}, html("code", {}, line), " ", remove)
+    ...script.map((line) => {
+      const undo = html("button", { type: "button", "aria-label": `Undo ${line}` }, "Undo")
+      undo.addEventListener("click", () =>
+        edit((all) => all.filter((_, index) => index !== all.indexOf(line)), nowMs())
+      )
+      return html("li", {}, html("code", {}, line), " ", undo)
     })
   )
-  const words = Object.entries(flags).flatMap(([name, text]) => [`--${name}`, text])
-  const all = ["maelstrom-gossip", "simulate", ...words, ...(script.length === 0 ? [] : ["--script", "script.txt"])]
-  command.textContent = all.map(quote).join(" ")
+  // Keep the focus in the list for keyboard users.
+  undoButtons()[Math.min(focused, script.length - 1)]?.focus({ preventScroll: true })
+}
+
+/** Identifies a cluster by its flags, ignoring the script. */
+const clusterKey = ({ flags }: Play): string => Object.entries(flags).toSorted().join("&")
+
+/** Makes a run the current one, in the list of scenes, the form, the script and the command. */
+const setCurrent = (play: Play): void => {
+  current = play
+  for (const link of links) link.ariaCurrent = String(clusterKey(read(link.hash.slice(1))) === clusterKey(play))
+  Form.fill(play.flags)
+  suggestValue(play.script)
+  renderScript(play.script)
+  command.textContent = commandOf(play)
 }
 
 const setHeadline = (text: string, isBad = false): void => {
@@ -158,99 +146,98 @@ const setHeadline = (text: string, isBad = false): void => {
   headline.classList.toggle("alert", isBad)
 }
 
-const show = ({ clientStartUs: startUs, columns, headline: text, texts: all }: RunData): void => {
+const show = ({ isFromUrl, play, resumeAtMs }: Pending, run: RunData): void => {
+  if (!isFromUrl) {
+    history.pushState(undefined, "", `#${write(play)}`)
+    setCurrent(play)
+  }
+  const { columns } = run
+  const names = columns.names.slice(0, columns.nodeCount)
   const chosen = node.value
-  node.replaceChildren(...columns.names.slice(0, columns.nodeCount).map((name) => html("option", {}, name)))
-  node.value = columns.names.includes(chosen) ? chosen : (columns.names[0] ?? "")
-  texts = all
-  clientStartUs = startUs
-  shown = play
-  viewer.draw(columns, isSame)
-  if (isSame) viewer.watch(clientStartUs + 1000 * resumeAtMs)
-  isSame = true
+  node.replaceChildren(...names.map((name) => html("option", {}, name)))
+  node.value = names.includes(chosen) ? chosen : (names[0] ?? "")
+  texts = run.texts
+  clientStartUs = run.clientStartUs
+  container.hidden = false
   tools.inert = false
-  setHeadline(text)
+  viewer.draw(columns, resumeAtMs !== undefined)
+  if (resumeAtMs !== undefined) viewer.watch(clientStartUs + 1000 * resumeAtMs)
+  setHeadline(run.headline)
 }
 
-const setBusy = (isNowBusy: boolean): void => {
-  isBusy = isNowBusy
-  stopButton.hidden = !isNowBusy
+const setPending = (next: Pending | undefined): void => {
+  pending = next
+  stopButton.hidden = next === undefined
 }
 
 /** Ends the run in progress. It terminates the worker, which works even in the middle of a long simulation step. */
 const stop = (): void => {
-  if (!isBusy) return
+  if (pending === undefined) return
   engine?.terminate()
   engine = undefined
-  setBusy(false)
+  setPending(undefined)
 }
 
-/** Says why the requested run is not shown. */
-const reject = (message: string): void => {
+/** Says why a run is not shown. */
+const refuse = (message: string): void => {
+  // The diagrams stay only if they show the run in the URL.
+  container.hidden = tools.inert
   setHeadline(message, true)
   headline.scrollIntoView({ block: "nearest" })
-  // Drop the rejected action, or every later action would be rejected too.
-  if (isSame) play = shown
 }
 
 const startEngine = (): Worker => {
   const worker = new Worker(engineUrl)
   worker.addEventListener("message", ({ data }: MessageEvent<Reply>) => {
+    const finished = pending
     // A terminated worker may have left a reply in the queue.
-    if (worker !== engine) return
+    if (worker !== engine || finished === undefined) return
     if (data._tag === "Progress") return setHeadline(`Simulating: ${Math.round(100 * data.share)} %`)
-    setBusy(false)
-    if (data._tag === "Shown") show(data.run)
-    else reject(data.message)
+    setPending(undefined)
+    if (data._tag === "Shown") show(finished, data.run)
+    // A refused action is in no script, so the number of its line would mean nothing.
+    else if (finished.resumeAtMs !== undefined) refuse(`Refused, and nothing has changed: ${data.reason}`)
+    else refuse(data.message)
   })
   return worker
 }
 
-stopButton.addEventListener("click", () => {
+const simulate = (next: Pending): void => {
   stop()
-  reject("Stopped. Choose a scene, or a smaller cluster below.")
-})
-
-/** Identifies a cluster by its flags, ignoring the script. */
-const clusterKey = ({ flags }: Play): string => Object.entries(flags).toSorted().join("&")
+  engine ??= startEngine()
+  setPending(next)
+  if (next.resumeAtMs === undefined) setHeadline("Simulating")
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a Worker has no origins
+  engine.postMessage(next.play)
+}
 
 /**
  * Simulates the run in the URL, or the first scene if the URL has no fragment. An empty fragment (a trailing `#`)
  * selects the defaults.
  */
-const simulate = (from?: number): void => {
-  isSame &&= from !== undefined
-  resumeAtMs = from ?? 0
-  // Until the new run is displayed, an action would apply to a run that the user cannot see.
-  tools.inert = !isSame
+const load = (): void => {
   const address = location.href.includes("#") ? location.hash : (links[0]?.hash ?? "")
-  play = read(address.slice(1))
-  for (const link of links) link.ariaCurrent = String(clusterKey(read(link.hash.slice(1))) === clusterKey(play))
-  fillForm(play.flags)
-  renderScript(play)
+  setCurrent(read(address.slice(1)))
+  // Until this run is displayed, an action would apply to a run that the user cannot see.
+  tools.inert = true
+  simulate({ play: current, isFromUrl: true })
+}
+
+stopButton.addEventListener("click", () => {
   stop()
-  engine ??= startEngine()
-  setBusy(true)
-  if (!isSame) setHeadline("Simulating")
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a Worker has no origins
-  engine.postMessage(play)
-}
-
-/** Navigates to another run. If only its script differs, playback resumes at `from`. */
-const navigate = (to: Play, from?: number): void => {
-  history.pushState(undefined, "", `#${write(to)}`)
-  simulate(from)
-}
-
-form.addEventListener("submit", (event) => {
-  event.preventDefault()
-  navigate({ flags: readForm(), script: play.script })
-  // The form is far below the diagrams that it changes.
-  headline.scrollIntoView()
+  refuse("Stopped. Choose a scene, or a smaller cluster below.")
 })
-addEventListener("hashchange", () => simulate())
+Form.onSubmit(
+  () => current,
+  (play) => {
+    simulate({ play, isFromUrl: false })
+    // The form is far below the diagrams that it changes.
+    headline.scrollIntoView()
+  }
+)
+addEventListener("hashchange", load)
 for (const link of links) {
   // Clicking the current scene restarts it, although the URL does not change.
-  link.addEventListener("click", () => link.hash === location.hash && simulate())
+  link.addEventListener("click", () => link.hash === location.hash && load())
 }
-simulate()
+load()

@@ -6,12 +6,13 @@ import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import type { Play } from "../Address.ts"
 import { type RunData, simulate } from "../Engine.ts"
+import { InvalidLine } from "../Script.ts"
 
-/** A progress update, the finished run, or the reason why it was rejected. */
+/** A progress update, the finished run, or why it was refused. `reason` is `message` without the line of a script. */
 export type Reply =
   | { readonly _tag: "Progress"; readonly share: number }
   | { readonly _tag: "Shown"; readonly run: RunData }
-  | { readonly _tag: "Refused"; readonly message: string }
+  | { readonly _tag: "Refused"; readonly message: string; readonly reason: string }
 
 const reply = (message: Reply) => Effect.sync(() => postMessage(message))
 
@@ -21,7 +22,8 @@ addEventListener("message", ({ data: play }: MessageEvent<Play>) => {
       onSuccess: (run) => reply({ _tag: "Shown", run }),
       onFailure: (cause) => {
         const error = Cause.squash(cause)
-        return reply({ _tag: "Refused", message: error instanceof Error ? error.message : String(error) })
+        const message = error instanceof Error ? error.message : String(error)
+        return reply({ _tag: "Refused", message, reason: error instanceof InvalidLine ? error.reason : message })
       }
     }),
     Effect.runFork

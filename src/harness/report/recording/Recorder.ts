@@ -167,7 +167,7 @@ export const record = (
   const shown =
     isReadable && verdict.valid === true && verdict.complete ? operations.filter(({ final }) => !final) : operations
   const ends = [
-    ...recording.values.map(({ deliveries }) => messages[deliveries.at(-1) ?? -1]?.ended ?? 0),
+    ...recording.values.map(({ deliveries, sentAt }) => messages[deliveries.at(-1) ?? -1]?.ended ?? sentAt),
     ...shown.map(({ completed }) => micros(completed))
   ]
   const failures = evidence.filter(({ finding }) => finding.fails)

@@ -58,6 +58,8 @@ export interface Value extends Outcome {
    * state may learn a value again.
    */
   readonly deliveries: ReadonlyArray<number>
+  /** When the first message that carries it was sent. */
+  readonly sentAt: number
 }
 
 /** A period during which a fault was active. */
@@ -129,7 +131,9 @@ export const forgottenAt = (amnesias: ReadonlyArray<FaultSpan>, node: number, le
 export const withDeliveries = (raw: RawRecording): Recording => {
   const amnesias = raw.faults.filter(({ isAmnesia }) => isAmnesia)
   const arrivals = raw.values.map((): Array<{ from: number; to: number; at: number; index: number }> => [])
-  for (const [index, { carried, ended, fate, from, to }] of raw.messages.entries()) {
+  const sentAt = new Map<number, number>()
+  for (const [index, { carried, ended, fate, from, sent, to }] of raw.messages.entries()) {
+    for (const value of carried) if (!sentAt.has(value)) sentAt.set(value, sent)
     if (fate !== Fate.Delivered) continue
     const arrival = { from, to, at: ended, index }
     for (const value of carried) arrivals[value]?.push(arrival)
@@ -138,7 +142,14 @@ export const withDeliveries = (raw: RawRecording): Recording => {
     trace(arrivals[value] ?? [], {
       hasForgotten: ({ at, to }, learnedAt) => forgottenAt(amnesias, to, learnedAt) < at
     }).map(({ arrival }) => arrival.index)
-  return { ...raw, values: raw.values.map((value, index) => ({ ...value, deliveries: deliveriesOf(index) })) }
+  return {
+    ...raw,
+    values: raw.values.map((value, index) => ({
+      ...value,
+      deliveries: deliveriesOf(index),
+      sentAt: sentAt.get(index) ?? 0
+    }))
+  }
 }
 
 type Column = ReadonlyArray<number>

@@ -13,7 +13,7 @@ import { maxRows } from "./SpaceTime.ts"
 /** The legend of the timeline. */
 export const timeline = (
   { isAbortedEarly = false, isReadable, operations, suspects, values }: Recording,
-  { bars, isAnyLate, lacking }: TimelineDiagram
+  { bars, isAnyRed, lacking }: TimelineDiagram
 ): string => {
   const drag = "drag over a time range to see all its messages."
   if ((isReadable ? values : operations).length === 0) {
@@ -24,7 +24,8 @@ export const timeline = (
     isReadable
       ? "A dot is a value that a client broadcast: the higher, the longer until every node had it."
       : "A dot is a request of a client: the higher, the longer until it was answered.",
-    ...(isReadable && isAnyLate ? [`Red: some node ${late}.`] : []),
+    ...(isReadable && isAnyRed ? [`Red: some node ${late}.`] : []),
+    ...(values.some(({ deliveries }) => deliveries.length === 0) ? ["Grey: it reached no node."] : []),
     ...(suspects.length > 0 ? ["Red: it is evidence of a failure."] : []),
     ...(operations.some(({ reason }) => reason !== -1) ? ["Grey: it got an error or no reply."] : []),
     ...(bars > 0 ? ["A bar is a node: the darker, the more values it has lacked for over a second."] : []),
@@ -83,14 +84,19 @@ export const spaceTime = ({ isReadable, nodeCount }: Recording, { range, scene }
   (nodeCount > maxRows ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes.` : "")
 
 /** The legend of the cluster diagram. */
-export const cluster = ({ faults, isReadable, values }: Recording, { dot, range }: ViewState): string =>
+export const cluster = ({ faults, isReadable, values }: Recording, { dot }: ViewState, hasTools: boolean): string =>
   [
-    ...(isReadable && range === undefined && dot in values
+    ...(isReadable && dot in values
       ? [`Filled: ${values[dot]?.missing.length === 0 ? "knows" : "received"} value ${values[dot]?.text}.`]
       : []),
     ...(faults.some(({ nodes }) => nodes.length > 0) ? ["Dashed: affected by a fault."] : []),
+    ...(hasTools ? ["Outer ring: the node that the buttons act on."] : []),
     "Small dots are messages in flight."
   ].join(" ")
+
+/** How many nodes have the selected value at the displayed time; empty if no value is selected. */
+export const coverage = ({ nodeCount, values }: Recording, { dot }: ViewState, count: number): string =>
+  dot in values ? `· coverage ${number(count)} of ${number(nodeCount)}` : ""
 
 /** The faults that are active at the displayed time. */
 export const faults = (recording: Recording, { moment }: ViewState): string =>

@@ -11,7 +11,8 @@ import { dot, segment, svg } from "./Svg.ts"
 /** The diagram, with its update function and hit test. */
 export interface ClusterDiagram {
   readonly diagram: SVGSVGElement
-  readonly show: (state: ViewState) => void
+  /** Shows a moment, and marks the node that the user has chosen, if any. Returns how many nodes have the value. */
+  readonly show: (state: ViewState, chosen: number | undefined) => number
   /** The node at these coordinates, if any. */
   readonly nodeAt: (x: number, y: number) => number | undefined
 }
@@ -68,7 +69,8 @@ export const draw = (recording: Recording, state: ViewState, width: number): Clu
     trails: svg("path", { class: `trail ${role}` }),
     dots: svg("path", { class: `flying ${role}` })
   }))
-  const held = state.range === undefined && recording.isReadable ? holdings(recording, state.dot) : []
+  const held = holdings(recording, state.dot)
+  const ring = svg("circle", { class: "chosen-node" })
 
   const flying = (now: number, message: SceneMessage): readonly [trail: string, dot: string] => {
     const { from, sent, to, until } = message
@@ -87,9 +89,14 @@ export const draw = (recording: Recording, state: ViewState, width: number): Clu
       { width, height, viewBox: `0 0 ${width} ${height}` },
       ...paths.map(({ trails }) => trails),
       ...paths.map(({ dots }) => dots),
-      ...nodes.map(({ group }) => group)
+      ...nodes.map(({ group }) => group),
+      ring
     ),
-    show: ({ moment: now, scene }) => {
+    show: ({ moment: now, scene }, chosen) => {
+      const marked = positions.get(chosen ?? -1)
+      ring.setAttribute("r", String(marked === undefined ? 0 : size + 4))
+      ring.setAttribute("cx", String(marked?.x ?? 0))
+      ring.setAttribute("cy", String(marked?.y ?? 0))
       const knowing = new Set(held.flatMap(({ from, node, to }) => (from <= now && now < to ? [node] : [])))
       const active = faults.filter(({ from, to }) => from <= now && now < to)
       const affected = new Set(active.flatMap((fault) => fault.nodes))
@@ -103,6 +110,7 @@ export const draw = (recording: Recording, state: ViewState, width: number): Clu
         trails.setAttribute("d", drawn.map(([trail]) => trail).join(""))
         dots.setAttribute("d", drawn.map(([, one]) => one).join(""))
       }
+      return knowing.size
     },
     nodeAt: (px, py) => {
       const near = [...positions]

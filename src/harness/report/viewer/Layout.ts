@@ -33,14 +33,15 @@ export const layout = (tools?: HTMLElement) => {
   const cluster = {
     caption: html("p"),
     time: html("strong"),
+    coverage: html("span", { class: "coverage" }),
     faults: html("span", { class: "alert" }),
     diagram: html("div", { id: "cluster", class: "diagram", role: "img" }),
-    play: html("button", { type: "button", class: "play", title: "Space key" }, "Play"),
+    play: html("button", { type: "button", class: "with-motion", title: "Space key" }, "Play"),
     next: button("Next event", "Jump to the next event"),
     scrubber: html("input", { type: "range", min: 0, step: "any", "aria-label": "Moment" }),
     speed: html(
       "select",
-      { class: "play", "aria-label": "Speed" },
+      { class: "with-motion", "aria-label": "Speed" },
       ...speeds.map((factor) =>
         html("option", { value: factor, ...(factor === 1 ? { selected: "" } : {}) }, `${factor}×`)
       )
@@ -48,7 +49,7 @@ export const layout = (tools?: HTMLElement) => {
   }
   const traceHeading = html("div", { class: "heading" }, trace.title, trace.previous, trace.next)
   const controls = html("div", { class: "controls" }, cluster.play, cluster.next, cluster.scrubber, cluster.speed)
-  const now = html("div", { class: "now" }, cluster.time, " ", cluster.faults)
+  const now = html("div", { class: "now" }, cluster.time, " ", cluster.coverage, " ", cluster.faults)
   const traceSection = html(
     "section",
     {},
@@ -63,7 +64,10 @@ export const layout = (tools?: HTMLElement) => {
   const keys = html(
     "p",
     { class: "keys" },
-    "Keys: ← → select a dot, space plays, ⇧ ← → selects a time range, Esc goes back. ↑ ↓ step through messages while the trace has the focus."
+    "Keys: ← → select a dot, space ",
+    html("span", { class: "with-motion" }, "plays"),
+    html("span", { class: "without-motion" }, "goes to the next event"),
+    ", ⇧ ← → selects a time range, Esc goes back. ↑ ↓ step through messages while the trace has the focus."
   )
   const details = [html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram), traceSection]
   const title = html("h2", {}, "The cluster at one moment")

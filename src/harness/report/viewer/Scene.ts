@@ -75,8 +75,8 @@ export const ofValue = (recording: Recording, value: number): Scene => {
     .filter(({ message, index }) => (delivering.has(index) || isLost(message)) && message.sent <= settled)
     .map(({ message, index }) => toSceneMessage(message, index, delivering.has(index) ? "delivery" : "lost", unit))
   const times = sortedUnique([
-    // Clients have no row, so only the arrival of their request is an event.
-    ...own.flatMap(({ from, sent, until }) => (from < nodeCount ? [sent, until] : [until])),
+    // Clients have no row, so sending is an event only if the request had to wait, as it does at a paused node.
+    ...own.flatMap(({ from, sent, until }) => (from < nodeCount || until - sent > unit ? [sent, until] : [until])),
     ...holdings(recording, value).flatMap(({ to }) => (to < Infinity ? [to] : []))
   ])
   const [first = 0, end = first] = [times[0], times.at(-1)]

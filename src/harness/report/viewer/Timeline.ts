@@ -21,8 +21,8 @@ const maxRows = 12
 const minRangeUs = { values: 1_000_000, requests: 10_000 }
 
 /**
- * How a dot is coloured, in the order of drawing: a request that did not succeed, which is often harmless; anything
- * normal; a value that never reached every node; a request that is evidence of a failure.
+ * How a dot is coloured, in the order of drawing: a request or broadcast that did not succeed, which is often harmless;
+ * anything normal; a value that never reached every node; a request that is evidence of a failure.
  */
 const tones = ["failed", "plain", "late", "suspect"] as const
 type Tone = (typeof tones)[number]
@@ -65,8 +65,8 @@ export interface TimelineDiagram {
   /** How many nodes have a lag bar, and how many lagged. At most `maxRows` nodes get a bar. */
   readonly bars: number
   readonly lacking: number
-  /** Whether some value never reached every node, or some operation timed out. */
-  readonly isAnyLate: boolean
+  /** Whether some value reached some nodes, but not all. */
+  readonly isAnyRed: boolean
   readonly show: (state: ViewState) => void
   /** Highlights the range between two x coordinates. */
   readonly mark: (from: number, to: number) => void
@@ -98,7 +98,9 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     to === Infinity ? dotsTop : ground - ((ground - ceiling) * (to - from)) / longest
   const suspects = new Set(recording.suspects.map(({ operation }) => operation))
   const toneOf = ({ to }: Dot, index: number): Tone => {
-    if (recording.isReadable) return to === Infinity ? "late" : "plain"
+    if (recording.isReadable) {
+      return to < Infinity ? "plain" : recording.values[index]?.deliveries.length === 0 ? "failed" : "late"
+    }
     return suspects.has(index) ? "suspect" : recording.operations[index]?.reason === -1 ? "plain" : "failed"
   }
   const positions = all.map((one, index) => one && { x: x(one.from), y: height(one), tone: toneOf(one, index) })
@@ -192,12 +194,13 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     mark,
     bars: bars.length,
     lacking: lacking.length,
-    isAnyLate,
+    isAnyRed: positions.some((one) => one?.tone === "late"),
     show: ({ dot: selected, moment: now, scene }) => {
       const at = positions[selected]
       selectedMark.setAttribute("cx", String(at?.x ?? -99))
       selectedMark.setAttribute("cy", String(at?.y ?? -99))
       selectedMark.classList.toggle("late", at?.tone === "late" || at?.tone === "suspect")
+      selectedMark.classList.toggle("failed", at?.tone === "failed")
       const [from, to] = scene.span
       mark(x(from) - 3, x(to) + 3)
       moment.style.transform = `translateX(${x(now)}px)`

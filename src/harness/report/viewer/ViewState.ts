@@ -34,13 +34,14 @@ export interface Dot {
 const dotAt = (recording: Recording, index: number): Dot | undefined => {
   if (recording.isReadable) {
     const found = spread(recording, index)
-    return found && { from: found.start, to: found.everywhere }
+    const value = recording.values[index]
+    return value && { from: found?.start ?? value.sentAt, to: found?.everywhere ?? Infinity }
   }
   const found = recording.operations[index]
   return found && { from: found.from, to: found.isTimedOut ? Infinity : found.to }
 }
 
-/** The dots of a run. A value that no node ever had has none. */
+/** The dots of a run. */
 export const dots = (recording: Recording): ReadonlyArray<Dot | undefined> =>
   Array.from((recording.isReadable ? recording.values : recording.operations).keys(), (index) =>
     dotAt(recording, index)
@@ -73,12 +74,14 @@ export const selectDot = (recording: Recording, state: Pick<ViewState, "speed">,
 
 /**
  * The initial state. It selects the failure, if there is one. Otherwise, with faults it selects the slowest dot, which
- * is the one worth explaining; without faults, the median one.
+ * is the one worth explaining; without faults, the median one. A value that reached no node has little to show.
  */
 export const initial = (recording: Recording): ViewState => {
   if (recording.focus !== undefined) return selectDot(recording, { speed: 1 }, recording.focus)
   const all = dots(recording)
-    .flatMap((dot, index) => (dot === undefined ? [] : [{ index, took: dot.to - dot.from }]))
+    .flatMap((dot, index) =>
+      dot === undefined || recording.values[index]?.deliveries.length === 0 ? [] : [{ index, took: dot.to - dot.from }]
+    )
     .toSorted((a, b) => (a.took === b.took ? a.index - b.index : b.took - a.took))
   const found = all[recording.faults.length > 0 || all[0]?.took === Infinity ? 0 : all.length >> 1]
   return selectDot(recording, { speed: 1 }, found?.index ?? 0)
@@ -86,11 +89,8 @@ export const initial = (recording: Recording): ViewState => {
 
 /** Selects the next (1) or previous (−1) dot. */
 export const stepDot = (recording: Recording, state: ViewState, by: 1 | -1): ViewState => {
-  const count = (recording.isReadable ? recording.values : recording.operations).length
-  for (let dot = state.dot + by; dot >= 0 && dot < count; dot += by) {
-    if (dotAt(recording, dot) !== undefined) return selectDot(recording, state, dot)
-  }
-  return state
+  const dot = state.dot + by
+  return dotAt(recording, dot) === undefined ? state : selectDot(recording, state, dot)
 }
 
 /** Selects a time range. */

@@ -22,8 +22,8 @@ export type TextOf = (message: number) => Promise<string>
 /** Controls that the playground adds to the cluster diagram, to act on nodes. */
 export interface Tools {
   readonly element: HTMLElement
-  /** Called with the name of a node that was clicked. */
-  readonly pick: (node: string) => void
+  /** Chooses the node to act on, with an option for each node. The diagram marks that node, and a click chooses it. */
+  readonly node: HTMLSelectElement
 }
 
 /** A mounted viewer. */
@@ -92,7 +92,8 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
   const move = ({ state, recording, ...diagrams }: View): void => {
     diagrams.timeline.show(state)
     diagrams.trace?.show(state)
-    diagrams.cluster.show(state)
+    const holderCount = diagrams.cluster.show(state, tools?.node.selectedIndex)
+    cluster.coverage.textContent = Captions.coverage(recording, state, holderCount)
     cluster.play.textContent = state.isPlaying ? "Pause" : "Play"
     cluster.scrubber.value = String(positionOf(ViewState.playbackAxis(state.scene), state.moment))
     cluster.scrubber.setAttribute("aria-valuetext", seconds(state.moment, 10_000))
@@ -138,8 +139,8 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     trace.words.replaceChildren(...(isValue ? sentences(formatTrace(recording, state.dot)) : []))
     trace.terms.textContent = isValue ? Captions.terms(recording, state.dot) : ""
     trace.legend.textContent = Captions.spaceTime(recording, state)
-    cluster.caption.textContent = Captions.cluster(recording, state)
-    cluster.diagram.setAttribute("aria-label", Captions.cluster(recording, state))
+    cluster.caption.textContent = Captions.cluster(recording, state, tools !== undefined)
+    cluster.diagram.setAttribute("aria-label", cluster.caption.textContent)
     cluster.scrubber.max = String(ViewState.playbackAxis(state.scene).at(-1)?.right ?? 0)
     timeline.diagram.setAttribute("aria-valuenow", String(state.dot))
     timeline.diagram.setAttribute("aria-valuetext", Captions.title(recording, state))
@@ -229,10 +230,14 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     change((_, state) => ({ ...state, message: view?.trace?.messageAt(...pointerPosition(event, trace.diagram)) }))
   )
 
+  const markChosenNode = () => view && move(view)
   cluster.diagram.addEventListener("click", (event) => {
     const node = view?.cluster.nodeAt(...pointerPosition(event, cluster.diagram))
-    if (node !== undefined) tools?.pick(view?.recording.names[node] ?? "")
+    if (node === undefined || tools === undefined) return
+    tools.node.selectedIndex = node
+    markChosenNode()
   })
+  tools?.node.addEventListener("change", markChosenNode)
 
   // Shortcuts apply when the focus is in the viewer or on the body, unless the focused element uses the key itself.
   document.addEventListener("keydown", (event) => {

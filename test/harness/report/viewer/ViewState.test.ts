@@ -31,6 +31,20 @@ describe("the viewer's state", () => {
     assert.strictEqual(ViewState.initial(record(happened({ transmissions: never }))).dot, 3)
   })
 
+  it("a value that reached no node has a dot that can be selected, but is not selected at first", () => {
+    const dropped = message(7000, ["c0", "n0"], "broadcast", 3, { _tag: "Dropped", at: 7000, why: "crash" })
+    const run = record(happened({ transmissions: [...transmissions, dropped], faults }))
+    assert.deepStrictEqual(ViewState.dots(run)[3], { from: 7_000_000, to: Infinity })
+    assert.strictEqual(ViewState.initial(run).dot, 1)
+    assert.strictEqual(ViewState.stepDot(run, ViewState.selectDot(run, { speed: 1 }, 2), 1).dot, 3)
+  })
+
+  it("the scene of a broadcast that waits at a paused node begins when the client sent it", () => {
+    const waiting = message(100, ["c0", "n0"], "broadcast", 1, { _tag: "Delivered", at: 100, read: 5000 })
+    const run = record(happened({ transmissions: [waiting, message(5000, ["n0", "n1"], "gossip", 1)] }))
+    assert.deepStrictEqual(ViewState.initial(run).scene.span, [100_000, 5_010_000])
+  })
+
   it("a step selects the next value, and the same one at either end", () => {
     const at = (dot: number, by: 1 | -1) =>
       ViewState.stepDot(recording, ViewState.selectDot(recording, { speed: 1 }, dot), by).dot
