@@ -4,12 +4,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
-import { GetOk } from "../../src/service/map/Messages.ts"
-import * as Requests from "../../src/service/nats/Requests.ts"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { eventually, mapClient } from "./Keys.ts"
-import { cluster, freePort, node, partitionableServers, pollSchedule, run, server } from "./Servers.ts"
+import { freePort, node, partitionableServers, pollSchedule, run, server } from "./Servers.ts"
 
 type Client = Effect.Success<ReturnType<typeof mapClient>>
 
@@ -53,10 +51,6 @@ describe.concurrent("the initial sync", () => {
           assert.strictEqual((yield* run(url, "put", "own", "1")).exitCode, 0)
           assert.deepStrictEqual(yield* readAll(port), [200, 503, 503, 503, 503])
           assert.strictEqual((yield* Effect.flip(requests.get("joiner", "missing")))._tag, "TemporarilyUnavailable")
-          // This is how `put` of 0.3.0 to 0.6.0 asks for versions.
-          const request = { type: "map_get", key: "missing" }
-          const released = Requests.make(requests.connection, cluster, "cli")
-          assert.deepInclude(yield* released.ask("joiner", { request, reply: GetOk }), { versions: [], current: false })
 
           yield* node(url, "further")
           yield* awaitCurrent(requests, "joiner")

@@ -43,6 +43,6 @@ export const print = Effect.fnUntraced(function* <A, E, R>(
   )
 })
 
-/** Prints values of the set. Scripts compare these lines, so in a pipe they stay byte for byte as in 0.2.0. */
+/** Prints values of the set. Scripts compare these lines, so their form in a pipe must not change. */
 export const printValues = <E, R>(pages: Stream.Stream<ReadonlyArray<Value>, E, R>) =>
   Effect.flatMap(escapeForTerminal, (escape) => print(pages, (value) => escape(JSON.stringify(value))))

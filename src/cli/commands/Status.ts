@@ -8,29 +8,25 @@ import * as Columns from "../../node/text/Columns.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Words from "../../node/text/Words.ts"
-import { type Client, reportsReady, type Status } from "../../service/client/Client.ts"
+import { type Client, type Status } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Output from "../client/Output.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
-const describeMeeting = ({ meeting }: Status, nowMs: number): string => {
-  if (meeting === undefined) return "unknown"
-  return meeting.confirmed === null ? "none" : `${Words.seconds(Math.max(0, nowMs - meeting.confirmed))} s ago`
-}
+const describeMeeting = ({ meeting }: Status, nowMs: number): string =>
+  meeting.confirmed === null ? "none" : `${Words.seconds(Math.max(0, nowMs - meeting.confirmed))} s ago`
 
 const describeSettings = ({ settings }: Status): string =>
-  settings === undefined
-    ? "unknown"
-    : Settings.names
-        .filter((name) => settings[name] !== Settings.defaults[name])
-        .map((name) => `${name} ${settings[name]}`)
-        .join(", ") || "default"
+  Settings.names
+    .filter((name) => settings[name] !== Settings.defaults[name])
+    .map((name) => `${name} ${settings[name]}`)
+    .join(", ") || "default"
 
 /** The line about a node that is not current. */
 const describeTrouble = (status: Status): string => {
   const reason = status.reason === undefined ? "" : `: ${status.reason}`
-  return Terminal.line(`${status.node} ${reportsReady(status) ? "is not current" : "has not caught up"}${reason}`)
+  return Terminal.line(`${status.node} ${status.ready ? "is not current" : "has not caught up"}${reason}`)
 }
 
 const formatTable = (all: ReadonlyArray<Status>, nowMs: number): ReadonlyArray<string> => [
@@ -46,7 +42,7 @@ const formatTable = (all: ReadonlyArray<Status>, nowMs: number): ReadonlyArray<s
       describeSettings(one)
     ])
   ]),
-  ...all.filter(({ current }) => current === false).map(describeTrouble)
+  ...all.filter(({ current }) => !current).map(describeTrouble)
 ]
 
 const show = Effect.fnUntraced(function* ({ survey }: Client, isJson: boolean) {

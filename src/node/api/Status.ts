@@ -51,7 +51,7 @@ const Meeting = Schema.Struct({
   )
 })
 
-/** The status of a node. Nodes before 0.3.0 send none of the optional fields. */
+/** The status of a node. */
 export const GossipStatusOk = Message.body("gossip_status_ok", {
   /** The node's name. */
   node: Schema.String,
@@ -75,20 +75,20 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   lag: Schema.Finite,
   meeting: Meeting,
   /** How the node spreads its clients' values. */
-  spreading: Schema.optionalKey(Schema.Literals(["publish", "fanout"])),
+  spreading: Schema.Literals(["publish", "fanout"]),
   /** Whether the node's answers are up to date. */
-  current: Schema.optionalKey(Schema.Boolean),
+  current: Schema.Boolean,
   /** Why the node is not up to date. Absent if `current` is true. */
   reason: Schema.optionalKey(Schema.String),
   /**
    * Whether the node should be sent requests: it is up to date, or it may be behind but knows of no node that is better
-   * off. Nodes before 0.4.0 omit this field.
+   * off.
    */
-  ready: Schema.optionalKey(Schema.Boolean),
-  /** Whether the node has finished its initial sync. Nodes before 0.7.0 omit this field. */
-  initial_sync_done: Schema.optionalKey(Schema.Boolean),
+  ready: Schema.Boolean,
+  /** Whether the node has finished its initial sync. */
+  initial_sync_done: Schema.Boolean,
   /** How many bytes of the heap the values of the set take, and may take. `limit` is null if there is no limit. */
-  memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
+  memory: Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) }),
   /**
    * How many live keys the map has, and how many bytes of the heap it takes. Absent if the node has no map. The map's
    * own limit is also `memory.limit`.

@@ -23,20 +23,7 @@ export interface Failure {
 export class ClientError extends Data.TaggedError("ClientError")<{ readonly message: string }> {}
 
 /** The reply to `gossip_status`. */
-export type StatusOk = typeof GossipStatusOk.Type
-
-/** What `status` shows of a node. Over HTTP, a node that runs 0.3.0 omits `meeting` and `settings`. */
-export interface Status
-  extends
-    Pick<StatusOk, "current" | "lag" | "node" | "nodes" | "ready" | "reason" | "unconfirmed" | "values">,
-    Partial<Pick<StatusOk, "meeting" | "settings">> {
-  readonly map?: { readonly keys: number }
-}
-
-/**
- * Reads a node's own verdict on its readiness. A node of 0.3.0 calls it `current`, and earlier ones are always ready.
- */
-export const reportsReady = ({ current, ready }: Pick<Status, "current" | "ready">): boolean => ready ?? current ?? true
+export type Status = typeof GossipStatusOk.Type
 
 /** The statuses of the nodes that were asked. */
 export interface Survey {
@@ -156,15 +143,12 @@ export const writeAll = <A, E extends Failure>(
 /** About how many bytes a write takes on the link. */
 export const bytesOfWrite = (write: Write): number => byteLength(JSON.stringify(write))
 
-/**
- * Makes a function to call with each reply. It logs when the replies stop or resume being up to date. It ignores
- * replies without `current`, which older nodes send.
- */
+/** Makes a function to call with each reply. It logs when the replies stop or resume being up to date. */
 export const makeStaleWarning = () => {
   let wasCurrent = true
-  return (node: string, { current, reason }: { readonly current?: boolean; readonly reason?: string }) =>
+  return (node: string, { current, reason }: { readonly current: boolean; readonly reason?: string }) =>
     Effect.suspend(() => {
-      if (current === undefined || current === wasCurrent) return Effect.void
+      if (current === wasCurrent) return Effect.void
       wasCurrent = current
       if (current) return Effect.logInfo(`the answers of ${node} are current again`)
       return Effect.logWarning(`${node} is not current: ${reason ?? "it may show old data"}`)

@@ -11,10 +11,7 @@ export const waitMs = 3000
 /** The pause before the next request to a node that does not hold requests, or after a failure. */
 export const pollInterval = "200 millis"
 
-/**
- * Pauses after an empty reply that came early: the node is older than 0.3.0, has too many watchers, or is shutting
- * down.
- */
+/** Pauses after an empty reply that came early, because the node has too many watchers or is shutting down. */
 export const paced = Effect.fnUntraced(function* <A, E>(poll: Effect.Effect<A, E>, isEmpty: (reply: A) => boolean) {
   const [elapsed, reply] = yield* Effect.timed(poll)
   if (isEmpty(reply) && Duration.toMillis(elapsed) < waitMs / 2) yield* Effect.sleep(pollInterval)

@@ -84,7 +84,7 @@ export const Remove = Message.body("map_remove", { key: Key, replaces })
 /** The node has stored the removal (on disk, if it has a journal). */
 export const RemoveOk = Message.body("map_remove_ok", {})
 
-/** Removes a page of the keys with a prefix, each as `map_remove` does. Nodes before 0.5.0 do not know it. */
+/** Removes a page of the keys with a prefix, each as `map_remove` does. */
 export const RemovePrefix = Message.body("map_remove_prefix", {
   prefix: Schema.String,
   /** The page begins after this key. */
@@ -108,11 +108,11 @@ export const Withdraw = Message.body("map_withdraw", { key: Key, version: Schema
 /** The node no longer announces the key, or the given version of it. */
 export const WithdrawOk = Message.body("map_withdraw_ok", {})
 
-/** What every reply to a read has. Nodes before 0.4.0 send neither field. */
+/** The fields that the replies to all reads share. */
 const readFields = {
   /** Whether the node is up to date with its cluster. If false, the reply may be stale. */
-  current: Schema.optionalKey(Schema.Boolean),
-  /** The keys whose entries are left out, because no message can carry their values. */
+  current: Schema.Boolean,
+  /** The keys whose entries are left out, because no message can carry their values. Absent if there are none. */
   too_large: Schema.optionalKey(Schema.Array(Schema.String))
 }
 

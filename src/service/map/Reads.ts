@@ -78,24 +78,17 @@ export const parseCursor = (cursor: string): { readonly process: string; readonl
   return process === undefined ? undefined : { process, next: Number(digits) }
 }
 
-/**
- * Whether a reply may report a key as not found. During the initial sync, it may only if the request sets `partial`.
- *
- * For requests from the CLI, `partial` defaults to true. Before 0.7.0 the CLI does not send that field, reads from
- * every node before a write, and fails if any node refuses. Over NATS, `from` is the sender's name, a space and its
- * inbox.
- */
-const mayDeny = ({ gossip }: State, partial: boolean | undefined, { from }: Header): boolean =>
-  gossip.initialSync.isDone || (partial ?? from.startsWith("cli "))
+/** Whether a reply may report a key as not found. During the initial sync, it may only with `partial`. */
+const mayDeny = ({ gossip }: State, partial = false): boolean => gossip.initialSync.isDone || partial
 
 /** `map_get`. */
-export const onGet = (state: State, { key, partial }: typeof Get.Type, request: Header): Step => {
+export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => {
   const table = tableOf(state)
   const versions = Views.heldVersions(table, key).slice(0, limits.replaces).map(Version.format)
   const page = new Page<Views.Entry>(state, print(versions).length)
   const [shown, ...others] = Views.visibleVersions(table, key)
   if (shown !== undefined) page.add(Views.entryOf(shown, table.uptimeMs))
-  else if (!mayDeny(state, partial, request)) return [state, [reply(refuseRead(state.gossip))]]
+  else if (!mayDeny(state, partial)) return [state, [reply(refuseRead(state.gossip))]]
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
@@ -109,9 +102,9 @@ export const onGet = (state: State, { key, partial }: typeof Get.Type, request: 
 }
 
 /** `map_list`. */
-export const onList = (state: State, list: typeof List.Type, request: Header): Step => {
+export const onList = (state: State, list: typeof List.Type): Step => {
   const { after, limit = limits.pageSize, partial, prefix = "" } = list
-  if (!mayDeny(state, partial, request)) return [state, [reply(refuseRead(state.gossip))]]
+  if (!mayDeny(state, partial)) return [state, [reply(refuseRead(state.gossip))]]
   const table = tableOf(state)
   const page = new Page<Views.Entry>(state)
   const body = {

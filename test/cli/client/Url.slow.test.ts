@@ -1,5 +1,4 @@
 /** The client commands with `--url`: unusual data, proxies, restarts and many keys. Each test starts a node. */
-import { createServer, request } from "node:http"
 import { connect, createServer as createTcpServer } from "node:net"
 import * as Tls from "node:tls"
 import { assert, describe, it } from "@effect/vitest"
@@ -11,22 +10,6 @@ import { freePort } from "../../nats/Servers.ts"
 import { dist, emptyFolder, live, run as execute, start, text } from "../../process/Executable.ts"
 import { serve, standalone } from "../../service/http/Sidecar.ts"
 import { ask, jsonLines, numbered, outputOf } from "./Ask.ts"
-
-/** A proxy that answers the requests which 0.4.0 has added as a node of 0.3.0 does. Returns its URL. */
-const asReleased = Effect.fnUntraced(function* (port: number) {
-  const own = yield* freePort
-  const proxy = createServer((incoming, response) => {
-    const { headers, method, url: path = "" } = incoming
-    if (path === "/v1/status") return void response.writeHead(404).end()
-    if (method !== "GET" && /^\/v1\/keys(\?|$)/.test(path)) return void response.writeHead(405).end()
-    const forwarded = request({ host: "127.0.0.1", port, method, path, headers }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers))
-    )
-    incoming.pipe(forwarded.on("error", () => response.destroy()))
-  }).listen(own, "127.0.0.1")
-  yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
-  return `http://127.0.0.1:${own}`
-})
 
 /** A relay to a port that counts its connections, and breaks one after it has carried `maxBytes` from the client. */
 const relay = Effect.fnUntraced(function* (port: number, maxBytes = Infinity) {
@@ -148,27 +131,25 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
-  it.live.each(["today", "0.3.0"])(
-    "import, remove and status work over HTTP, and remove reports the announced keys that stay (node version: %s)",
-    (version) =>
-      live(
-        Effect.gen(function* () {
-          const node = yield* standalone()
-          const url = version === "today" ? node.url : yield* asReleased(node.port)
-          yield* outputOf(url, ["import", "-"], { input: jsonLines(...numbered(50), { key: "l", value: 1 }) })
-          assert.deepInclude(yield* ask(url, ["rm", "k/0"]), { exitCode: 0, stderr: "" })
-          const again = yield* ask(url, ["delete", "k/0"])
-          assert.strictEqual(again.exitCode, 0)
-          assertMentions(again.stderr, "no key", "k/0")
-          assert.strictEqual((yield* ask(url, ["get", "k/0"])).exitCode, 1)
-          assertMentions(yield* outputOf(url, ["remove", "--prefix", "k/"]), "49")
-          assert.match(yield* outputOf(url, ["status"]), /^standalone +0 +1 /m)
-          yield* (yield* node.announce("web", "1")).next
-          const all = yield* ask(url, ["remove", "--prefix", "", "--all"])
-          assert.strictEqual(all.exitCode, 1)
-          assertMentions(all.stdout + all.stderr, "1 key", "announced", "web")
-        })
-      )
+  it.live("import, remove and status work over HTTP, and remove reports the announced keys that stay", () =>
+    live(
+      Effect.gen(function* () {
+        const node = yield* standalone()
+        const { url } = node
+        yield* outputOf(url, ["import", "-"], { input: jsonLines(...numbered(50), { key: "l", value: 1 }) })
+        assert.deepInclude(yield* ask(url, ["rm", "k/0"]), { exitCode: 0, stderr: "" })
+        const again = yield* ask(url, ["delete", "k/0"])
+        assert.strictEqual(again.exitCode, 0)
+        assertMentions(again.stderr, "no key", "k/0")
+        assert.strictEqual((yield* ask(url, ["get", "k/0"])).exitCode, 1)
+        assertMentions(yield* outputOf(url, ["remove", "--prefix", "k/"]), "49")
+        assert.match(yield* outputOf(url, ["status"]), /^standalone +0 +1 /m)
+        yield* (yield* node.announce("web", "1")).next
+        const all = yield* ask(url, ["remove", "--prefix", "", "--all"])
+        assert.strictEqual(all.exitCode, 1)
+        assertMentions(all.stdout + all.stderr, "1 key", "announced", "web")
+      })
+    )
   )
 
   it.live("both kinds of watch outlive a restart of the node, and print only what differs", () =>

@@ -10,9 +10,8 @@ it.each<readonly [string, Request, string | number]>([
   ["app", { type: "map_get", key: "missing" }, 11],
   ["app", { type: "map_list" }, 11],
   ["app", { type: "map_list", partial: true }, "map_list_ok"],
-  ["cli", { type: "map_get", key: "missing", partial: false }, 11],
-  // This is how `put` of 0.3.0 to 0.6.0 asks for versions.
-  ["cli", { type: "map_get", key: "missing" }, "map_get_ok"]
+  ["cli", { type: "map_get", key: "missing" }, 11],
+  ["cli", { type: "map_get", key: "missing", partial: true }, "map_get_ok"]
 ])(
   "during the initial sync, the client %s sends %j and gets the reply or error code %s",
   (sender, request, expected) => {

@@ -75,7 +75,7 @@ export const connectNats = Effect.fnUntraced(function* (url: string) {
   return { connection, requester }
 })
 
-// Only the fields that are needed, and that every released version has.
+// Only the fields that are needed.
 const BroadcastOk = Schema.Struct({ type: Schema.Literal("broadcast_ok") })
 const StatusOk = Schema.Struct({ values: Schema.Int, nodes: Schema.Array(Schema.String) })
 const ReadOk = Schema.Struct({ messages: Schema.Array(Schema.Unknown), next: Schema.Int })

@@ -96,11 +96,8 @@ export const isUpdate = (operation: MapOperation): operation is Update => !opera
 export const isRead = (operation: MapOperation): operation is Read =>
   operation.isQuery && operation.f !== "gossip_status"
 
-/**
- * Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not send the field
- * `current`, which counts as true.
- */
-export const saysCurrent = ({ reply }: Read | Status): boolean => reply !== undefined && reply.current !== false
+/** Whether a read has succeeded, and its node says that it has caught up. */
+export const saysCurrent = ({ reply }: Read | Status): boolean => reply?.current === true
 
 /** The tolerance for TTLs. Nodes count whole ms, so each node that forwards a remaining TTL may round it. */
 export const roundingMs = 10

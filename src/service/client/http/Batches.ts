@@ -8,7 +8,7 @@ import { byteLength, printCompact } from "../../../node/protocol/JsonText.ts"
 import { limits } from "../../http/Limits.ts"
 import { limits as mapLimits } from "../../map/Messages.ts"
 import { type Outcome, type Write, written } from "../Client.ts"
-import { hasStatus, type HttpError, isRefusal, type Requests } from "./Requests.ts"
+import { type HttpError, isRefusal, type Requests } from "./Requests.ts"
 
 const Reply = Schema.fromJsonString(
   Schema.Struct({ refused: Schema.Array(Schema.Struct({ index: Schema.Int, detail: Schema.String })) })
@@ -47,19 +47,15 @@ const send = ({ json }: Requests, batch: ReadonlyArray<string>): Effect.Effect<R
     Effect.catchIf(isRefusal, ({ message }) => Effect.succeed(batch.map((): Outcome => ({ _tag: "Refused", message }))))
   )
 
-/**
- * Returns an outcome for each write, and sends no more after a batch without an answer. It fails only if the node has
- * no such endpoint.
- */
+/** Returns an outcome for each write, and sends no more after a batch without an answer. */
 export const putAll = Effect.fnUntraced(function* (
   requests: Requests,
   writes: ReadonlyArray<Write>
-): Effect.fn.Return<ReadonlyArray<Outcome>, HttpError> {
+): Effect.fn.Return<ReadonlyArray<Outcome>> {
   const outcomes: Array<Outcome> = []
   for (const batch of batchesOf(writes)) {
     const result = yield* Effect.result(send(requests, batch))
     if (Result.isFailure(result)) {
-      if (hasStatus(405)(result.failure)) return yield* result.failure
       const unanswered: Outcome = { _tag: "Unanswered", message: result.failure.message }
       return writes.map((_, index) => outcomes[index] ?? unanswered)
     }

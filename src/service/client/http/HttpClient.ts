@@ -1,6 +1,5 @@
 /**
- * A client that asks one node at its HTTP port. If a node runs 0.3.0 and lacks an endpoint, the client falls back to
- * older endpoints.
+ * A client that asks one node at its HTTP port.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -13,16 +12,7 @@ import { printCompact } from "../../../node/protocol/JsonText.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { limits } from "../../http/Limits.ts"
 import { Entry } from "../../map/Messages.ts"
-import {
-  bytesOfWrite,
-  type Client,
-  makeStaleWarning,
-  type Page,
-  type Removal,
-  type Status,
-  type Write,
-  writeAll
-} from "../Client.ts"
+import { type Client, makeStaleWarning, type Page, type Removal, type Status, type Write, writeAll } from "../Client.ts"
 import * as Batches from "./Batches.ts"
 import * as Requests from "./Requests.ts"
 import { hasStatus, HttpError, isRefusal } from "./Requests.ts"
@@ -34,20 +24,6 @@ const Members = json({ node: Schema.String, members: Schema.Array(Schema.String)
 const Entries = json({ entries: Schema.Array(Entry), next: Schema.optionalKey(Schema.String) })
 const Removed = json({ removed: Schema.Int })
 const StatusBody = json(Struct.omit(GossipStatusOk.fields, ["type"]))
-const Health = json({
-  node: Schema.String,
-  ready: Schema.Boolean,
-  reason: Schema.optionalKey(Schema.String),
-  keys: Schema.Int,
-  values: Schema.Int,
-  unconfirmed: Schema.Int,
-  lag_ms: Schema.Int
-})
-
-/**
- * The concurrency for a node that runs 0.3.0, and so takes only one key per request. Concurrent writes share an fsync.
- */
-const maxConnections = 32
 
 const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
 
@@ -60,23 +36,11 @@ const orIndeterminate = <A>(write: Effect.Effect<A, HttpError>): Effect.Effect<A
     isIndeterminate(error) ? new HttpError({ message: `${error.message}; the write may have been carried out` }) : error
   )
 
-const getStatus = (requests: Requests.Requests, nodes: ReadonlyArray<string>): Effect.Effect<Status, HttpError> =>
-  requests.json(StatusBody, { method: "GET", path: "/v1/status" }).pipe(
-    Effect.map((status) => ({ type: "gossip_status_ok", ...status })),
-    Effect.catchIf(hasStatus(404), () =>
-      Effect.map(
-        requests.json(Health, { method: "GET", path: "/v1/health" }, [503]),
-        ({ keys, lag_ms, ready, ...health }) => ({
-          type: "gossip_status_ok",
-          ...health,
-          nodes,
-          lag: lag_ms,
-          current: ready,
-          map: { keys }
-        })
-      )
-    )
-  )
+const getStatus = (requests: Requests.Requests): Effect.Effect<Status, HttpError> =>
+  Effect.map(requests.json(StatusBody, { method: "GET", path: "/v1/status" }), (status) => ({
+    type: "gossip_status_ok",
+    ...status
+  }))
 
 const getEntries = (requests: Requests.Requests, key: string) =>
   requests.json(Entries, { method: "GET", path: `/v1/entries/${encodeURIComponent(key)}` }).pipe(
@@ -110,19 +74,12 @@ const remove = Effect.fnUntraced(function* (
 
 const removePrefix = (requests: Requests.Requests, prefix: string): Effect.Effect<number, HttpError> => {
   const query = { prefix, all: prefix === "" ? "true" : undefined }
-  const oneByOne = list(requests, prefix).pipe(
-    Stream.flatMap(({ entries }) => Stream.fromIterable(entries)),
-    Stream.mapEffect(({ key }) => removeKey(requests, key), { concurrency: maxConnections }),
-    Stream.filter((wasThere) => wasThere),
-    Stream.runCount
-  )
   // The read comes first: it fails at a node in its initial sync, which would remove only the keys that have arrived.
   return requests.send({ method: "GET", path: "/v1/keys", query: { prefix, limit: 1 } }).pipe(
     Effect.andThen(
       orIndeterminate(requests.json(Removed, { method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" }))
     ),
-    Effect.map(({ removed }) => removed),
-    Effect.catchIf(hasStatus(405), () => oneByOne)
+    Effect.map(({ removed }) => removed)
   )
 }
 
@@ -137,7 +94,7 @@ export const connect = Effect.fnUntraced(function* (
   const requests = yield* Requests.make(options, ({ headers: { "gossip-current": current } }) =>
     current === undefined ? Effect.void : warnIfStale(options.url.origin, { current: current === "true" })
   )
-  const { members } = yield* Effect.catchIf(
+  yield* Effect.catchIf(
     requests.json(Members, { method: "GET", path: "/v1/members" }),
     hasStatus(404),
     () => new HttpError({ message: `${requests.name} has no /v1/members, so it is not a node's --http-port` })
@@ -152,7 +109,7 @@ export const connect = Effect.fnUntraced(function* (
   }
   return {
     limit: { bytes: limits.bodyBytes, source: "the limit of the HTTP port" },
-    survey: Effect.map(getStatus(requests, members), (status) => ({ statuses: [status], unanswered: [], errors: [] })),
+    survey: Effect.map(getStatus(requests), (status) => ({ statuses: [status], unanswered: [], errors: [] })),
     add,
     // On several connections, values would overtake each other.
     addAll: (values) => writeAll(values, add, { concurrency: 1, isRefusal }),
@@ -164,13 +121,7 @@ export const connect = Effect.fnUntraced(function* (
     list: (prefix) => list(requests, prefix),
     watch: (prefix) => Watch.changes(requests, warnIfStale, prefix),
     put: (write) => orIndeterminate(put(write)),
-    beginPuts: Effect.succeed({
-      putAll: (writes) =>
-        Effect.catchIf(Batches.putAll(requests, writes), hasStatus(405), () =>
-          writeAll(writes, put, { concurrency: maxConnections, isRefusal, bytesOf: bytesOfWrite })
-        ),
-      end: Effect.void
-    }),
+    beginPuts: Effect.succeed({ putAll: (writes) => Batches.putAll(requests, writes), end: Effect.void }),
     remove: (key) => remove(requests, key),
     removePrefix: (prefix) => removePrefix(requests, prefix)
   }

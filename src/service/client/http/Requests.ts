@@ -162,18 +162,15 @@ export const make = Effect.fnUntraced(function* (
   const withTimeout = <A, R>(effect: Effect.Effect<A, HttpError, R>, { timeout = "15 seconds" }: Request) =>
     Effect.timeoutOrElse(effect, { duration: timeout, orElse: timedOut })
 
-  /** Sends a request once, and returns a response with status 2xx or one of `accepted`. */
-  const sendOnce = (request: Request, accepted: ReadonlyArray<number>) =>
+  /** Sends a request once, and returns a response with status 2xx. */
+  const sendOnce = (request: Request) =>
     Effect.gen(function* () {
       const response = yield* open(request)
       const [status, text] = [response.statusCode ?? 0, yield* Stream.mkString(textOf(response))]
-      return status < 300 || accepted.includes(status)
-        ? { headers: response.headers, text }
-        : yield* refusal(request, response, text)
+      return status < 300 ? { headers: response.headers, text } : yield* refusal(request, response, text)
     }).pipe(Effect.scoped, (attempt) => withTimeout(attempt, request))
 
-  const send = (request: Request, accepted: ReadonlyArray<number> = []) =>
-    Effect.retry(sendOnce(request, accepted), whileStarting)
+  const send = (request: Request) => Effect.retry(sendOnce(request), whileStarting)
 
   /** Decodes JSON that the node has sent. */
   const decode = <A>(schema: Schema.Codec<A, string>, text: string): Effect.Effect<A, HttpError> =>
@@ -190,8 +187,8 @@ export const make = Effect.fnUntraced(function* (
     send,
     decode,
     /** Sends a request, and decodes the body of its response. */
-    json: <A>(schema: Schema.Codec<A, string>, request: Request, accepted?: ReadonlyArray<number>) =>
-      Effect.flatMap(send(request, accepted), ({ text }) => decode(schema, text)),
+    json: <A>(schema: Schema.Codec<A, string>, request: Request) =>
+      Effect.flatMap(send(request), ({ text }) => decode(schema, text)),
     /** The body of a response as it arrives. It fails if the node falls silent. */
     stream: (request: Request): Stream.Stream<string, HttpError> =>
       Stream.unwrap(

@@ -9,23 +9,18 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import * as Message from "../../../node/protocol/Message.ts"
+import * as Struct from "effect/Struct"
+import { GossipStatusOk } from "../../../node/api/Status.ts"
+import type * as Message from "../../../node/protocol/Message.ts"
 import type { Call, Requests } from "../../nats/Requests.ts"
-import { reportsReady } from "../Client.ts"
 import { type Failure, isComplete } from "./Nodes.ts"
 
 /** The request for a node's status, of which it reads only what is needed to choose a node. */
 export const getStatus = {
   request: { type: "gossip_status" },
-  reply: Message.body("gossip_status_ok", {
-    node: Schema.String,
-    nodes: Schema.optionalKey(Schema.Array(Schema.String)),
-    silent: Schema.optionalKey(Schema.Array(Schema.String)),
-    current: Schema.optionalKey(Schema.Boolean),
-    ready: Schema.optionalKey(Schema.Boolean),
-    initial_sync_done: Schema.optionalKey(Schema.Boolean),
-    reason: Schema.optionalKey(Schema.String)
-  })
+  reply: Schema.Struct(
+    Struct.pick(GossipStatusOk.fields, ["type", "node", "nodes", "silent", "current", "ready", "reason"])
+  )
 }
 
 /** A healthy node answers well within this time, so that the second request is rare. */
@@ -34,8 +29,8 @@ const hedgeDelay = "500 millis"
 /** The first node that says that it is ready, or else any that answers. */
 const findResponsive = ({ askAll }: Requests): Effect.Effect<string | undefined, Failure> =>
   Effect.map(
-    askAll(getStatus, (answers) => answers.replies.some(reportsReady) || isComplete(answers)),
-    ({ replies }) => (replies.find(reportsReady) ?? replies[0])?.node
+    askAll(getStatus, (answers) => answers.replies.some(({ ready }) => ready) || isComplete(answers)),
+    ({ replies }) => (replies.find(({ ready }) => ready) ?? replies[0])?.node
   )
 
 /** Whether a failure is due to the node or the route to it, so that the request may succeed at another node. */

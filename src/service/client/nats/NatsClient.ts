@@ -24,14 +24,8 @@ const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): 
       }))
     : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], unanswered: [], errors: [] }))
 
-const toLookup = ({ conflicts, current, entry, omitted = 0, too_large = [], versions }: typeof GetOk.Type): Lookup => {
-  if (entry === null) return { entries: [], omitted: too_large.length }
-  const entries = [entry, ...conflicts]
-  if (current !== undefined) return { entries, omitted }
-  // A node that runs 0.3.0 sends no `omitted`, so derive the count from its list of versions.
-  const unsent = versions.filter((held) => !entries.some(({ version }) => version === held))
-  return { entries, omitted: unsent.length }
-}
+const toLookup = ({ conflicts, entry, omitted = 0, too_large = [] }: typeof GetOk.Type): Lookup =>
+  entry === null ? { entries: [], omitted: too_large.length } : { entries: [entry, ...conflicts], omitted }
 
 /** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */
 const list = (requests: Requests.Requests, given: string | undefined, prefix: string) => {

@@ -1,6 +1,6 @@
 /**
  * Finds the nodes that serve the map, and reads from them. It avoids the queue group, which may route a request to a
- * node that is older than 0.3.0, and so has no map.
+ * node that has no map.
  */
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
@@ -11,7 +11,7 @@ import * as Words from "../../../node/text/Words.ts"
 import { type Get, GetOk, type List, ListOk, WatchOk } from "../../map/Messages.ts"
 import type { NatsError } from "../../nats/NatsError.ts"
 import type { Answers, Requests } from "../../nats/Requests.ts"
-import { ClientError, reportsReady, makeStaleWarning, type StatusOk } from "../Client.ts"
+import { ClientError, makeStaleWarning, type Status } from "../Client.ts"
 
 /** Why a request over NATS fails. */
 export type Failure = CallError | NatsError | ClientError
@@ -20,12 +20,14 @@ export type Failure = CallError | NatsError | ClientError
 export const isRefusal = (error: Failure): boolean =>
   "definite" in error && error.definite && error._tag !== "TemporarilyUnavailable"
 
-/** What a reply says besides its entries. Nodes before 0.4.0 say none of it. */
+/** What a reply says besides its entries. */
 export type Notes = Pick<typeof GetOk.Type, "current" | "too_large">
 
 /**
  * Asks a node for a key. Set `isFollowUp` if the node has just answered: the request then does not wait for the node to
  * start.
+ *
+ * This request and {@link list} always have `partial`. If a command omits it, a node of 0.8.17 takes it for true.
  */
 export const get = ({ ask }: Requests, node: string, fields: Omit<typeof Get.Type, "type">, isFollowUp: boolean) =>
   ask(node, {
@@ -60,15 +62,11 @@ export const watch = (
 export const getStatus = { request: { type: "gossip_status" }, reply: GossipStatusOk }
 
 /** What a status says about the members. */
-interface View {
-  readonly node: string
-  readonly nodes?: ReadonlyArray<string>
-  readonly silent?: ReadonlyArray<string>
-}
+type View = Pick<Status, "node" | "nodes" | "silent">
 
 /** The nodes that others know, and that have sent no status. */
 export const findUnanswered = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
-  const names = new Set(found.flatMap(({ nodes = [] }) => nodes))
+  const names = new Set(found.flatMap(({ nodes }) => nodes))
   for (const { node } of found) names.delete(node)
   return [...names]
 }
@@ -98,7 +96,7 @@ export interface MapNodes {
   readonly unanswered: ReadonlyArray<string>
 }
 
-const advice = "that needs serve or join of version 0.3.0 or later, or ReplicatedMap.layer"
+const advice = "that needs serve, join or ReplicatedMap.layer"
 
 /** Turns a node's "not supported" error into advice. */
 export const explain =
@@ -106,20 +104,20 @@ export const explain =
   (error: Failure): Failure =>
     error._tag === "NotSupported" ? new ClientError({ message: `the node ${node} has no map: ${advice}` }) : error
 
-const hasReadyMap = (status: StatusOk): boolean => status.map !== undefined && reportsReady(status)
+const hasReadyMap = ({ map, ready }: Status): boolean => map !== undefined && ready
 
-const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<StatusOk>) {
-  const namesOf = (matches: (status: StatusOk) => boolean) => replies.filter(matches).map(({ node }) => node)
+const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<Status>) {
+  const namesOf = (matches: (status: Status) => boolean) => replies.filter(matches).map(({ node }) => node)
   // A node that does not run the set answers with an error, but may have a map. The error does not identify the node,
   // so treat every node that is still awaited as a candidate.
   const unknown = errors.length > 0 ? awaited(replies) : []
   const unanswered = findUnanswered(replies).filter((node) => !unknown.includes(node))
   const ready = [
-    ...(yield* Random.shuffle(namesOf((status) => hasReadyMap(status) && status.current !== false))),
-    ...namesOf((status) => hasReadyMap(status) && status.current === false),
+    ...(yield* Random.shuffle(namesOf((status) => hasReadyMap(status) && status.current))),
+    ...namesOf((status) => hasReadyMap(status) && !status.current),
     ...unknown
   ]
-  const unready = namesOf((status) => status.map !== undefined && !reportsReady(status))
+  const unready = namesOf((status) => status.map !== undefined && !status.ready)
   if (ready.length + unready.length > 0) return { ready, unready, unanswered } satisfies MapNodes
   const asked = Words.shortList(namesOf(() => true).toSorted())
   const rest = unanswered.length === 0 ? "" : `; no answer from ${Words.shortList(unanswered)}`
@@ -127,7 +125,7 @@ const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<Statu
 })
 
 /** Collects statuses until `areEnough` holds. If no node has a map, it waits for the timeout. */
-const survey = ({ askAll }: Requests, areEnough: (answers: Answers<StatusOk>) => boolean) =>
+const survey = ({ askAll }: Requests, areEnough: (answers: Answers<Status>) => boolean) =>
   askAll(
     getStatus,
     (answers) =>

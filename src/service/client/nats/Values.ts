@@ -10,7 +10,7 @@ import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
 import { key, type Value, Values } from "../../../node/protocol/Value.ts"
 import type { Call, Requests } from "../../nats/Requests.ts"
-import { type Client, ClientError, makeStaleWarning, type Outcome, reportsReady, writeAll } from "../Client.ts"
+import { type Client, ClientError, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as AnyNode from "./AnyNode.ts"
@@ -43,32 +43,21 @@ const readPage = (
     })
   )
 
-type Status = typeof AnyNode.getStatus.reply.Type
-
-/** Nodes before 0.7.0, which omit `initial_sync_done`, answer reads during their initial sync. */
-const isOldAndSyncing = (status: Status): boolean => status.initial_sync_done === undefined && !reportsReady(status)
-
-/** How many values a node has now, given its earlier status. Infinity while an old node is still in its sync. */
-const countValues = Effect.fnUntraced(function* (requests: Requests, earlier: Status) {
-  const { node } = earlier
-  const getStatus = { ...AnyNode.getStatus, isFollowUp: true }
-  if (isOldAndSyncing(earlier) && isOldAndSyncing(yield* requests.ask(node, getStatus))) return Infinity
-  // Nodes of all versions answer an offset beyond their last value with the number of their values.
-  return (yield* readPage(requests, node, { after: Number.MAX_SAFE_INTEGER })).next
-})
+/** How many values a node has. That is its answer to an offset beyond its last value. */
+const countValues = (requests: Requests, node: string) =>
+  Effect.map(readPage(requests, node, { after: Number.MAX_SAFE_INTEGER }), ({ next }) => next)
 
 /**
  * The pages of one node's values. New values may never stop arriving, so the pages end at a count of the node's values.
- * The count is taken after the first page, because a node since 0.7.0 answers that page only after its initial sync.
+ * The count is taken after the first page, because a node answers that page only after its initial sync.
  *
  * If the node restarts between two requests, its values may get another order, and the offset would skip some. A reply
  * does not name its process, so check that the last value read has not moved, and that no counted value is missing.
  */
-const pages = (requests: Requests, status: Status) =>
+const pages = (requests: Requests, node: string) =>
   Stream.unfold(
     { after: 0, lastKey: "", count: Infinity },
     Effect.fnUntraced(function* ({ after, count, lastKey }) {
-      const { node } = status
       const isCounted = count !== Infinity
       const hasMore = after < count
       const { messages, next } = hasMore ? yield* readPage(requests, node, { after }) : { messages: [], next: after }
@@ -82,15 +71,12 @@ const pages = (requests: Requests, status: Status) =>
         }
       }
       if (last === undefined) return undefined
-      const nextCount = isCounted ? count : yield* countValues(requests, status)
+      const nextCount = isCounted ? count : yield* countValues(requests, node)
       return [messages, { after: next, lastKey: key(last), count: nextCount }] as const
     })
   )
 
-/**
- * Whether a page was too large for a NATS message. Error 13 has other causes too, so this matches the end of the text,
- * which is the same in all versions.
- */
+/** Whether a page was too large for a NATS message. Error 13 has other causes too, so this matches its text. */
 const isPageTooLarge = (error: Failure): boolean =>
   error._tag === "Crash" && error.text.endsWith("a read may ask for a part")
 
@@ -171,7 +157,7 @@ export const make = (
         given === undefined ? AnyNode.askOnce(requests, broadcast(value)) : requests.ask(given, broadcast(value))
       ),
     addAll: makeAddAll(requests, given),
-    values: Stream.unwrap(Effect.map(pick, (status) => pages(requests, status))),
+    values: Stream.unwrap(Effect.map(pick, ({ node }) => pages(requests, node))),
     // An unreachable cluster is an error only at the start; later failures are retried.
     watchValues: Stream.unwrap(Effect.as(pick, LongPoll.forever(followAny)))
   }

@@ -11,7 +11,7 @@ import * as Stream from "effect/Stream"
 import type { Change } from "../../map/Messages.ts"
 import { parseCursor } from "../../map/Reads.ts"
 import type { Requests } from "../../nats/Requests.ts"
-import { ClientError, reportsReady, makeStaleWarning } from "../Client.ts"
+import { ClientError, makeStaleWarning } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { monotonicMs, Shown } from "../Shown.ts"
 import * as Nodes from "./Nodes.ts"
@@ -140,7 +140,7 @@ const follow = (session: Session): Stream.Stream<ReadonlyArray<Change>, Nodes.Fa
 /** Whether a node is ready. A node that does not run the set has no status, and is assumed to be ready. */
 const isNodeReady = ({ ask }: Requests, node: string) =>
   ask(node, { ...Nodes.getStatus, isFollowUp: true }).pipe(
-    Effect.map(reportsReady),
+    Effect.map(({ ready }) => ready),
     Effect.catchTag("NotSupported", () => Effect.succeed(true))
   )
 

@@ -212,7 +212,7 @@ const readAtAnySynced = <A>(
 
 /** Whether all nodes that have answered a read with `partial` may be in their initial sync. */
 const mayAllBePartial = (answers: ReadonlyArray<Nodes.Notes>): boolean =>
-  answers.length > 0 && answers.every(({ current }) => current === false)
+  answers.length > 0 && answers.every(({ current }) => !current)
 
 const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   const send: Send = (node, replaces) =>
@@ -221,15 +221,8 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
       undefined
     )
   const { failed, held } = yield* getAll(session, session.nodes, key)
-  let wasThere = false
-  for (const { error, node } of failed) {
-    // A node that runs 0.3.0 cannot report the versions of a value that is too large for a message, but it can remove
-    // them.
-    const isRemoved = error._tag === "Crash" && Result.isSuccess(yield* Effect.result(send(node, [])))
-    if (isRemoved) wasThere = true
-    else yield* passOver(session, node, error)
-  }
-  if (!wasThere && mayAllBePartial(held)) {
+  for (const { error, node } of failed) yield* passOver(session, node, error)
+  if (mayAllBePartial(held)) {
     const get = (node: string): Effect.Effect<Held, Nodes.Failure> =>
       Effect.map(Nodes.get(session.requests, node, { key }, false), (reply) => ({ ...reply, node }))
     held.push(
@@ -240,7 +233,8 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
     )
   }
   const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
-  wasThere ||= entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
+  const wasThere =
+    entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
   const written = yield* writeOnce(session, key, held, send)
   return { wasThere, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
 })
@@ -267,7 +261,7 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
     do {
       const page = yield* Nodes.list(session.requests, node, { prefix, after, partial }, true)
       for (const key of [...page.entries.map((entry) => entry.key), ...(page.too_large ?? [])]) keys.add(key)
-      current &&= page.current !== false
+      current &&= page.current
       after = page.next
     } while (after !== undefined)
     return { node, current }
@@ -291,8 +285,8 @@ const maxRemovalsInFlight = 32
 
 /**
  * Asks one node to remove its keys with a prefix, one page per request. Adds the keys to `removed`, and returns the
- * last key. It stops without an error if a request definitely had no effect, for example because the node is older than
- * 0.5.0, or NATS denies this user the request.
+ * last key. It stops without an error if a request definitely had no effect, for example because NATS denies this user
+ * the request.
  */
 const removePages = Effect.fnUntraced(function* (session: Session, prefix: string, removed: Set<string>) {
   const [node = ""] = session.nodes

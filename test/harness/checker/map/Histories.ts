@@ -19,7 +19,7 @@ const operation = <Op = MapOperation>(node: string, at: number, request: { type:
     invoked: at,
     completed: at + 1,
     ending: "ok",
-    reply: { type: `${request.type}_ok`, ...reply },
+    reply: { type: `${request.type}_ok`, current: true, ...reply },
     reason: undefined
   }) as Op
 

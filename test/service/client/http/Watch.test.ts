@@ -3,11 +3,13 @@
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Logger from "effect/Logger"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import type { Request, Requests } from "../../../../src/service/client/http/Requests.ts"
 import * as Watch from "../../../../src/service/client/http/Watch.ts"
+import { assertEachMentions } from "../../../Mentions.ts"
 
 const stub = (fields: object) =>
   ({
@@ -39,29 +41,33 @@ it.effect("after a reconnect, a key that the node lacks is removed only once the
   })
 )
 
-it.effect.each([
-  ["with a cursor sends each value once", true],
-  ["without a cursor, as of 0.4.0, repeats only its last value", false]
-] as const)("to a client that watches its values over HTTP, an idle node %s", ([, hasCursor]) =>
+it.effect("to a client that watches its values over HTTP, an idle node sends each value once", () =>
   Effect.gen(function* () {
     const all = ["a", "b", "c"]
     const sent: Array<string> = []
-    const send = ({ query: { after = 0, limit = Infinity } = {} }: Request) => {
-      const values = all.slice(Number(after), Number(after) + Number(limit))
-      const end = Number(after) + values.length
+    const send = ({ query: { after = 0 } = {} }: Request) => {
+      const values = all.slice(Number(after))
       sent.push(...values)
-      return Effect.succeed({
-        headers: hasCursor ? { "gossip-cursor": `${end}` } : {},
-        text: JSON.stringify({ values, next: end < all.length ? `${end}` : undefined })
-      })
+      return Effect.succeed({ headers: { "gossip-cursor": `${all.length}` }, text: JSON.stringify({ values }) })
     }
     yield* Effect.forkChild(Stream.runDrain(Watch.values(stub({ send }))))
     yield* TestClock.adjust("1 second")
-    sent.length = 0
-    yield* TestClock.adjust("1 second")
-    assert.deepStrictEqual([...new Set(sent)], hasCursor ? [] : ["c"])
     all.push("d")
     yield* TestClock.adjust("1 second")
-    assert.include(sent, "d")
+    assert.deepStrictEqual(sent, all)
+  })
+)
+
+it.effect("if a proxy drops the header Gossip-Cursor, a watch of the values says so once, and repeats nothing", () =>
+  Effect.gen(function* () {
+    const [printed, warnings] = [new Array<unknown>(), new Array<string>()]
+    const send = () => Effect.succeed({ headers: {}, text: '{"values":["a"]}' })
+    yield* Stream.runForEach(Watch.values(stub({ send })), (page) => Effect.sync(() => printed.push(...page))).pipe(
+      Effect.provide(Logger.layer([Logger.make(({ message }) => void warnings.push(String(message)))])),
+      Effect.forkChild
+    )
+    yield* TestClock.adjust("1 second")
+    assert.isEmpty(printed)
+    assertEachMentions(warnings, ["Gossip-Cursor", "proxy"])
   })
 )

@@ -11,9 +11,9 @@ import { NatsError } from "../../../../src/service/nats/NatsError.ts"
 import * as Requests from "../../../../src/service/nats/Requests.ts"
 
 const replies: Record<string, object> = {
-  gossip_status: { node: "a" },
-  map_get: { entry: null, conflicts: [], versions: [] },
-  map_list: { entries: [], cursor: "0" },
+  gossip_status: { node: "a", nodes: ["a"], current: true, ready: true },
+  map_get: { entry: null, conflicts: [], versions: [], current: true },
+  map_list: { entries: [], cursor: "0", current: true },
   read: { messages: [], next: 0 }
 }
 

@@ -8,7 +8,14 @@ import * as NatsClient from "../../../../src/service/client/nats/NatsClient.ts"
 import * as Nodes from "../../../../src/service/client/nats/Nodes.ts"
 import type { Answers, Requests } from "../../../../src/service/nats/Requests.ts"
 
-const status = (node: string, silent?: ReadonlyArray<string>) => ({ node, nodes: ["a", "b", "c"], silent, map: {} })
+const status = (node: string, silent?: ReadonlyArray<string>) => ({
+  node,
+  nodes: ["a", "b", "c"],
+  silent,
+  current: true,
+  ready: true,
+  map: {}
+})
 
 /** Requests whose only answers these are. Waiting for more is a defect. */
 const answering = (answers: Answers<object>) =>

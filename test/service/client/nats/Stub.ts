@@ -14,7 +14,7 @@ import { LoneMap } from "../../map/LoneMap.ts"
 
 export class StubNode extends LoneMap {
   isCurrent = true
-  /** Undefined, as at a node of 0.3.0. */
+  /** Default: whether it is current. */
   isReady: boolean | undefined
   isUp = true
 
@@ -49,7 +49,7 @@ export class StubCluster {
   /** Changes each reply of the map. */
   rewrite: (reply: Sent | undefined) => object | undefined = (reply) => reply
 
-  #status(node: string, { isCurrent, isReady }: StubNode) {
+  #status(node: string, { isCurrent, isReady = isCurrent }: StubNode) {
     return { node, nodes: this.#up().map(([name]) => name), current: isCurrent, ready: isReady, map: {} }
   }
 

@@ -12,6 +12,8 @@ import * as Values from "../../../../src/service/client/nats/Values.ts"
 import type { Requests } from "../../../../src/service/nats/Requests.ts"
 import { assertEachMentions } from "../../../Mentions.ts"
 
+const status = { node: "a", nodes: ["a"], current: true, ready: true }
+
 it.effect.each([
   { later: [1, null, 3, 4, 5], isComplete: true },
   { later: [3, 4, 1, null], isComplete: false },
@@ -22,7 +24,7 @@ it.effect.each([
       const all = request["after"] === 0 ? [1, null, 3, 4] : later
       const from = Math.min(Number(request["after"] ?? 0), all.length)
       const messages = all.slice(from, from + 2)
-      const body = { type: `${request.type}_ok`, node: "a", messages, next: from + messages.length }
+      const body = { type: `${request.type}_ok`, ...status, messages, next: from + messages.length }
       return Effect.orDie(Schema.decodeEffect(reply)(body))
     }
     const { values } = Values.make({ ask, askAll: () => Effect.never }, "a")
@@ -32,17 +34,16 @@ it.effect.each([
 )
 
 /** Reads in pages of two values. `valuesAt` gives the node's values for each request; request 0 is for the status. */
-const readFrom = (valuesAt: (request: number) => ReadonlyArray<number>, statusAt = (_request: number) => ({})) => {
+const readFrom = (valuesAt: (request: number) => ReadonlyArray<number>, ready = true) => {
   let requests = 0
   const ask: Requests["ask"] = (_, { reply, request }) =>
     Effect.suspend(() => {
       assert.isBelow(requests, 100, "read does not end")
-      const status = statusAt(requests)
       const all = valuesAt(requests++)
       const from = Math.min(Number(request["after"] ?? 0), all.length)
       const messages = all.slice(from, from + 2)
-      const body = { type: `${request.type}_ok`, node: "a", values: all.length, messages, next: from + messages.length }
-      return Effect.orDie(Schema.decodeEffect(reply)({ ...body, ...status }))
+      const body = { type: `${request.type}_ok`, ...status, ready, messages, next: from + messages.length }
+      return Effect.orDie(Schema.decodeEffect(reply)(body))
     })
   return Stream.runCollect(Stream.flattenIterable(Values.make({ ask, askAll: () => Effect.never }, "a").values))
 }
@@ -70,22 +71,9 @@ it.effect("read fails if the node restarts with only the first of the values tha
   })
 )
 
-it.effect.each([
-  { version: "0.3.0", status: { current: false } },
-  { version: "0.6.0", status: { current: false, ready: false } }
-])("read keeps up with a node of $version that answers during its initial sync", ({ status }) =>
+it.effect("read ends while values keep arriving at a node that stays behind its peers", () =>
   Effect.gen(function* () {
-    const valuesAt = (request: number) => range(Math.min(2 * request, 20))
-    assert.deepStrictEqual(yield* readFrom(valuesAt, () => status), range(20))
-  })
-)
-
-it.effect.each([
-  { node: "an old node that has finished its sync", statusAt: (request: number) => ({ ready: request >= 10 }) },
-  { node: "a new node that stays behind its peers", statusAt: () => ({ ready: false, initial_sync_done: true }) }
-])("read ends while values keep arriving at $node", ({ statusAt }) =>
-  Effect.gen(function* () {
-    const values = yield* readFrom((request) => range(5 + request), statusAt)
+    const values = yield* readFrom((request) => range(5 + request), false)
     assert.isAtLeast(values.length, 6)
     assert.deepStrictEqual(values, range(values.length))
   })
@@ -103,7 +91,7 @@ it.effect("watch skips only the values that are too large, and reports each once
       if (from === all.length) return Effect.never
       if (request.type === "read" && messages.includes("large")) return crash("too large; a read may ask for a part")
       if (messages.includes("c") && !hasHitBug) return ((hasHitBug = true), crash("a bug"))
-      const body = { type: `${request.type}_ok`, node: "a", messages, next: from + messages.length }
+      const body = { type: `${request.type}_ok`, ...status, messages, next: from + messages.length }
       return Effect.orDie(Schema.decodeEffect(reply)(body))
     }
     const { watchValues } = Values.make({ ask, askAll: () => Effect.never }, "a")

@@ -1,13 +1,13 @@
 /** `remove --prefix` with thousands of keys. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { NotSupported } from "../../../../src/node/runtime/contract/CallError.ts"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
+import { PublishDenied } from "../../../../src/service/nats/NatsError.ts"
 import { StubCluster } from "./Stub.ts"
 import { begin, finish } from "./Writing.ts"
 
 describe("the commands that write a key", () => {
-  it.effect.each(["this version", "0.4.0"])("a prefix with many keys is removed at a node of %s", (version) =>
+  it.effect.each([false, true])("a prefix with many keys is removed (map_remove_prefix is denied: %s)", (isDenied) =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       const { a, b } = cluster.nodes
@@ -16,10 +16,9 @@ describe("the commands that write a key", () => {
       a.ask({ type: "map_announce", key: "k/announced", value: 1 })
       b.pull(a)
       let requests = 0
-      cluster.intercept = (dest, { type }) => {
+      cluster.intercept = (_, { type }) => {
         requests++
-        const isUnknown = version === "0.4.0" && type === "map_remove_prefix"
-        return isUnknown ? new NotSupported({ dest, request: type, text: "" }) : undefined
+        return isDenied && type === "map_remove_prefix" ? new PublishDenied({ message: "denied" }) : undefined
       }
       const removing = yield* begin(cluster, Write.removePrefix(cluster.client, "a", "k/"))
       assert.isUndefined(removing.pollUnsafe())
@@ -27,7 +26,7 @@ describe("the commands that write a key", () => {
       assert.strictEqual(yield* finish(removing), keys.length)
       assert.isEmpty(keys.flatMap((key) => [...a.values(key), ...b.values(key)]))
       assert.deepStrictEqual(a.values("k/announced"), [1])
-      if (version !== "0.4.0") assert.isBelow(requests, 50)
+      if (!isDenied) assert.isBelow(requests, 50)
     })
   )
 })

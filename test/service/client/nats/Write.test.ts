@@ -179,18 +179,6 @@ describe("the commands that write a key", () => {
     })
   )
 
-  it.effect("a removal reaches a value that its node cannot send", () =>
-    Effect.gen(function* () {
-      const cluster = new StubCluster()
-      const { b } = cluster.nodes
-      b.put("k", 1)
-      cluster.intercept = (name, { type }) =>
-        name === "b" && type === "map_get" && b.values("k").length > 0 ? crash : undefined
-      assert.isTrue((yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k")))).wasThere)
-      assert.isEmpty(b.values("k"))
-    })
-  )
-
   it.effect("removing a prefix removes the keys that any node has, counts each once, and leaves the others", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
