@@ -1,6 +1,6 @@
 /**
- * The timing of heartbeats that go to all nodes. It must not change, because peers that run 0.3.0 expect it, both for
- * the membership and for announcements.
+ * The timing of the heartbeats that renew the leases on announced keys (see map/announcements/Leases.ts). All nodes of
+ * a cluster must agree on it.
  */
 
 /** One a second, or fewer in a large cluster. */

@@ -21,7 +21,6 @@ const link: Link = {
   connects: 1,
   isDiscovered: true,
   hasLostPeers: false,
-  legacyPeers: new Set(),
   all: undefined,
   maxBytes
 }

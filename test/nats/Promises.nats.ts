@@ -8,6 +8,7 @@ import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { type Gossip, join, type Options } from "../../src/promises.ts"
 import type { Value } from "../../src/node/protocol/Value.ts"
+import { described } from "../service/nats/ScriptedMember.ts"
 import { client, cluster, server } from "./Servers.ts"
 
 /** An application's value type. Unlike the JSON type, it has no index signature. */
@@ -131,8 +132,13 @@ describe.concurrent("an application that joins a cluster", () => {
         const gossip = yield* Effect.promise(() => join({ servers: url, cluster, node: "a" }))
         const learning = yield* Effect.forkScoped(Effect.tryPromise(() => first(1, gossip)))
         const { connection } = yield* client(url)
-        // The heartbeat of an older process of the same name.
-        connection.publish("gossip.shop.@members.a", '{"type":"here","process":"0"}')
+        // An older process of the same name sends a heartbeat, and answers the challenge that follows.
+        const rival = { type: "here", ...described, age: 3000, away: false }
+        connection.subscribe("gossip.shop.a.a", ({ payload }) => {
+          const { ask } = JSON.parse(Buffer.from(payload).toString())
+          if (ask !== undefined) connection.publish("gossip.shop.a.a", JSON.stringify({ ...rival, echo: ask }))
+        })
+        connection.publish("gossip.shop.@members.a", JSON.stringify(rival))
         const { cause } = yield* Effect.flip(Fiber.join(learning))
         assert.match(String(cause), /has a node named a already/)
       })

@@ -97,9 +97,10 @@ describe.concurrent("recovery", () => {
     )
   )
 
-  it.live.each(["here", "probe"])("an application's message of the type %s reaches its handler", (type) =>
+  it.live("an application's message of the same type as a heartbeat reaches its handler", () =>
     live(
       Effect.gen(function* () {
+        const type = "here"
         const { url } = yield* server()
         const handled = yield* Queue.unbounded<string | undefined>()
         const handler = Handler.layer({

@@ -191,9 +191,7 @@ const partFields = {
 
 const senderFields = {
   /** The sender's own digest. Present if the sender sends this summary because a host's list had a different digest. */
-  confirmed: Schema.optional(ListedDigest),
-  /** Whether the sender supports `gossip_pull`, as nodes do from 0.3.0 on. */
-  pulls: Schema.optional(Schema.Boolean)
+  confirmed: Schema.optional(ListedDigest)
 }
 
 const Cells = Schema.Array(Schema.Int).check(
@@ -227,6 +225,7 @@ const SummaryVariant = Schema.Union([Sketched, Listed]).pipe(Schema.toTaggedUnio
 const SummaryBody = Message.body("gossip_sketch", {
   ...partFields,
   confirmed: Schema.optionalKey(ListedDigest),
+  /** Always sent as true, and never read. Without it, a node of 0.8.17 does not switch from IBLTs to a pull. */
   pulls: Schema.optionalKey(Schema.Boolean),
   cells: Schema.optionalKey(Cells),
   hashes: Schema.optionalKey(Hashes)
@@ -242,18 +241,18 @@ export const GossipSketch = SummaryBody.pipe(
   Schema.decodeTo(
     Schema.toType(SummaryVariant),
     SchemaTransformation.transform({
-      decode: ({ cells, confirmed, hashes = [], part, parts, pulls, type }): typeof SummaryVariant.Type => {
-        const head = { type, part, parts, confirmed, ...(pulls === undefined ? {} : { pulls }) }
+      decode: ({ cells, confirmed, hashes = [], part, parts, type }): typeof SummaryVariant.Type => {
+        const head = { type, part, parts, confirmed }
         return cells === undefined ? { ...head, kind: "hashes", hashes } : { ...head, kind: "sketch", cells }
       },
       encode: (summary): typeof SummaryBody.Type => {
-        const { confirmed, part, parts, pulls, type } = summary
+        const { confirmed, part, parts, type } = summary
         return {
           type,
           part,
           parts,
           ...(confirmed === undefined ? {} : { confirmed }),
-          ...(pulls === undefined ? {} : { pulls }),
+          pulls: true,
           ...(summary.kind === "sketch" ? { cells: summary.cells } : { hashes: summary.hashes })
         }
       }
@@ -279,7 +278,7 @@ export const GossipPull = Message.body("gossip_pull", {
   snapshot: Schema.optionalKey(Digest),
   /** The size limit of messages at the sender. */
   max_bytes: Schema.optionalKey(Schema.Natural),
-  /** Whether the sender is out of memory, and so may drop what it gets. Nodes before 0.7.0 omit this field. */
+  /** Whether the sender is out of memory, and so may drop what it gets. Default: false. */
   full: Schema.optionalKey(Schema.Boolean)
 })
 
@@ -299,20 +298,15 @@ export const GossipPage = Message.body("gossip_page", {
   splits: Schema.Array(Split),
   /** How many values of these buckets are left out, because they exceed the present size limit of a message. */
   omitted: Schema.optionalKey(Schema.Natural),
-  /** The labels of the omitted values (see `Replica.labelOf`). Nodes before 0.4.0 omit this field. */
+  /** The labels of the omitted values (see `Replica.labelOf`). Absent if no value is omitted. */
   omitted_labels: Schema.optionalKey(Schema.Array(Schema.String)),
   /** The digest of the state of the sender's replica from which this page was served. */
   digest: Digest,
-  /**
-   * True if the sender no longer has the requested `snapshot`, and has served this page from its present state. Nodes
-   * before 0.4.0 keep no snapshots, and omit this field.
-   */
+  /** True if the sender no longer has the requested `snapshot`, and has served this page from its present state. */
   torn: Schema.optionalKey(Schema.Boolean),
   /** Whether the sender's data is up to date. */
   current: Schema.Boolean,
-  /**
-   * Whether the sender has finished its initial sync. Sent only if `current` is false, and not by nodes before 0.7.0.
-   */
+  /** Whether the sender has finished its initial sync. Sent only if `current` is false. */
   initial_sync_done: Schema.optionalKey(Schema.Boolean),
   /** During the sender's initial sync: a node that the sender knows to have data, and still expects to pull from. */
   source: Schema.optionalKey(Schema.String),

@@ -8,6 +8,7 @@
 import * as Chunk from "effect/Chunk"
 import * as HashMap from "effect/HashMap"
 import type * as Component from "../runtime/parts/Component.ts"
+import * as Steps from "../runtime/parts/Steps.ts"
 import * as InitialSync from "../runtime/persistence/InitialSync.ts"
 import type { Link } from "../runtime/transport/Link.ts"
 import type { NodeId } from "../protocol/Message.ts"
@@ -148,16 +149,6 @@ export interface Repair {
   readonly prepared: number
 }
 
-/** A bulk transfer to a node before 0.3.0. Such a node cannot pull, so the values are pushed, one page per tick. */
-export interface Push {
-  readonly peer: NodeId
-  readonly hashes: ReadonlyArray<number>
-  /** How many of `hashes` have been pushed so far. */
-  readonly sent: number
-  /** When the next page is due, in ms of `Env.now`. */
-  readonly dueMs: number
-}
-
 /** A peer to pull from, and what caused the pull. */
 export interface PullTarget {
   readonly peer: NodeId
@@ -275,8 +266,6 @@ export interface Delivery {
    */
   readonly replayOfferId: number | undefined
   readonly hasHadPeers: boolean
-  /** Since when the node has continuously had peers, in ms of `Env.now`; undefined while it has none. */
-  readonly hasPeersSinceMs: number | undefined
   /**
    * Since when the node has had to assume that other nodes exist, in ms of `Env.now`. Undefined while it has never had
    * a peer and is sure that it is alone.
@@ -344,7 +333,6 @@ export interface State {
   readonly unlisted: Unlisted.Unlisted
   readonly meetings: Meetings
   readonly repair: Repair
-  readonly pushes: ReadonlyArray<Push>
   readonly pulls: Pulls
   /** Undefined once the node has caught up, and always without a link. */
   readonly catchUp: CatchUp | undefined
@@ -363,11 +351,8 @@ export type Step = Component.Step<State, Sent>
 /** What a node does with a message. */
 export type Transition = (state: State, received: Component.Received<unknown>, env: Component.Env) => Step
 
-/** Runs `next` on the state that a step has produced, and returns the outputs of both steps. */
-export const andThen = ([state, outputs]: Step, next: (state: State) => Step): Step => {
-  const [after, more] = next(state)
-  return [after, more.length === 0 ? outputs : [...outputs, ...more]]
-}
+/** `Steps.andThen` for the steps of the gossip protocol. */
+export const andThen = Steps.andThen<State, Sent>
 
 /** The `Meetings` of a node before its first meeting. */
 export const noMeetings: Meetings = {
@@ -408,7 +393,6 @@ export const initial = (
   unlisted: Unlisted.none,
   meetings: noMeetings,
   repair: noRepair,
-  pushes: [],
   pulls: { active: undefined, queue: [], lastRequestId: 0, timeouts: 0, restUntilMs: 0 },
   catchUp: undefined,
   initialSync: InitialSync.done,
@@ -421,7 +405,6 @@ export const initial = (
     volatileCopies: HashMap.empty(),
     replayOfferId: undefined,
     hasHadPeers: false,
-    hasPeersSinceMs: undefined,
     expectsPeersSinceMs: undefined,
     drain: undefined
   },
@@ -451,7 +434,6 @@ const copy = (state: State): State => ({
   unlisted: state.unlisted,
   meetings: state.meetings,
   repair: state.repair,
-  pushes: state.pushes,
   pulls: state.pulls,
   catchUp: state.catchUp,
   initialSync: state.initialSync,

@@ -5,6 +5,7 @@
 import type { MapState } from "../../node/api/Replicas.ts"
 import * as Gossip from "../../node/gossip/State.ts"
 import type * as Component from "../../node/runtime/parts/Component.ts"
+import * as Steps from "../../node/runtime/parts/Steps.ts"
 import type { Output } from "../../node/runtime/contract/Output.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as IdlePolls from "./data/IdlePolls.ts"
@@ -31,8 +32,6 @@ export interface PeerAnnouncement extends Announcement {
   readonly owner: NodeId
   /** When its lease expires; infinite if it needs no lease, because the membership protocol tracks its owner. */
   readonly expiresMs: number
-  /** How many requests the owner has left unanswered since the lease expired. */
-  readonly unansweredAsks: number
 }
 
 /** The announced keys of this process and of its peers. */
@@ -167,11 +166,8 @@ export const updateAnnouncements = (state: State, changes: Partial<Announcements
 /** Converts an uptime to a time of `Env.now`. */
 export const timeOf = ({ process }: State, uptimeMs: number): number => (process?.originMs ?? 0) + uptimeMs
 
-/** Takes a further step, and keeps the outputs of both. */
-export const andThen = ([state, outputs]: Step, next: (state: State) => Step): Step => {
-  const [after, more] = next(state)
-  return [after, more.length === 0 ? outputs : [...outputs, ...more]]
-}
+/** `Steps.andThen` for the steps of the map. */
+export const andThen = Steps.andThen<State, Sent>
 
 /** Turns a step of the gossip protocol into a step of the map, by wrapping its messages in `gossip_map`. */
 export const lift = (state: State, [gossip, outputs]: Gossip.Step): Step => {

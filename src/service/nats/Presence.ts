@@ -8,12 +8,15 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Latch from "effect/Latch"
 import * as Metric from "effect/Metric"
-import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import * as Random from "effect/Random"
+import * as Result from "effect/Result"
+import type * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import * as Issue from "../../node/protocol/Issue.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import * as RateLimitedWarning from "../../node/runtime/diagnostics/RateLimitedWarning.ts"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import { type Health, readinessOf } from "../../node/runtime/transport/Link.ts"
 import { isCurrent, isReady } from "../../node/runtime/transport/Readiness.ts"
@@ -38,6 +41,9 @@ const debounce = "100 millis"
 
 const goodbyeTimeout = "300 millis"
 
+/** The minimum time between two warnings about heartbeats that cannot be decoded. */
+const warningIntervalMs = 60_000
+
 const receivedCount = Metric.counter("gossip_membership_messages", {
   description: "Heartbeats and other messages that the membership has received",
   incremental: true
@@ -46,10 +52,10 @@ const receivedCount = Metric.counter("gossip_membership_messages", {
 const decoder = new TextDecoder()
 
 /**
- * The first bytes of the membership messages that are sent to a single node. An application's message may begin with
- * the same bytes, so a match still has to be decoded.
+ * The first bytes of a heartbeat, the only membership message that is sent to a single node. An application's message
+ * may begin with the same bytes, so a match still has to be decoded.
  */
-const directPrefixes = ['{"type":"here",', '{"type":"probe"}'].map((text) => new TextEncoder().encode(text))
+const heartbeatPrefix = new TextEncoder().encode('{"type":"here",')
 
 /**
  * With a stalled disk, a node must look like a paused process. A heartbeat would keep its announcements alive at its
@@ -117,6 +123,7 @@ export const make = Effect.fnUntraced(function* (
   const changed = yield* Queue.sliding<void>(1)
   const linkChanged = yield* Queue.sliding<void>(1)
   const logChange = yield* MemberLog.make
+  const warn = yield* RateLimitedWarning.make(warningIntervalMs)
   receivedCount.updateUnsafe(0, context)
   let state = Membership.initial(
     self,
@@ -124,7 +131,7 @@ export const make = Effect.fnUntraced(function* (
     nowMs()
   )
   let summary = summarize(state, nowMs())
-  let [hasJoined, hasStoredData, hasBeenReady, connects] = [false, false, false, 0]
+  let [hasJoined, hasStoredData, connects] = [false, false, 0]
   let isDiskStalled = false
   let onServing: (isServing: boolean) => void = constVoid
 
@@ -147,9 +154,8 @@ export const make = Effect.fnUntraced(function* (
   }
   const sayStarting = (): void => perform(send(undefined, { type: "starting", process, has_data: hasStoredData }))
   const updateServing = (): void => {
-    const { hasReadyPeer, isDiscovered, legacyPeers, nodes } = summary
-    const othersServe = hasReadyPeer || legacyPeers.size > 0
-    onServing(state.own.current === true || ((isDiscovered || nodes.length > 1) && !othersServe))
+    const { hasReadyPeer, isDiscovered, nodes } = summary
+    onServing(state.own.current || ((isDiscovered || nodes.length > 1) && !hasReadyPeer))
   }
   const apply = ([next, outputs]: Transition): void => {
     const before = state
@@ -189,11 +195,21 @@ export const make = Effect.fnUntraced(function* (
     })
   )
 
+  /** Returns whether the payload was a heartbeat. Others may be an application's, or of a later version. */
+  const onUndecodable = (from: NodeId, text: string, { issue }: Schema.SchemaError): boolean => {
+    if (!Messages.hasHeartbeat(text)) return false
+    const problem = `cannot decode the heartbeat of ${from} (${Issue.format(issue)}), and so ignores that peer`
+    Effect.runForkWith(context)(warn(`this node ${problem}: it may run an older version, and need an upgrade`))
+    return true
+  }
+
   const onMessage = ({ payload, subject }: Message): boolean => {
     const from = Subjects.senderOf(subject)
-    const message = Option.getOrUndefined(Messages.decode(decoder.decode(payload)))
-    if (from === undefined || message === undefined) return false
-    if (message.type === "probe" && Members.get(state.members, from) === undefined) return false
+    if (from === undefined) return false
+    const text = decoder.decode(payload)
+    const decoded = Messages.decode(text)
+    if (Result.isFailure(decoded)) return onUndecodable(from, text, decoded.failure)
+    const message = decoded.success
     receivedCount.updateUnsafe(1, context)
     // Leave messages are handled even before the node joins: a source of the initial sync that is recorded in the
     // journal may leave while the journal is being replayed.
@@ -245,8 +261,7 @@ export const make = Effect.fnUntraced(function* (
       connects: hasJoined ? connects : 0,
       maxBytes: connection.maxBytes()
     }
-    const deprecated = { hasBeenReady, hasCurrentPeer: summary.hasReadyPeer }
-    return { self, nodes, link: { ...ofConnection, ...ofMembers, ...deprecated, all: Subjects.allAddress } }
+    return { self, nodes, link: { ...ofConnection, ...ofMembers, all: Subjects.allAddress } }
   })
   const debounced = Effect.forever(
     Effect.all([Queue.take(changed), Effect.sleep(debounce), Queue.clear(changed), Queue.offer(linkChanged, undefined)])
@@ -284,7 +299,6 @@ export const make = Effect.fnUntraced(function* (
       const stale = current && !isCurrent(readinessOf(health))
       const initial_sync_done = health.initialSync?.isDone !== false
       const { own } = state
-      hasBeenReady ||= current
       const isSame =
         own.current === current &&
         own.stale === stale &&
@@ -306,7 +320,7 @@ export const make = Effect.fnUntraced(function* (
     },
     intercept: (message) => {
       const { payload, reply } = message
-      const mayBeOurs = directPrefixes.some((prefix) => prefix.every((byte, at) => payload[at] === byte))
+      const mayBeOurs = heartbeatPrefix.every((byte, at) => payload[at] === byte)
       return reply === undefined && mayBeOurs && onMessage(message)
     },
     maxBytesTo: (dest) =>

@@ -70,8 +70,6 @@ export interface Options {
    * independently for each.
    */
   readonly options?: Partial<NodeOptions>
-  /** Nodes that behave like versions before 0.3.0: they have no link, and neither send nor read the newer fields. */
-  readonly legacy?: ReadonlyArray<string>
   /** Wraps each step of a node, and must call it. */
   readonly around?: <A>(name: string, step: () => A) => A
 }
@@ -85,7 +83,6 @@ const healthy: Link = {
   connects: 1,
   isDiscovered: true,
   hasLostPeers: false,
-  legacyPeers: new Set(),
   all,
   maxBytes: 1024 * 1024
 }
@@ -163,7 +160,7 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
   const sent: Array<SentMessage> = []
   const notes: Array<string> = []
   const replies: Array<Sent> = []
-  const { around = (_, step) => step(), legacy = [] } = options
+  const { around = (_, step) => step() } = options
   const time = new VirtualTime()
   const now = () => start + time.now
   /** The messages on the network, by their text. */
@@ -183,9 +180,7 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
     }
   })
 
-  const post = (from: string, to: string, sentBody: RawBody): void => {
-    const { ack: _ack, pulls: _pulls, ...released } = sentBody
-    const body = legacy.includes(from) || legacy.includes(to) ? released : sentBody
+  const post = (from: string, to: string, body: RawBody): void => {
     const { bytes, request, values } = decodeOnce(body)
     const sentMessage: SentMessage = {
       at: now(),
@@ -261,7 +256,7 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
     const node = nodes.get(to)
     if (node === undefined) return stepThirdParty(to, from, body, false)
     // A node with a link gets nothing before it has connected.
-    if (!node.hasEnded && (options.options === undefined || node.link !== undefined || legacy.includes(to)))
+    if (!node.hasEnded && (options.options === undefined || node.link !== undefined))
       runStep(node, { _tag: "Received", from, to, id: undefined, isReply: false, message: decodeOnce(body).request })
   }
 
@@ -291,7 +286,7 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
     announce: (name: string, members: ReadonlyArray<string> = allNodes, changes: Partial<Link> = {}): void => {
       const node = nodeOf(name)
       node.nodes = members
-      node.link = { ...(node.link ?? healthy), legacyPeers: new Set(legacy), ...changes }
+      node.link = { ...(node.link ?? healthy), ...changes }
       apply(node, Protocol.onMembers)
     },
     /** Begins a graceful shutdown of a node. */

@@ -5,18 +5,19 @@ import { withParticipants } from "../../../src/node/runtime/parts/Participants.t
 import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
+import { described } from "../../service/nats/ScriptedMember.ts"
 
 const { send } = Output.of<{ readonly type: "news" }>()
 
 const heartbeats = {
-  both: { process: "1", current: true, components: ["gossip", "map"] },
-  released: { process: "2" },
-  setOnly: { process: "3", current: true, components: ["gossip"] }
+  both: { ...described, components: ["gossip", "map"] },
+  setOnly: { ...described, components: ["gossip"] }
 }
 const { nodes: members, ...summary } = summarize(
   Object.entries(heartbeats).reduce(
-    (before, [name, heartbeat]) => Membership.onMessage(before, name, { type: "here", ...heartbeat }, 0)[0],
-    Membership.initial("self", { process: "0", components: ["gossip", "map"] }, 0)
+    (before, [name, heartbeat]) =>
+      Membership.onMessage(before, name, { type: "here", ...heartbeat, age: 0, echo: 0 }, 0)[0],
+    Membership.initial("self", { ...described, components: ["gossip", "map"] }, 0)
   ),
   0
 )
@@ -49,7 +50,7 @@ describe("a cluster whose nodes run different components", () => {
 
   it.effect("a component that all peers run reaches them with a single publish", () =>
     Effect.map(publish("gossip"), (seen) =>
-      assert.deepStrictEqual(seen, { nodes: ["both", "released", "self", "setOnly"], receivers: ["all"] })
+      assert.deepStrictEqual(seen, { nodes: ["both", "self", "setOnly"], receivers: ["all"] })
     )
   )
 })

@@ -49,7 +49,6 @@ const link = {
   connects: 1,
   isDiscovered: true,
   hasLostPeers: false,
-  legacyPeers: new Set<string>(),
   all: undefined,
   maxBytes: Infinity
 }

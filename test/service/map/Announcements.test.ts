@@ -47,11 +47,11 @@ describe("the owner of announcements", () => {
     assert.deepStrictEqual([map.wait(5).map(keysIn), map.shown], [[["b"]], { b: 0 }])
   })
 
-  it("a node sends legacy peers a heartbeat every second for as long as it announces a key", () => {
+  it("if the membership carries no revisions, a node sends a heartbeat every second while it announces a key", () => {
     const map = linked(withPeer("p", 0))
     announce(map, "a")
     map.wait(100)
-    map.update(withPeer("old"))
+    map.update(withPeer("leased"))
     const sent = map.wait(1500)
     map.update()
     assert.deepStrictEqual(
@@ -68,7 +68,7 @@ describe("the owner of announcements", () => {
     assert.isEmpty(map.wait(5000))
   })
 
-  it("a membership update does not make a node resend its announcements if it has no legacy peer", () => {
+  it("a membership update does not make a node resend its announcements if no peer needs a lease", () => {
     const map = linked(withPeer("p", 0))
     announce(map, "a")
     map.wait(5)
@@ -363,28 +363,21 @@ describe("announcements with a lease", () => {
     assert.deepStrictEqual(isShownAfter(map, 3999, 1), [true, false])
   })
 
-  it("a peer that runs 0.3.0 is asked for its announcements only when it joins and after each connect", () => {
+  it("a member without a revision is asked for its announcements only when it joins and after each connect", () => {
     const map = linked()
-    const changes = [withPeer("old"), {}, { isConnected: false }, { isConnected: true, connects: 2 }]
+    const changes = [withPeer("leased"), {}, { isConnected: false }, { isConnected: true, connects: 2 }]
     assert.deepStrictEqual(
       changes.map((link) => asks(map.update(link)).length),
       [1, 0, 0, 1]
     )
   })
 
-  it("when a legacy member's lease expires, a node asks it 30 times, while connected, before dropping its keys", () => {
-    const map = withLease(linked(withPeer("old")))
+  it("the lease on a member's announcements does not run out while the node is disconnected", () => {
+    const map = withLease(linked(withPeer("leased")))
     map.update({ isConnected: false })
     assert.isEmpty(asks(map.wait(60_000)))
     map.update({ isConnected: true, connects: 2 })
-    assert.deepStrictEqual(asks(map.wait(5000)), ["4000 n2", "5000 n2"])
-    assert.deepStrictEqual([asks(map.wait(28_999)).length, isShownAfter(map, 0, 1)], [28, [true, false]])
-  })
-
-  it("a legacy member that has withdrawn all its announcements is not asked for them again", () => {
-    const map = withLease(linked(withPeer("old")))
-    tell(map, 2, { entries: [] })
-    assert.isEmpty(asks(map.wait(10_000)))
+    assert.deepStrictEqual(isShownAfter(map, 3999, 1), [true, false])
   })
 
   it.each([
@@ -393,21 +386,21 @@ describe("announcements with a lease", () => {
   ])(
     "the lease on announcements of process p ends when the membership reports process $process (keys stay: $isShown)",
     (given) => {
-      const map = withLease(linked(withPeer("old")))
-      map.update(withPeer("old", 0, { revisions: { map: `${given.process} 0` } }))
+      const map = withLease(linked(withPeer("leased")))
+      map.update(withPeer("leased", 0, { revisions: { map: `${given.process} 0` } }))
       assert.deepStrictEqual([asks(map.wait(10_000)), "a" in map.shown, map.dueMs], [[], given.isShown, Infinity])
     }
   )
 
   it("announcements that exceed a node's memory limit still renew the lease on those that it already has", () => {
-    const map = withLease(linked(withPeer("old"), { maxHeapBytes: 1000 }))
+    const map = withLease(linked(withPeer("leased"), { maxHeapBytes: 1000 }))
     map.wait(3000)
     tell(map, 2, { entries: [entry(1, "a"), [2, 2, "b", "x".repeat(2000)]] })
     assert.deepStrictEqual([asks(map.wait(3000)), map.shown], [[], { a: 1 }])
   })
 
-  it("a node stays up to date if a legacy peer's announcements exceed its memory limit", () => {
-    const map = linked(withPeer("old"), { maxHeapBytes: 100 })
+  it("a node stays up to date if announcements that need a lease exceed its memory limit", () => {
+    const map = linked(withPeer("leased"), { maxHeapBytes: 100 })
     assert.deepStrictEqual([withLease(map).shown, map.readiness], [{}, "current"])
   })
 })

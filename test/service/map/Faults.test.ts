@@ -227,23 +227,6 @@ describe("announcements", () => {
     assert.deepStrictEqual(cluster.shown("b"), { "web/a": 80 })
     assert.notStrictEqual(announce(82), lost)
   })
-
-  it("a peer of 0.3.0 gets heartbeats, and its announcements outlast a silence while it is a member", () => {
-    const cluster = announced()
-    cluster.withoutRevisions.add("a").add("b")
-    cluster.add("b")
-    cluster.connect()
-    cluster.filter = () => false
-    const from = cluster.sent.length
-    cluster.advance(20_000)
-    assert.lengthOf(
-      cluster.sent.slice(from).filter(({ type }) => type === "gossip_announced"),
-      20
-    )
-    assert.deepStrictEqual(cluster.shown("b"), { "web/a": 80 })
-    cluster.tell("b", ["b"])
-    assert.isEmpty(cluster.shown("b"))
-  })
 })
 
 describe("the writer id", () => {

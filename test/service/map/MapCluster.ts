@@ -44,7 +44,6 @@ const connected: Link = {
   connects: 1,
   isDiscovered: true,
   hasLostPeers: false,
-  legacyPeers: new Set(),
   all: "all",
   maxBytes: 1 << 20
 }
@@ -59,8 +58,6 @@ export class MapCluster {
   readonly #nodes = new Map<string, Node>()
   readonly #random = Effect.runSync(seeded(1))
   #inFlight: Array<Transit> = []
-  /** Peers whose membership says nothing of their announcements, as those of 0.3.0. */
-  readonly withoutRevisions = new Set<string>()
 
   constructor(options: Readonly<Record<string, Partial<Options>>>) {
     for (const [name, own] of Object.entries(options)) this.add(name, own)
@@ -92,8 +89,7 @@ export class MapCluster {
     const peerOf = (other: string): Peer => {
       const { readiness = starting, revisions } = this.health(other)
       const { link, state } = this.node(other)
-      const isModern = revisions !== undefined && !this.withoutRevisions.has(other)
-      const said = isModern ? { revisions, maxBytes: link.maxBytes } : {}
+      const said = revisions === undefined ? {} : { revisions, maxBytes: link.maxBytes }
       return { process: state.process?.id ?? "", current: isReady(readiness), ...said }
     }
     const peers = new Map(nodes.filter((other) => other !== name).map((other) => [other, peerOf(other)]))

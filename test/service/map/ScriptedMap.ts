@@ -158,7 +158,7 @@ export const linked = (
   return map
 }
 
-/** A link whose only peer is n2. Without a revision, that runs version 0.3.0. */
+/** A link whose only peer is n2. Without a revision, the announcements of n2 need a lease. */
 export const withPeer = (process: string, revision?: number, more: Partial<Peer> = {}): Partial<Link> => ({
   peers: new Map([
     ["n2", { process, ...(revision !== undefined && { revisions: { map: `${process} ${revision}` } }), ...more }]

@@ -1,8 +1,7 @@
 /** Old messages are no evidence, and of two processes with one name the right one leaves. */
 import { assert, describe, it } from "@effect/vitest"
-import * as Members from "../../../src/service/nats/membership/Members.ts"
-import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import { type MembershipCluster, running } from "./MembershipCluster.ts"
+import { described } from "./ScriptedMember.ts"
 
 const name = "node-0001"
 
@@ -39,7 +38,7 @@ describe("an old message", () => {
     const deliver = heldHeartbeats(cluster)
     cluster.kill(name)
     const successor = cluster.join(name)
-    const old = { type: "here", process: "1", seq: 9, timeout_ms: 4500, age: 1e6 } as const
+    const old = { type: "here", ...described, process: "1", seq: 9, age: 1e6 } as const
     cluster.advance(100)
     assertIgnored(cluster, () => {
       deliver()
@@ -75,14 +74,6 @@ describe("an old message", () => {
     cluster.join(name)
     cluster.advance(100)
     assertIgnored(cluster, deliver)
-  })
-
-  it("a delayed heartbeat of a 0.4.0 process, which has no handshake, does not displace its successor", () => {
-    const cluster = running(3)
-    const node = cluster.node("node-0000")
-    cluster.deliver(node, "old", { type: "here", process: "second", seq: 0, age: 100 })
-    cluster.deliver(node, "old", { type: "here", process: "first", seq: 7, age: 5000 })
-    assert.strictEqual(Members.get(node.state.members, "old")?.process, "second")
   })
 })
 
@@ -151,13 +142,5 @@ describe("of two processes with one name", () => {
       twins.filter(({ isDead }) => isDead),
       1
     )
-  })
-
-  it("if a process shares its name with a 0.4.0 process, the younger one exits, as 0.4.0 expects", () => {
-    const { state } = running(3).node(name)
-    const verdicts = [1000, 60_000].map(
-      (age) => Membership.onMessage(state, name, { type: "here", process: "x", age }, 6000)[1]
-    )
-    assert.deepStrictEqual(verdicts, [[], [{ _tag: "NameTaken" }]])
   })
 })

@@ -1,8 +1,6 @@
 /** Which peers a node knows to be in their initial sync. */
 import { assert, it } from "@effect/vitest"
-import { among, type ScriptedMember } from "./ScriptedMember.ts"
-
-const gone = { type: "gone", process: "first" } as const
+import { among, gone, type ScriptedMember } from "./ScriptedMember.ts"
 
 it("a member is a joiner until it says that its initial sync is done", () => {
   const member = among("a", ["b"])

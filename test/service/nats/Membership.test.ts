@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 import { running, first, summaryAt } from "./MembershipCluster.ts"
+import { described, starting } from "./ScriptedMember.ts"
 
 describe("membership", () => {
   it("a node whose answer to a roll call is lost stays a member, whenever it then pauses for two seconds", () => {
@@ -183,46 +184,10 @@ describe("membership", () => {
       ["new joined", "new lost", "new returned", "new restarted", "new left"]
     )
   })
-
-  it("a peer of an earlier version gets every node's heartbeats, and is dropped when its own stop", () => {
-    const cluster = running(10)
-    cluster.join("old")
-    cluster.leave("old")
-    const heard: Array<string> = []
-    const send = cluster.send.bind(cluster)
-    cluster.send = (from, outgoing, sender) => {
-      if (outgoing.to === "old" || (outgoing.to === undefined && outgoing.message.type === "here"))
-        heard.push(`${from} ${outgoing.to}`)
-      send(from, outgoing, sender)
-    }
-    for (let seconds = 0; seconds < 10; seconds++) {
-      send("old", { to: undefined, message: { type: "here", process: "p", current: true } })
-      heard.length = 0
-      cluster.advance(1000)
-    }
-    assert.sameMembers(
-      heard,
-      cluster.names.map((name) => `${name} undefined`)
-    )
-    assert.include(summaryAt(cluster).nodes, "old")
-    assert.isBelow(cluster.settle(), 4000)
-  })
-
-  it("a peer whose heartbeat does not say whether it has caught up is a legacy peer", () => {
-    const alone = Membership.initial("a", { process: "o" }, 0)
-    const [joining] = Membership.onMessage(alone, "b", { type: "here", process: "p", current: false }, 0)
-    const [mixed] = Membership.onMessage(joining, "c", { type: "here", process: "q" }, 0)
-    const [current] = Membership.onMessage(mixed, "d", { type: "here", process: "r", current: true }, 0)
-    assert.deepStrictEqual([...summarize(mixed, 0).legacyPeers], ["c"])
-    assert.deepStrictEqual(
-      [mixed, current].map((state) => summarize(state, 0).hasReadyPeer),
-      [false, true]
-    )
-  })
 })
 
 describe("discovery", () => {
-  const alone = Membership.onConnect(Membership.initial("a", { process: "a", timeout_ms: 4500 }, 0), 0)[0]
+  const alone = Membership.onConnect(Membership.initial("a", { ...described, current: false }, 0), 0)[0]
   const afterRounds = (state: typeof alone, count: number, nowMs = 0) =>
     Array.from({ length: count }).reduce<typeof alone>((before) => Membership.onRound(before, nowMs, nowMs)[0], state)
   const isDiscovered = (state: typeof alone) => summarize(state, 0).isDiscovered
@@ -233,12 +198,13 @@ describe("discovery", () => {
   })
 
   it("discovery waits for a node that replays its journal, until that joins or falls silent", () => {
-    const [waiting] = Membership.onMessage(afterRounds(alone, 10), "b", { type: "starting" }, 0)
+    const [waiting] = Membership.onMessage(afterRounds(alone, 10), "b", starting, 0)
     assert.deepStrictEqual(
       [19, 20].map((rounds) => isDiscovered(afterRounds(waiting, rounds))),
       [false, true]
     )
-    assert.isTrue(isDiscovered(Membership.onMessage(waiting, "b", { type: "here", process: "b" }, 0)[0]))
+    const response = { type: "here", ...described, current: false, age: 0, echo: 0 } as const
+    assert.isTrue(isDiscovered(Membership.onMessage(waiting, "b", response, 0)[0]))
   })
 
   it.each(["a new", "a restarted"])("%s node has discovered its peers as soon as all have answered", (kind) => {

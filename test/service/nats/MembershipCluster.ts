@@ -9,6 +9,7 @@ import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import type { Description, Message } from "../../../src/service/nats/membership/Messages.ts"
 import type { Change, State, Transition } from "../../../src/service/nats/membership/State.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
+import { described, gone } from "./ScriptedMember.ts"
 
 /** A message to one name, or to all. */
 export interface Outgoing {
@@ -49,7 +50,7 @@ export class MembershipCluster {
     const states = Array.from({ length: count }, (_, index) => this.#initial(nameOf(index)))
     const all = states.reduce(
       (members, { members: { self }, own }) => Members.set(members, self, own),
-      states[0]?.members ?? Members.alone("", { process: "" })
+      states[0]?.members ?? Members.alone("", described)
     )
     for (const [index, state] of states.entries()) {
       const members = { ...all, self: state.members.self }
@@ -172,7 +173,7 @@ export class MembershipCluster {
   }
 
   #leave(node: Node): void {
-    this.send(node.name, { to: undefined, message: { type: "gone", process: node.state.own.process } }, node)
+    this.send(node.name, { to: undefined, message: { ...gone, process: node.state.own.process } }, node)
     node.isDead = true
   }
 

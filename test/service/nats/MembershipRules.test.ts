@@ -6,7 +6,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
-import { among, ScriptedMember, timesOf, versions } from "./ScriptedMember.ts"
+import { among, described, gone, ScriptedMember, starting, timesOf } from "./ScriptedMember.ts"
 
 const others = ["a", "b", "c", "d", "f", "g"]
 const except = (...dead: ReadonlyArray<string>) => others.filter((name) => !dead.includes(name))
@@ -15,11 +15,13 @@ const redescribe = (member: ScriptedMember) =>
   member.apply([Membership.describe(member.state, { max_bytes: 1 }, member.nowMs), []])
 
 describe("the ring", () => {
-  it("the order of the ring and its digest are those of version 0.4.0", () => {
-    const alone = Members.alone("a", { process: "p", seq: 0 })
-    const members = [..."bcdefg"].reduce((all, name) => Members.set(all, name, { process: "p", seq: 1 }), alone)
+  it("the order of the ring and its digest stay the same, because nodes of different versions compare them", () => {
+    const alone = Members.alone("a", { ...described, process: "p" })
+    const members = [..."bcdefg"].reduce(
+      (all, name) => Members.set(all, name, { ...described, process: "p", seq: 1 }),
+      alone
+    )
     assert.deepStrictEqual([members.ring.join(""), members.digest], ["gfcbead", 1_870_665_655])
-    assert.strictEqual(Members.set(alone, "old", { process: "q" }).digest, -1_215_316_921)
   })
 
   it("names with the same hash stand in the same order at every node", () => {
@@ -33,15 +35,13 @@ describe("the ring", () => {
     )
   })
 
-  it("a peer older than 0.4.0 is a member but not on the ring, and leaves no state behind when it goes", () => {
+  it("a peer counts in the size of the view, and leaves no state behind when it goes", () => {
     const member = among("e", ["b"])
     const { digest } = member.state.members
-    for (const name of ["a", "old"]) member.hear(name, versions["0.3.0"])
-    member.receive("a", { type: "gone", process: "first" })
-    member.receive("b", { type: "probe" })
+    member.meet("a", { ask: 1 })
     assert.deepNestedInclude(member.lastSent, { "view[0]": 3 })
-    member.receive("old", { type: "gone", process: "first" })
-    assert.deepInclude(member.state.members, { ring: ["b", "e"], offRing: [], silent: [], digest })
+    member.receive("a", gone)
+    assert.deepInclude(member.state.members, { ring: ["b", "e"], silent: [], digest })
   })
 })
 
@@ -65,24 +65,11 @@ describe("heartbeats", () => {
     assert.deepInclude(member.lastSent, { seq: 111, age: 1000, max_bytes: 1 })
   })
 
-  it("a node with peers older than 0.4.0 sends heartbeats to all, as often as those peers expect", () => {
-    const timelineAmong = (count: number) => {
-      const member = among("e", ["b"])
-      for (let index = 0; index < count; index++) member.hear(`old${index}`, versions["0.3.0"])
-      return timesOf("heartbeat to all", member.wait(4000, ["b"]))
-    }
-    assert.deepStrictEqual([1, 198].map(timelineAmong), [
-      [1000, 2000, 3000, 4000],
-      [1000, 3000]
-    ])
-  })
-
-  it("a node answers `probe` to its sender, `suspect` and a legacy `who` to all, and no starting node's `who`", () => {
+  it("a node answers a challenge to its sender, `suspect` to all, and no starting node's `who`", () => {
     const member = among("e", ["b"])
-    assert.deepStrictEqual(member.receive("b", { type: "probe" }), ["heartbeat to b"])
+    assert.deepStrictEqual(member.hear("b", { ask: 1 }), ["response to b"])
     assert.deepStrictEqual(member.receive("b", { type: "suspect", node: "e" }), ["heartbeat to all"])
     assert.isEmpty([...member.receive("b", { type: "who", starting: true }), ...member.wait(100)])
-    assert.deepStrictEqual([...member.receive("b", { type: "who" }), ...member.wait(100)], ["0 heartbeat to all"])
   })
 })
 
@@ -107,17 +94,6 @@ describe("failure detection", () => {
     assert.deepStrictEqual(timeline, ["250 challenge to a", "500 challenge to a"])
     const rest = member.wait(3000, except("a")).filter((entry) => !/heartbeat|challenge/.test(entry))
     assert.deepStrictEqual(rest, ["1900 a lost"])
-  })
-
-  it("an unresponsive peer that runs 0.4.0 is probed, and an older peer is declared dead without probes", () => {
-    const member = among("e", [])
-    member.hear("b", versions["0.4.0"])
-    member.hear("old", versions["0.3.0"])
-    const timeline = member.wait(5000)
-    assert.deepStrictEqual(
-      [timesOf("probe to b", timeline)[0], timesOf("to old", timeline), timesOf("old lost", timeline)],
-      [1250, [], [4500]]
-    )
   })
 
   it("an unresponsive peer with a long timeout is taken off the ring after 4.5 s, and probed until it returns", () => {
@@ -263,10 +239,7 @@ describe("failure detection", () => {
   it("while another peer is dead, only the leave message of the last live peer clears hasLostPeers", () => {
     const member = among("e", ["b", "c", "f", "g"])
     member.wait(5000, ["f", "g"])
-    const after = (peer: string) => [
-      ...member.receive(peer, { type: "gone", process: "first" }),
-      member.summary.hasLostPeers
-    ]
+    const after = (peer: string) => [...member.receive(peer, gone), member.summary.hasLostPeers]
     assert.deepStrictEqual(["g", "b", "f"].map(after), [
       ["g left", true],
       ["b left", true],
@@ -281,7 +254,7 @@ describe("the handshake", () => {
     assert.deepStrictEqual([member.hear("a"), member.hear("b")], [["challenge to a"], []])
     assert.deepStrictEqual(member.hear("b", { ask: 7 }), ["response to b"])
     assert.deepNestedInclude(member.lastSent, { echo: 7, "view[0]": 2 })
-    assert.deepStrictEqual(member.receive("a", { type: "who", from: member.heartbeatOf() }), [
+    assert.deepStrictEqual(member.receive("a", { type: "who", from: member.heartbeatOf({ ask: 7 }) }), [
       "challenge and response to a"
     ])
     assert.deepNestedInclude(member.lastSent, { ask: member.nowMs, "view[0]": 3 })
@@ -399,15 +372,10 @@ describe("a view that differs", () => {
     }
   )
 
-  it.each([true, false])(
-    "a membership resync also sends a heartbeat to all only if a peer is older than 0.4.0: %s",
-    (hasOld) => {
-      const member = among("e", ["b"])
-      if (hasOld) member.hear("old", versions["0.3.0"])
-      connect(member)
-      assert.deepStrictEqual(member.wait(10), hasOld ? ["0 heartbeat to all"] : [])
-    }
-  )
+  it("a membership resync sends no heartbeat to all besides its `who`", () => {
+    const member = among("e", ["b"])
+    assert.deepStrictEqual([...connect(member), ...member.wait(10)], ["who to all"])
+  })
 })
 
 describe("discovery", () => {
@@ -464,7 +432,7 @@ describe("discovery", () => {
   it("discovery keeps asking and waiting for a starting peer until 5 s after that peer's last message", () => {
     const member = joiner()
     member.wait(500)
-    member.receive("a", { type: "starting" })
+    member.receive("a", starting)
     member.meet("b", { current: false })
     const asked = timesOf("who to all", member.wait(250))
     while (!member.summary.isDiscovered) {
@@ -476,7 +444,7 @@ describe("discovery", () => {
 
   it("a joiner does not wait for a node that is starting once a current peer has answered", () => {
     const member = joiner()
-    member.receive("a", { type: "starting" })
+    member.receive("a", starting)
     member.meet("c", { view: [2, 0], stale: true })
     assert.isFalse(member.summary.isDiscovered)
     member.meet("b", { view: [3, 0] })
@@ -487,7 +455,7 @@ describe("discovery", () => {
     const member = among("e", ["b"])
     for (const current of [true, false]) member.state = Membership.describe(member.state, { current }, member.nowMs)
     connect(member)
-    member.receive("a", { type: "starting" })
+    member.receive("a", starting)
     member.meet("b", { current: false })
     member.wait(1500)
     assert.deepInclude(member.summary, { isDiscovered: true, awaited: [] })
@@ -505,7 +473,7 @@ describe("discovery", () => {
     (isSame) => {
       const member = joiner()
       for (let start = 0; start < 4; start++) {
-        member.receive("a", { type: "starting", process: isSame ? "first" : `${start}` })
+        member.receive("a", { ...starting, process: isSame ? "first" : `${start}` })
         member.wait(2000)
       }
       assert.deepInclude(member.summary, { isDiscovered: !isSame, awaited: isSame ? ["a"] : [] })
@@ -565,8 +533,7 @@ describe("two processes with one name", () => {
     { own: 1000, rival: { age: 3001, away: true }, leaves: false },
     { own: 9000, rival: { age: 4500 }, leaves: false },
     { own: 9000, rival: { age: 4501 }, leaves: true },
-    { own: 9000, rival: { age: 4501, timeout_ms: 30_000 }, leaves: true },
-    { own: 9000, rival: { age: 4501, ...versions["0.4.0"] }, leaves: false }
+    { own: 9000, rival: { age: 4501, timeout_ms: 30_000 }, leaves: true }
   ])(
     "a process that is $own ms old, and meets a process of the same name with $rival, exits: $leaves",
     ({ leaves, own, rival }) => {
@@ -609,13 +576,11 @@ describe("two processes with one name", () => {
   })
 
   it.each([
-    { message: { type: "gone", process: "other" }, timeline: ["0 heartbeat to all"] },
-    { message: { type: "who" }, timeline: ["0 heartbeat to all"] },
-    { message: { type: "here", process: "z", seq: 0 }, timeline: ["0 heartbeat to all"] },
-    { message: { type: "starting" }, timeline: [] }
-  ] as const)("a node that receives $message under its own name sends $timeline", ({ message, timeline }) => {
+    { message: gone, timeline: ["0 heartbeat to all"] },
+    { message: starting, timeline: [] }
+  ])("a node that receives $message.type under its own name sends $timeline", ({ message, timeline }) => {
     const member = aged(100)
-    assert.deepStrictEqual([...member.receive("e", message), ...member.wait(100)], [...timeline])
+    assert.deepStrictEqual([...member.receive("e", message), ...member.wait(100)], timeline)
   })
 })
 
@@ -624,11 +589,9 @@ it("the summary says which peers are ready, which lack a component, and how larg
   member.meet("b", { components: ["gossip", "map"], max_bytes: 1000, current: false })
   assert.deepInclude(member.summary, { peersWithout: new Map(), sharedMaxBytes: 900, hasReadyPeer: false })
   member.meet("c", { components: ["gossip"], max_bytes: 800 })
-  member.hear("old", { ...versions["0.3.0"], current: undefined })
   assert.deepInclude(member.summary, {
-    nodes: ["b", "c", "e", "old"],
-    peersWithout: new Map([["map", new Set(["c", "old"])]]),
-    legacyPeers: new Set(["old"]),
+    nodes: ["b", "c", "e"],
+    peersWithout: new Map([["map", new Set(["c"])]]),
     sharedMaxBytes: 800,
     hasReadyPeer: true
   })

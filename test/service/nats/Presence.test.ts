@@ -1,7 +1,8 @@
-/** The membership of nodes whose disks stall, on a NATS server in memory and in virtual time. */
+/** The membership with stalled disks and undecodable heartbeats, on a NATS server in memory and in virtual time. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { constTrue, constVoid } from "effect/Function"
+import * as Logger from "effect/Logger"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
@@ -10,6 +11,7 @@ import type { Connection, Message } from "../../../src/service/nats/ConnectionSh
 import * as FailureTimeout from "../../../src/service/nats/FailureTimeout.ts"
 import * as Presence from "../../../src/service/nats/Presence.ts"
 import * as Subjects from "../../../src/service/nats/Subjects.ts"
+import { assertEachMentions } from "../../Mentions.ts"
 
 const components = ["gossip"]
 
@@ -18,7 +20,15 @@ const makeCluster = Effect.gen(function* () {
   const deliveries = yield* Queue.unbounded<() => void>()
   yield* Effect.forkScoped(Stream.runForEach(Stream.fromQueue(deliveries), Effect.sync))
 
+  const publish = (sender: Connection | undefined, subject: string, text: string, reply?: string) => {
+    const message = { subject, payload: Buffer.from(text), reply, isNoResponders: false }
+    for (const { onMessage, owner, pattern } of subscriptions)
+      if (owner !== sender && pattern.test(subject)) Queue.offerUnsafe(deliveries, () => onMessage(message))
+  }
+
   const start = Effect.fnUntraced(function* (name: string, initialSync = InitialSync.done) {
+    const warnings: Array<string> = []
+    const logger = Logger.make(({ logLevel, message }) => void (logLevel === "Warn" && warnings.push(String(message))))
     const seen = { members: "", sources: "", isDiscovered: false, isServing: false, sentCount: 0 }
     const connection: Connection = {
       maxBytes: () => 1 << 20,
@@ -26,9 +36,7 @@ const makeCluster = Effect.gen(function* () {
       connects: () => 1,
       changes: Stream.never,
       publish: (subject, text, reply) => {
-        const message = { subject, payload: Buffer.from(text), reply, isNoResponders: false }
-        for (const { onMessage, owner, pattern } of subscriptions)
-          if (owner !== connection && pattern.test(subject)) Queue.offerUnsafe(deliveries, () => onMessage(message))
+        publish(connection, subject, text, reply)
         seen.sentCount++
         return true
       },
@@ -43,7 +51,9 @@ const makeCluster = Effect.gen(function* () {
       expectHeartbeats: constVoid,
       refused: Effect.never
     }
-    const presence = yield* Presence.make(connection, "c", name, FailureTimeout.defaultMs)
+    const presence = yield* Presence.make(connection, "c", name, FailureTimeout.defaultMs).pipe(
+      Effect.provide(Logger.layer([logger]))
+    )
     const setStalled = (isDiskStalled: boolean) =>
       presence.onHealth(
         {
@@ -69,13 +79,19 @@ const makeCluster = Effect.gen(function* () {
         )
       )
     )
-    return { seen, setStalled }
+    return { seen, setStalled, warnings }
   })
 
   const [a, b, c] = yield* Effect.all([start("a"), start("b"), start("c"), TestClock.adjust("6 seconds")], {
     concurrency: "unbounded"
   })
-  return { a, b, c, start, views: () => [a, b, c].map(({ seen }) => seen.members) }
+  /** Publishes a payload in the name of the node z, and waits for its delivery. */
+  const inject = (to: string, payload: object | string) =>
+    Effect.suspend(() => {
+      publish(undefined, `gossip.c.${to}.z`, typeof payload === "string" ? payload : JSON.stringify(payload))
+      return TestClock.adjust("200 millis")
+    })
+  return { a, b, c, inject, start, views: () => [a, b, c].map(({ seen }) => seen.members) }
 })
 
 it.effect("a node with a stalled disk sends nothing, is declared dead by its peers, and returns with its disk", () =>
@@ -139,5 +155,49 @@ it.effect("a second process cannot take the name of a node with a stalled disk",
     yield* TestClock.adjust("10 seconds")
     const [error] = yield* Effect.zip(Effect.flip(start("a")), TestClock.adjust("1 second"), { concurrent: true })
     assert.include(error.message, "--node")
+  })
+)
+
+const before040 = { type: "here", process: "p", current: true, components, age: 100 }
+
+it.effect.each([
+  { version: "0.2.0", to: "@members", payload: { type: "here", process: "p" } },
+  { version: "0.3.0", to: "@members", payload: before040 },
+  { version: "0.4.0", to: "a", payload: { ...before040, seq: 1 } },
+  { version: "0.4.0", to: "@members", payload: { type: "who", from: { ...before040, seq: 1 } } }
+])("a node warns once a minute of a peer whose $payload.type to $to is that of $version", ({ payload, to }) =>
+  Effect.gen(function* () {
+    const { a, inject } = yield* makeCluster
+    for (let count = 0; count < 10; count++) yield* inject(to, payload)
+    assertEachMentions(a.warnings, ["heartbeat of z", "older version"])
+    assert.strictEqual(a.seen.members, "abc")
+    yield* TestClock.adjust("1 minute")
+    yield* inject(to, payload)
+    assert.lengthOf(a.warnings, 2)
+  })
+)
+
+it.effect("a node does not warn of the messages of 0.8.17, of a later version, or of an application", () =>
+  Effect.gen(function* () {
+    const { a, inject } = yield* makeCluster
+    const first = { type: "here", process: "p", current: false, components: [], timeout_ms: 4500, seq: 0, age: 3 }
+    const health = { stale: false, initial_sync_done: true, has_data: true, components, revisions: {} }
+    const discovering = { ...first, ...health, max_bytes: 1 << 20, seq: 9 }
+    const running = { ...discovering, current: true, view: [4, -7] }
+    const heartbeats = [first, discovering, running, { ...running, ask: 5, echo: 6, away: false }]
+    const payloads = [
+      { type: "who", starting: true, ask: 1 },
+      { type: "starting", process: "p", has_data: false },
+      ...heartbeats.flatMap((heartbeat) => [heartbeat, { type: "who", from: { ...heartbeat, ask: 2 } }]),
+      { type: "suspect", node: "b" },
+      { type: "roll_call" },
+      { type: "gone", process: "p", initial_sync_done: true, has_data: true, durable: false },
+      { ...running, zone: "a field of a later version" },
+      { type: "a_later_type", process: "p" },
+      { type: "here", process: "of an application", msg_id: 1 },
+      "not JSON"
+    ]
+    for (const payload of payloads) for (const to of ["@members", "a"]) yield* inject(to, payload)
+    assert.isEmpty(a.warnings)
   })
 )

@@ -5,15 +5,18 @@ import { assert } from "@effect/vitest"
 import { roundDueMs } from "../../../src/service/nats/membership/FailureDetector.ts"
 import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
-import type { Description, Here, Message } from "../../../src/service/nats/membership/Messages.ts"
+import type { Description, Gone, Here, Message } from "../../../src/service/nats/membership/Messages.ts"
 import type { Output, State, Transition } from "../../../src/service/nats/membership/State.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 
-/** The fields that set a heartbeat of an earlier version apart. */
-export const versions = {
-  "0.3.0": { timeout_ms: undefined, seq: undefined },
-  "0.4.0": { timeout_ms: undefined }
-}
+/** The required fields of a description, for a node that is ready. */
+export const described = { process: "first", seq: 0, current: true, components: [], timeout_ms: 4500 }
+
+/** The leave message of a peer without data. */
+export const gone: Gone = { type: "gone", process: "first", initial_sync_done: true, has_data: false, durable: false }
+
+/** The message of a peer that is replaying its journal. */
+export const starting = { type: "starting", process: "first", has_data: true } as const
 
 type Fields = { readonly [Name in keyof Here]?: Here[Name] | undefined }
 
@@ -38,11 +41,7 @@ export class ScriptedMember {
   readonly outputs: Array<Output> = []
 
   constructor(name: string, description: Partial<Description> = {}) {
-    this.state = Membership.initial(
-      name,
-      { process: "own", current: true, timeout_ms: 4500, ...description },
-      this.nowMs
-    )
+    this.state = Membership.initial(name, { ...described, process: "own", ...description }, this.nowMs)
   }
 
   get summary() {
@@ -67,9 +66,7 @@ export class ScriptedMember {
   /** A peer's heartbeat. Fields that are undefined are left out. */
   heartbeatOf(fields: Fields = {}): Here {
     const age = this.nowMs - ScriptedMember.startMs
-    return JSON.parse(
-      JSON.stringify({ type: "here", process: "first", seq: 0, current: true, timeout_ms: 4500, age, ...fields })
-    )
+    return JSON.parse(JSON.stringify({ type: "here", ...described, age, ...fields }))
   }
 
   hear(from: string, fields: Fields = {}): ReadonlyArray<string> {

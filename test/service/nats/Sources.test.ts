@@ -2,11 +2,11 @@
 import { assert, it } from "@effect/vitest"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import type { Message } from "../../../src/service/nats/membership/Messages.ts"
-import { ScriptedMember } from "./ScriptedMember.ts"
+import { described, ScriptedMember } from "./ScriptedMember.ts"
 
 const synced = { process: "first", initial_sync_done: true }
-const here = (fields: object): Message => ({ type: "here", ...synced, ...fields })
-const gone = (fields: object): Message => ({ type: "gone", ...synced, has_data: true, ...fields })
+const here = (fields: object): Message => ({ type: "here", ...described, age: 0, ...synced, ...fields })
+const gone = (fields: object): Message => ({ type: "gone", ...synced, has_data: true, durable: true, ...fields })
 const [empty, holding] = [here({ has_data: false }), here({ has_data: true })]
 const [withDisk, withoutDisk] = [gone({ durable: true }), gone({ durable: false })]
 const successor = here({ process: "second", has_data: true })
@@ -25,7 +25,7 @@ it.each<readonly [string, string, ReadonlyArray<Message>]>([
   ["holds data, though a late heartbeat denies it", "a source", [holding, empty]],
   ["leaves data on its disk", "a source", [holding, withDisk]],
   ["writes to its disk after its last heartbeat", "a source", [empty, withDisk]],
-  ["is too old to say what it leaves", "a source", [here({}), { type: "gone", process: "first" }]],
+  ["does not say yet whether it holds data", "a source", [here({})]],
   ["leaves without a disk", "departed", [holding, withoutDisk]],
   ["leaves without a disk before its heartbeat arrives", "departed", [withoutDisk, holding]],
   ["has data again in a new process", "a source", [holding, withoutDisk, successor]],

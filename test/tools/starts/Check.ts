@@ -40,8 +40,7 @@ const syncedKeys: Partial<Record<Kind, number>> = {
   old: keyCount / 2,
   complete: keyCount,
   running: keyCount,
-  "running-keyless": 0,
-  "running-legacy": keyCount
+  "running-keyless": 0
 }
 
 const isRunning = (kind: Kind): boolean => kind.startsWith("running")
@@ -91,7 +90,6 @@ export const check = (index: number) => {
     staleMs: 0
   }))
   const faulty = nodes[0] as (typeof nodes)[number]
-  faulty.machine.isLegacy = faulty.kind === "running-legacy"
   const elapsedMs = () => cluster.time.now - startMs
   const problems = new Map<string, string>()
   const report = (rule: string, { machine, name }: typeof faulty) => {
@@ -106,7 +104,7 @@ export const check = (index: number) => {
   /** Otherwise it counts as `none` once its goodbye or its restart shows that its keys are gone. */
   const writeOffLostKeys = () => {
     if (!isRunning(faulty.kind) || heal === undefined || handsOver) return
-    if (faulty.machine.starts > 1 || (fault === "goodbye" && !faulty.machine.isLegacy)) faulty.kind = "none"
+    if (faulty.machine.starts > 1 || fault === "goodbye") faulty.kind = "none"
   }
   const isUnreachable = (node: typeof faulty) =>
     node.kind === "damaged" || (node === faulty && heal !== undefined && fault !== "no-room")

@@ -35,8 +35,6 @@ export class Machine {
   state = State.initial
   memoryBytes = Infinity
   starts = 0
-  /** Whether its peers get only the fields that a node of 0.7.0 sends. */
-  isLegacy = false
   /** Whether its process has read a record, and so knows that it has data. */
   hasRead = false
   /** The nodes that it has heard while they knew of their data. Without a disk, it forgets them with its process. */
@@ -53,11 +51,6 @@ export class Machine {
   get keyCount(): number {
     return mapIn(this.state)?.store.size ?? 0
   }
-}
-
-const asLegacy = (payload: Uint8Array): Uint8Array => {
-  const text = Buffer.from(payload).toString()
-  return text.includes('"type":"starting"') ? payload : Buffer.from(text.replaceAll(/,"(has_data|durable)":\w+/g, ""))
 }
 
 /** Only a journal with data takes time to replay. */
@@ -78,9 +71,9 @@ export const make = (
     override subscribe({ node, onMessage, subject }: Subscription) {
       const overhear: typeof onMessage = (message) => {
         const sender = message.subject.split(".").at(-1) ?? ""
-        const { hasRead, isLegacy, keyCount } = machineOf(sender)
+        const { hasRead, keyCount } = machineOf(sender)
         if ((hasRead || keyCount > 0) && machineOf(node).state.identity) machineOf(node).heard.add(sender)
-        onMessage(isLegacy ? { ...message, payload: asLegacy(message.payload) } : message)
+        onMessage(message)
       }
       return super.subscribe({ node, subject, onMessage: overhear })
     }

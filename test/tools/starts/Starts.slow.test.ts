@@ -14,7 +14,7 @@ it.each(sample)("in start %i, no node denies keys or stays out of service with t
 const checkInDiscovery = (kinds: string, fault: string) =>
   check(all.findIndex((start) => start.kinds.join() === kinds && start.fault === fault && start.phase === "discovery"))
 
-const cells = ["keyless", "running-keyless", "running", "complete", "running-legacy"].flatMap((kind) =>
+const cells = ["keyless", "running-keyless", "running", "complete"].flatMap((kind) =>
   ["goodbye", "killed"].map((fault) => ({ kind, fault }))
 )
 

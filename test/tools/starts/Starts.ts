@@ -7,9 +7,9 @@ const disks = ["none", "empty", "partial", "old", "complete", "damaged"] as cons
 
 /**
  * A keyless node has ended its initial sync in a cluster without data. A running node has no disk, and is synced before
- * the others start. The legacy one has keys, and says no more about itself than a node of 0.7.0.
+ * the others start.
  */
-export type Kind = (typeof disks)[number] | "keyless" | "running" | "running-keyless" | "running-legacy"
+export type Kind = (typeof disks)[number] | "keyless" | "running" | "running-keyless"
 
 const faults = ["killed", "goodbye", "blocked", "cut-off", "crash-loop", "no-room"] as const
 const phases = ["replay", "discovery", "early-transfer", "late-transfer"] as const
@@ -28,7 +28,7 @@ const combine = (faulty: ReadonlyArray<Kind>, healthy: ReadonlyArray<Kind>) =>
 
 const triples: ReadonlyArray<Start["kinds"]> = [
   ...combine([...disks, "keyless", "running"], disks),
-  ...combine(["running-keyless", "running-legacy"], ["none", "empty"]),
+  ...combine(["running-keyless"], ["none", "empty"]),
   ...disks.flatMap((disk) => (["keyless", "running"] as const).map((kind) => [disk, "empty", kind] as const))
 ]
 

@@ -1,6 +1,5 @@
 /**
- * Set reconciliation by IBLT (see Iblt.ts). It finds a small difference in one round trip, and it is the only kind of
- * repair that nodes before 0.3.0 support.
+ * Set reconciliation by IBLT (see Iblt.ts). It finds a small difference in one round trip.
  * 1. Node A sends node B an IBLT of the hashes of its listed values.
  * 2. B decodes the difference, sends the values that A lacks, and asks by hash for the values that B lacks.
  * 3. If the IBLT is too small to decode, B instead answers with a larger IBLT of its own, and the roles are swapped.

@@ -35,7 +35,7 @@ export interface Transfer {
   readonly missing: Chunk.Chunk<string>
   /**
    * The labels of the items that the peer left out because they are too large for a message. Undefined if it left out
-   * none. A peer before 0.4.0 sends no labels, so the array may be empty.
+   * none.
    */
   readonly omitted: ReadonlyArray<string> | undefined
   /** Whether this node has dropped items for lack of memory. */

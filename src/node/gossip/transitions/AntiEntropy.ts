@@ -20,7 +20,6 @@ import { type GossipOffer, send } from "../Messages.ts"
 import { andThen, digestAsOf, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
@@ -78,8 +77,8 @@ const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): Sta
   Delivery.onEqualDigest(Currency.markEqual(state, peer, ours), peer, env)
 
 /**
- * Starts a repair because two digests differ. With a link, the node with fewer items pulls. A set without a link, or
- * with a peer before 0.3.0, sends an IBLT instead: that takes fewer round trips, and every version supports it.
+ * Starts a repair because two digests differ. With a link, the node with fewer items pulls. A set without a link sends
+ * an IBLT instead, which takes fewer round trips.
  */
 const startRepair = (
   before: State,
@@ -96,8 +95,8 @@ const startRepair = (
     `differs from ${isHost ? "host " : ""}${peer}: ${ours.count} values here, ${theirs.count} there`
   )
   const started = (): Step => {
-    if (store.iblt !== undefined && (link === undefined || !Legacy.isModern(state, peer))) {
-      // A node that is catching up repairs with only one peer at a time.
+    if (store.iblt !== undefined && link === undefined) {
+      // A node that has switched from IBLTs to a pull repairs with no other peer until that pull ends.
       if (state.pulls.active !== undefined && state.pulls.active.peer !== peer) return [state, []]
       return isHost
         ? Sketches.begin(state, peer, 0, ours)
@@ -125,7 +124,7 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   // - The digest took longer to arrive than a lease lasts. It shows only that its sender's writes are late too.
   // - The two clocks are more than a day apart, so the nodes never agree on a time.
   const isLate = Currency.isLate(state, theirs.up_to)
-  if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined && Legacy.isModern(state, peer)) {
+  if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined) {
     return Pull.enqueue(Currency.markIfLate(state, peer, theirs.up_to), { peer, mayOffer: true }, env)
   }
   const ours = counterpartOf(state, theirs)
@@ -184,8 +183,7 @@ export const onTick = (state: State, env: Env): Step => {
     all === undefined
       ? state.selection.take(1, undefined, env)
       : [link?.isDiscovered === false ? Outbound.peersOf(env) : [all], state.selection]
-  const isSilent = link?.isConnected === false || Legacy.forbidsComparison(state)
-  const confirmed = isSilent ? undefined : settledDigest(state, clock.timeMs)
+  const confirmed = link?.isConnected === false ? undefined : settledDigest(state, clock.timeMs)
   const outputs =
     confirmed === undefined ? [] : peers.map((peer) => send(peer, { type: "gossip", kind: "compare", confirmed }))
   return [updateRepair(update(state, { selection }), { backoff, host: undefined }), outputs]

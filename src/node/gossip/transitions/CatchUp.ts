@@ -18,11 +18,10 @@ import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { Note } from "../../runtime/contract/Output.ts"
 import * as InitialSync from "../../runtime/persistence/InitialSync.ts"
-import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
+import type { Link } from "../../runtime/transport/Link.ts"
 import { shortList } from "../../text/Words.ts"
 import type { Page } from "../Messages.ts"
 import { type CatchUp, type Pull, type State, type Step, update } from "../State.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
@@ -84,14 +83,13 @@ const noteDepartures = (state: State, previous: Link | undefined): Step => {
 }
 
 /**
- * Whether the node may pull from a peer. With repair turned off, it pulls only for its initial sync, or to try again
+ * Whether the node may pull. With repair turned off, it pulls only for its initial sync, or to try again
  * after it has dropped items for lack of memory.
  */
-const mayPullFrom = (state: State, peer: NodeId): boolean =>
-  Schedule.repairs(state) || state.isFull || (!state.initialSync.isDone && Legacy.isModern(state, peer))
+const mayPull = (state: State): boolean => Schedule.repairs(state) || state.isFull || !state.initialSync.isDone
 
 /**
- * Adds the sources that the transport has newly reported, and removes the peers that this node cannot pull from.
+ * Adds the sources that the transport has newly reported, and removes the peers that do not run this component.
  *
  * If this node has already pulled from a newly reported source, it pulls from that peer again, but does not add it to
  * the sources. So the node does not wait for that peer if it dies: in a new cluster, the peer is reported only because
@@ -101,9 +99,7 @@ const noteSources = (state: State, previous: Link | undefined, env: Env): State 
   const { catchUp: { pulled } = start, initialSync, link } = state
   if (initialSync.isDone) return state
   const heard = [...(link?.sources ?? [])].filter((node) => previous?.sources?.has(node) !== true)
-  const useless = [...(link?.peers?.keys() ?? env.nodes)].filter(
-    (peer) => !env.nodes.includes(peer) || !mayPullFrom(state, peer)
-  )
+  const useless = Arr.difference(link?.peers?.keys() ?? [], env.nodes)
   return change(updateSources(state, Arr.difference(heard, pulled), useless), { pulled: Arr.difference(pulled, heard) })
 }
 
@@ -127,9 +123,7 @@ const isDown = (state: State, peer: NodeId): boolean =>
 
 const peersLeft = (state: State, env: Env): ReadonlyArray<NodeId> => {
   const { pulled } = state.catchUp ?? start
-  return Outbound.peersOf(env).filter(
-    (peer) => !pulled.includes(peer) && !isDown(state, peer) && mayPullFrom(state, peer)
-  )
+  return mayPull(state) ? Outbound.peersOf(env).filter((peer) => !pulled.includes(peer) && !isDown(state, peer)) : []
 }
 
 /**
@@ -181,12 +175,8 @@ export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sy
   return { initial_sync_done: initialSync.isDone, ...(source !== undefined && { source }) }
 }
 
-/**
- * Whether the sender of a page has finished its initial sync. A peer before 0.7.0 does not report that, and counts as
- * finished if it is ready.
- */
-export const isSenderSynced = ({ link }: State, page: Page, peer: NodeId): boolean =>
-  page.current || (page.initial_sync_done ?? link?.peers?.get(peer)?.current === true)
+/** Whether the sender of a page has finished its initial sync. */
+export const isSenderSynced = (page: Page): boolean => page.current || page.initial_sync_done === true
 
 /** Records that a peer has answered a pull request in time, and what its page says about sources. */
 export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): State => {
@@ -194,7 +184,7 @@ export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): 
   // A page from a peer in `pulled` belongs to an ordinary repair. It is no progress with the remaining peers, so
   // `failed` is kept.
   const state = change(before, { failed: pulled.includes(peer) ? failed : [], backoffExponent: 0 })
-  if (isSenderSynced(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
+  if (isSenderSynced(page)) return change(updateSources(state, [peer], []), { hasLostSources: false })
   return updateSources(state, Arr.difference(Arr.fromNullishOr(page.source), [self, ...pulled]), [])
 }
 
@@ -228,7 +218,7 @@ export const onPulled = (before: State, { peer, transfer }: Pull): State => {
 
 /** Whether the initial sync waits for a source that has stopped. {@link conclude} has warned of that. */
 export const awaitsLostSource = ({ catchUp, initialSync, link }: State): boolean =>
-  catchUp?.hasLostSources === true && initialSync.sources.length > 0 && hasReadyPeer(link) !== true
+  catchUp?.hasLostSources === true && initialSync.sources.length > 0 && link?.hasReadyPeer !== true
 
 /** What the node is doing, for operators. */
 export const describe = (state: State): string => {

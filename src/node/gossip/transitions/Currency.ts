@@ -7,7 +7,7 @@
  * messages, is paused, or can send but not receive.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
+import type { Link } from "../../runtime/transport/Link.ts"
 import * as Readiness from "../../runtime/transport/Readiness.ts"
 import * as Digest from "../data/Digest.ts"
 import { maxSkewMs } from "../data/MeetingClock.ts"
@@ -41,7 +41,7 @@ const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
  */
 export const expiryMs = (state: State): number => {
   const { clock, lease, link } = state
-  if (hasReadyPeer(link) !== true || !Schedule.repairs(state)) return Infinity
+  if (link?.hasReadyPeer !== true || !Schedule.repairs(state)) return Infinity
   return lease.verifiedMs < clock.jumpedMs ? -Infinity : lease.verifiedMs + leaseMs
 }
 
@@ -165,8 +165,8 @@ export const onPulled = (before: State, { beganMs, peer, transfer }: Pull): Stat
  */
 export const onMembers = (state: State, previous: Link): State => {
   if (state.link?.isIsolated === true) return updateLease(state, { verifiedMs: -Infinity })
-  const wasExempt = hasReadyPeer(previous) === false && previous.isIsolated !== true && state.catchUp === undefined
-  return wasExempt && hasReadyPeer(state.link) === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state
+  const wasExempt = previous.hasReadyPeer === false && previous.isIsolated !== true && state.catchUp === undefined
+  return wasExempt && state.link?.hasReadyPeer === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state
 }
 
 /** When the readiness will next change without any input: when the lease runs out, or a `Lag` is forgotten. */

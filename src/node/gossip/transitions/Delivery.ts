@@ -10,7 +10,7 @@
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
-import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
+import type { Link } from "../../runtime/transport/Link.ts"
 import type { Output } from "../../runtime/contract/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -31,7 +31,6 @@ import {
   update
 } from "../State.ts"
 import * as LastCopy from "./LastCopy.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 
 /** The retransmission timeout doubles at most this many times. */
@@ -158,13 +157,6 @@ export const onAck = (
 ): State =>
   settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), durable === true ? undefined : peer, env)
 
-/** Treats the list of a host before 0.3.0 as an acknowledgement of the writes in it. */
-export const onList = (state: State, list: List, host: NodeId, env: Env): State => {
-  const { unacknowledged } = state.delivery
-  if (unacknowledged.tracked.count === 0) return state
-  return settle(state, Unacknowledged.removeHashes(unacknowledged, Legacy.acknowledgedBy(state, list, host)), host, env)
-}
-
 /**
  * Counts the writes that these peers without disks have acknowledged as unacknowledged again, because this node may now
  * have the only copy.
@@ -186,12 +178,6 @@ const releaseCopies = (state: State, holders: ReadonlyArray<NodeId>, env: Env): 
  */
 export const onPeerLeaving = (state: State, peer: NodeId, env: Env): State =>
   state.link?.hasLostPeers === true && Outbound.peersOf(env).length <= 1 ? releaseCopies(state, [peer], env) : state
-
-/** A peer's IBLT shows that the peer has all of this node's values. That counts as acknowledging the pending offer. */
-export const onPeerComplete = (state: State, peer: NodeId, env: Env): State => {
-  const { offer } = state.delivery.unacknowledged.overflow
-  return offer === undefined ? state : onAck(state, offer, peer, env)
-}
 
 /**
  * A peer's digest equals this node's. Every digest of this node covers the items that it replayed from its journal, so
@@ -218,8 +204,6 @@ const firstPage = (state: State, items: ReadonlyArray<Item>): ReadonlyArray<Item
 
 const resend = (state: State, items: ReadonlyArray<Item>, peer: NodeId, env: Env): Step => {
   if (items.length === 0) return [state, []]
-  const legacyBody = Legacy.retransmission(state, peer)
-  if (legacyBody !== undefined) return Outbound.sendItems(state, [peer], items, env, legacyBody)
   const all = publishAddress(state)
   return all === undefined
     ? Outbound.sendItems(state, [peer], items, env, (values) => ({ type: "gossip", kind: "forward", values }))
@@ -230,7 +214,7 @@ const offer = (state: State, peer: NodeId, env: Env): Step => {
   const [ack, unacknowledged] = Unacknowledged.offer(state.delivery.unacknowledged, env.now)
   const leaving = state.delivery.drain?.isDurable === false ? { leaving: true } : {}
   const receivers = LastCopy.mustHandOver(state) ? LastCopy.chooseReceivers(state, env) : [peer]
-  const outputs = receivers.map((to) => Legacy.sendOrProbe(state, to, { type: "gossip_offer", ack, ...leaving }))
+  const outputs = receivers.map((to) => send(to, { type: "gossip_offer", ack, ...leaving }))
   return [updateDelivery(state, { unacknowledged }), outputs]
 }
 
@@ -264,11 +248,7 @@ const retransmit = (before: State, env: Env): Step => {
   const backoffMs = initialTimeoutMs * 2 ** Math.min(retries, maxBackoffExponent)
   const state = updateDelivery(before, {
     retries: overdue.length > 0 || hasOverflow ? retries + 1 : 0,
-    retryMs:
-      env.now +
-      (drain === undefined
-        ? backoffMs
-        : Math.max(drainRetryMs, hasOverflow ? Legacy.minOfferIntervalMs(before, peer) : 0))
+    retryMs: env.now + (drain === undefined ? backoffMs : drainRetryMs)
   })
   return andThen(resend(state, firstPage(state, overdue), peer, env), (next) =>
     hasOverflow ? offer(next, peer, env) : [next, []]
@@ -303,12 +283,11 @@ const releaseEnded = (state: State, link: Link, previousLink: Link | undefined, 
 }
 
 const rescheduleRetry = (before: State, env: Env): State => {
-  const { drain, expectsPeersSinceMs = env.now, hasPeersSinceMs = env.now, unacknowledged } = before.delivery
+  const { drain, expectsPeersSinceMs = env.now, unacknowledged } = before.delivery
   const hasHadPeers = before.delivery.hasHadPeers || env.nodes.length > 1
   const alone = isAlone(before, env)
   const state = updateDelivery(before, {
     hasHadPeers,
-    hasPeersSinceMs: env.nodes.length > 1 ? hasPeersSinceMs : undefined,
     expectsPeersSinceMs: alone && !hasHadPeers ? undefined : expectsPeersSinceMs,
     retries: 0,
     retryMs: isSettled(unacknowledged) ? undefined : env.now
@@ -319,8 +298,7 @@ const rescheduleRetry = (before: State, env: Env): State => {
 }
 
 /** Whether this node has caught up and none of its peers has, so that it may have the only complete copy. */
-const holdsOnlyCopy = (state: State): boolean =>
-  state.catchUp === undefined && hasReadyPeer(state.link) === false && !Legacy.hasCaughtUpPeer(state)
+const holdsOnlyCopy = ({ catchUp, link }: State): boolean => catchUp === undefined && link?.hasReadyPeer === false
 
 /**
  * Begins a graceful shutdown.
@@ -334,12 +312,10 @@ const holdsOnlyCopy = (state: State): boolean =>
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
   const { delivery, link, store } = before
-  const peers = !isDurable && link?.isConnected === true && store.digest.count > 0 ? Outbound.peersOf(env) : []
-  const isOnlyCopy = peers.length > 0 && holdsOnlyCopy(before)
-  const handsOff =
-    isOnlyCopy ||
-    (!isDurable && LastCopy.isNeededByJoiner(before)) ||
-    peers.some((peer) => Legacy.isModern(before, peer))
+  const hasPeers = link?.isConnected === true && Outbound.peersOf(env).length > 0
+  const canHandOff = !isDurable && hasPeers && store.digest.count > 0
+  const isOnlyCopy = canHandOff && holdsOnlyCopy(before)
+  const handsOff = canHandOff || (!isDurable && LastCopy.isNeededByJoiner(before))
   const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
   const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
   const pending = isOnlyCopy ? Unacknowledged.addToOverflow(own, others) : own

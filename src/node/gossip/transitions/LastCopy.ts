@@ -8,7 +8,6 @@
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import { hasReadyPeer } from "../../runtime/transport/Link.ts"
 import type { State } from "../State.ts"
 import * as Outbound from "./Outbound.ts"
 
@@ -43,5 +42,5 @@ export const isDropped = (state: State, peerCount: number): boolean => {
   const { delivery, link } = state
   if (delivery.drain === undefined) return true
   const isCutOff = link?.isConnected !== true || peerCount === 0
-  return !delivery.drain.isDurable && (isCutOff || (hasOpenOffer(state) && hasReadyPeer(link) !== true))
+  return !delivery.drain.isDurable && (isCutOff || (hasOpenOffer(state) && link?.hasReadyPeer !== true))
 }

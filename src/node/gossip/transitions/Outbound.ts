@@ -11,7 +11,6 @@ import { type Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
 import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
-import * as Legacy from "./Legacy.ts"
 import { randomIndex } from "../../runtime/environment/RandomIndex.ts"
 
 /** All other nodes. */
@@ -25,13 +24,9 @@ export const isSilent = ({ link }: Pick<Env, "link">, peer: NodeId): boolean =>
 export const prefer = (peers: ReadonlyArray<NodeId>, holds: (peer: NodeId) => boolean): ReadonlyArray<NodeId> =>
   peers.some(holds) ? peers.filter(holds) : peers
 
-/**
- * Chooses a random peer for a pull or an acknowledgement. It avoids unresponsive peers if it can, and then peers that
- * run a version before 0.3.0.
- */
+/** Chooses a random peer for a pull or an acknowledgement. It avoids unresponsive peers if it can. */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
-  const heard = prefer(peers, (peer) => !isSilent(state, peer))
-  const candidates = prefer(heard, (peer) => Legacy.isModern(state, peer))
+  const candidates = prefer(peers, (peer) => !isSilent(state, peer))
   return candidates[randomIndex(random, candidates.length)]
 }
 
@@ -49,7 +44,7 @@ const requestAck = (
   if (delivery.unacknowledged.tracked.count === 0) return [state, body]
   const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, items, env.now)
   const by = choosePeer(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
-  if (id === undefined || by === undefined || !Legacy.isModern(state, by)) return [state, body]
+  if (id === undefined || by === undefined) return [state, body]
   return [update(state, { delivery: { ...delivery, unacknowledged } }), { ...body, ack: { id, by } }]
 }
 

@@ -17,7 +17,6 @@ import * as CatchUp from "./CatchUp.ts"
 import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Meetings from "./Meetings.ts"
 import * as Publish from "./Publish.ts"
 import * as Pull from "./Pull.ts"
@@ -48,10 +47,7 @@ const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =
   matchGossip(message, {
     forward: ({ until, values }) => Forwarding.relay(state, values, peer, env, until),
     arrival: (arrival) => Meetings.onArrival(state, arrival, peer, env),
-    list: (list) => {
-      const marked = Currency.markIfLate(state, peer, list.meeting + list.wait)
-      return Meetings.onList(Delivery.onList(marked, list, peer, env), list, peer, env)
-    },
+    list: (list) => Meetings.onList(Currency.markIfLate(state, peer, list.meeting + list.wait), list, peer, env),
     compare: ({ confirmed }) =>
       AntiEntropy.onCompare(Meetings.observeClock(state, confirmed.up_to), confirmed, peer, env)
   })
@@ -94,7 +90,6 @@ const inOrder =
 export const onTick = inOrder(
   Meetings.onTick,
   AntiEntropy.onTick,
-  Legacy.onTick,
   Pull.onTick,
   Renewal.onTick,
   PullServer.onTick,
@@ -167,7 +162,6 @@ export const dueMs = (state: State, awakeMs: number): number => {
   const byMeetingClock = Math.min(Meetings.dueMs(state), AntiEntropy.dueMs(state, awakeMs + leadMs))
   const own = Math.min(
     Publish.dueMs(state),
-    Legacy.dueMs(state),
     Pull.dueMs(state),
     Renewal.dueMs(state),
     Currency.dueMs(state),

@@ -2,8 +2,8 @@
  * Publishing: if the transport can reach all nodes with one message, a node sends its clients' writes once, to all.
  * Anti-entropy repairs what is lost.
  *
- * On the wire, a publish looks like the list of a meeting without guests. So nodes of every version store its values as
- * listed, and do not pass them on.
+ * On the wire, a publish looks like the list of a meeting without guests. So the receivers store its values as listed,
+ * and do not pass them on.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/parts/Component.ts"

@@ -13,7 +13,6 @@ import type { Env } from "../../runtime/parts/Component.ts"
 import { type Page, send } from "../Messages.ts"
 import { type State, type Step, updateLease } from "../State.ts"
 import * as Currency from "./Currency.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
@@ -32,11 +31,11 @@ const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency
 
 /**
  * The peers that seem to be ahead, and whose digests could show that they no longer are. There are none while an item
- * is too large for a message, because no digest can be equal then. Peers before 0.3.0 cannot answer the request.
+ * is too large for a message, because no digest can be equal then.
  */
 const peersToRecheck = (state: State): ReadonlyArray<NodeId> =>
   Schedule.repairs(state) && Currency.tooLargeLabels(state).size === 0
-    ? Currency.peersAhead(state).filter((peer) => Legacy.isModern(state, peer) && !Outbound.isSilent(state, peer))
+    ? Currency.peersAhead(state).filter((peer) => !Outbound.isSilent(state, peer))
     : []
 
 /** When the next request is due, in ms of `Env.now`. */

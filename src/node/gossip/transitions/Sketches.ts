@@ -1,6 +1,6 @@
 /**
- * Repair by IBLT (invertible Bloom lookup table; see Reconciliation.ts). Nodes use it for small differences under
- * Maelstrom, and for differences of any size with legacy peers, which run a version before 0.3.0.
+ * Repair by IBLT (invertible Bloom lookup table; see Reconciliation.ts). Nodes without a link, as under Maelstrom, use
+ * it for small differences.
  *
  * When a partition heals, one host's list shows the same difference to many nodes at once. Nodes with equal digests
  * form a *group*, and the host reconciles only with the first of them. It sends the rest of the group the same values
@@ -19,17 +19,15 @@ import type { Item } from "../data/Replica.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipRepair, type GossipSketch, send, type Sent } from "../Messages.ts"
 import { andThen, boundsOf, countSent, type Group, inFlight, type State, type Step, updateRepair } from "../State.ts"
-import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
 import * as Ingest from "./Ingest.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 
 /**
- * A step sends at most this many values to a peer; more are pushed in pages. If a set is larger than this and the peer
- * can pull, the nodes also use a pull instead of sending all the set's hashes.
+ * A repair sends at most this many values to a peer, and leaves the rest to the next comparison. If a set is larger
+ * than this, the nodes switch to a pull instead of sending all the set's hashes.
  */
 const maxValuesPerStep = 10_000
 
@@ -65,7 +63,7 @@ const withIblt = (state: State, next: (state: State) => Step): Step => {
 }
 
 const sendSummary = (peer: NodeId, summary: Reconciliation.Summary, confirmed?: Digest.AsOf): Output<Sent> =>
-  send(peer, { type: "gossip_sketch", ...summary, confirmed, pulls: true })
+  send(peer, { type: "gossip_sketch", ...summary, confirmed })
 
 /**
  * Begins a reconciliation by sending a peer the first summary. `ours` is this node's digest, and is given only if the
@@ -89,16 +87,9 @@ const sendRepair = (peer: NodeId, messages: ReadonlyArray<Value>, want: Readonly
  * Sends a peer the values with these `hashes`, and asks it for the values with the hashes in `want`. The request shares
  * the last message with values if it fits there.
  */
-const repairPeer = (
-  state: State,
-  peer: NodeId,
-  hashes: ReadonlyArray<number>,
-  want: ReadonlyArray<number>,
-  env: Env
-): Step => {
+const repairPeer = (state: State, peer: NodeId, hashes: ReadonlyArray<number>, want: ReadonlyArray<number>): Step => {
   const bounds = boundsOf(state)
-  const isPaged = hashes.length > maxValuesPerStep
-  const values = isPaged ? [] : state.store.select(hashes).map(unpack)
+  const values = state.store.select(hashes.slice(0, maxValuesPerStep)).map(unpack)
   const batches = values.length === 0 ? [] : Batches.chunk(values, bounds)
   const wants = want.length === 0 ? [] : Batches.chunk(want, { ...bounds, message_values: Infinity })
   const shared = Batches.fitTogether(batches.at(-1), wants[0], bounds) ? wants[0] : undefined
@@ -106,7 +97,7 @@ const repairPeer = (
     ...batches.map((batch, index) => sendRepair(peer, batch, index === batches.length - 1 ? (shared ?? []) : [])),
     ...wants.slice(shared === undefined ? 0 : 1).map((batch) => sendRepair(peer, [], batch))
   ]
-  return [countSent(isPaged ? Legacy.beginPush(state, peer, hashes, env) : state, batches.length), outputs]
+  return [countSent(state, batches.length), outputs]
 }
 
 const liveGroups = (state: State): ReadonlyArray<Group> =>
@@ -124,18 +115,12 @@ const putGroup = (state: State, group: Omit<Group, "expiresMs">): State =>
   })
 
 /** Sends a peer the values that it lacks. If the peer is the first of a group, the rest of the group gets them too. */
-const repairGroup = (
-  state: State,
-  peer: NodeId,
-  hashes: ReadonlyArray<number>,
-  want: ReadonlyArray<number>,
-  env: Env
-): Step => {
+const repairGroup = (state: State, peer: NodeId, hashes: ReadonlyArray<number>, want: ReadonlyArray<number>): Step => {
   const group = groupOf(state, peer)
-  if (group === undefined) return repairPeer(state, peer, hashes, want, env)
+  if (group === undefined) return repairPeer(state, peer, hashes, want)
   return group.others.reduce(
-    (step, other) => andThen(step, (next) => repairPeer(next, other, hashes, [], env)),
-    repairPeer(putGroup(state, { ...group, sent: [...group.sent, ...hashes] }), peer, hashes, want, env)
+    (step, other) => andThen(step, (next) => repairPeer(next, other, hashes, [])),
+    repairPeer(putGroup(state, { ...group, sent: [...group.sent, ...hashes] }), peer, hashes, want)
   )
 }
 
@@ -153,12 +138,10 @@ const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeI
  * node lacks. If the difference is too large to decode, it answers with more detailed summaries, or switches to a pull.
  */
 export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
-  const { pulls = false } = summary
-  const isUnderWay = Pull.isTransferring(received) || Legacy.isPushingTo(received, peer)
-  if (isUnderWay && isComplete(summary)) return [received, []]
+  if (Pull.isTransferring(received) && isComplete(summary)) return [received, []]
   const side = sideOf(received)
   const [ours, theirs] = [Reconciliation.sizeOf(side), Reconciliation.hashCount(summary)]
-  const prefersPull = pulls && isComplete(summary) && Math.max(ours, theirs) > maxValuesPerStep
+  const prefersPull = isComplete(summary) && Math.max(ours, theirs) > maxValuesPerStep
   const state = Ingest.resetBackoff(received)
   if (prefersPull && Math.abs(ours - theirs) > maxDecodable) return switchToPull(state, summary, peer, env)
   const answer = (ready: State): Step => answerSummary(ready, side, summary, prefersPull, peer, env)
@@ -178,7 +161,7 @@ const answerSummary = (
   if (confirmed !== undefined) {
     const group = liveGroups(state).find((other) => Digest.equals(other.confirmed, confirmed))
     if (group !== undefined && group.first !== peer) {
-      return repairPeer(putGroup(state, { ...group, others: [...group.others, peer] }), peer, group.sent, [], env)
+      return repairPeer(putGroup(state, { ...group, others: [...group.others, peer] }), peer, group.sent, [])
     }
     state = putGroup(state, { confirmed, first: peer, others: [], sent: [] })
   }
@@ -188,11 +171,7 @@ const answerSummary = (
     if (prefersPull && !Reconciliation.canGrow(summary, message_bytes)) return switchToPull(state, summary, peer, env)
     return [state, Reconciliation.refine(side, summary, message_bytes).map((finer) => sendSummary(peer, finer))]
   }
-  if (isComplete(summary) && difference.ours.length === 0) state = Delivery.onPeerComplete(state, peer, env)
-  const lacksNothing = isComplete(summary) && difference.theirs.every((hash) => side.excluded.has(hash))
-  return andThen(repairGroup(state, peer, difference.ours, difference.theirs, env), (next) =>
-    lacksNothing ? Pull.onNothingMissing(next, peer, env) : [next, []]
-  )
+  return repairGroup(state, peer, difference.ours, difference.theirs)
 }
 
 /**
@@ -227,20 +206,18 @@ const listToOthers = (
 /**
  * `gossip_repair`: stores the values, and sends the peer the values that it asks for. The first of these cases that
  * applies decides how the new values are passed on:
- * - This node takes no part in meetings, and is not catching up. It forwards the values.
+ * - This node takes no part in meetings. It forwards the values.
  * - The sender is the first peer of a group. This node sends the values to all nodes outside the group, as a list.
- * - This node is catching up, or the sender is the host whose list started the repair. The other nodes have already
- *   been sent the values, so they are not passed on.
+ * - The sender is the host whose list started the repair. The other nodes have already been sent the values, so they
+ *   are not passed on.
  * - Otherwise this node brings the values to the next meeting.
  */
 export const onRepair = (before: State, { messages, want }: typeof GossipRepair.Type, peer: NodeId, env: Env): Step => {
-  const sendWanted = (state: State): Step => repairGroup(state, peer, want, [], env)
-  const isCatchingUp = before.catchUp !== undefined
-  if (!isCatchingUp && !Schedule.meets(before, env))
-    return andThen(Forwarding.relay(before, messages, peer, env), sendWanted)
+  const sendWanted = (state: State): Step => repairGroup(state, peer, want, [])
+  if (!Schedule.meets(before, env)) return andThen(Forwarding.relay(before, messages, peer, env), sendWanted)
   const group = groupOf(before, peer)
   const [state, merged, newlyListed = []] =
-    isCatchingUp || group !== undefined || peer === before.repair.host
+    group !== undefined || peer === before.repair.host
       ? Ingest.storeListed(before, messages, undefined)
       : Ingest.storeUnlisted(before, messages, -Infinity, env)
   const listed = andThen(sendWanted(messages.length > 0 ? onRepaired(state, peer) : state), (next) =>

@@ -75,14 +75,6 @@ export interface Env {
    */
   readonly link?: Link | undefined
   /**
-   * At the first membership update: whether the node has started from a journal that had records of any component.
-   * Default: false.
-   *
-   * @deprecated Such a journal may hold only a part of the cluster's data. Use `initialSync`.
-   * @since 0.5.0
-   */
-  readonly hasStoredData?: boolean
-  /**
    * Set only at a membership update: the progress of the node's initial sync, in which it first copies its cluster's
    * data. Default: the initial sync is not done, and the node knows of no peer with data.
    *

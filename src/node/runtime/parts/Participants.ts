@@ -17,7 +17,6 @@ export const withParticipants = <State, Body>(
   const others = link?.peersWithout?.get(component)
   if (link === undefined || others === undefined) return transition(env)
   const nodes = env.nodes.filter((node) => !others.has(node))
-  const legacyPeers = new Set(nodes.filter((node) => link.legacyPeers.has(node)))
   const hasReadyPeer = nodes.some((node) => link.peers?.get(node)?.current === true)
   const currentPeers = link.currentPeers && new Set(nodes.filter((node) => link.currentPeers?.has(node)))
   const [state, outputs] = transition({
@@ -25,8 +24,7 @@ export const withParticipants = <State, Body>(
     nodes,
     link: {
       ...link,
-      legacyPeers,
-      ...(link.peers && { hasReadyPeer, hasCurrentPeer: hasReadyPeer }),
+      ...(link.peers && { hasReadyPeer }),
       ...(link.joiners && { joiners: link.joiners.filter((node) => !others.has(node)) }),
       ...(currentPeers && { currentPeers })
     }

@@ -333,7 +333,7 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
       const stepped =
         input._tag === "Drain"
           ? unasked.drain?.(slices, partEnv, input.isDurable)
-          : unasked.members?.(slices, { ...partEnv, initialSync, hasStoredData: env.hasStoredData === true })
+          : unasked.members?.(slices, { ...partEnv, initialSync })
       return stepped ?? { slices, outputs: [] }
     })
     if (defect !== undefined) suspend(next, part, defect)
@@ -388,14 +388,11 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
   switch (input._tag) {
     case "Lines":
       return onLines(next, input.lines, env)
-    case "Members": {
+    case "Members":
       next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
-      // A node is awake before it has an identity only if it has restarted from a journal or a saved state.
-      const hasStoredData = state.identity === undefined && state.awake !== undefined
       state.awake = awakeSince(state) ?? env.now
       state.identity = input.identity
-      return notifyComponents(next, input, { ...env, hasStoredData })
-    }
+      return notifyComponents(next, input, env)
     case "Drain":
       return notifyComponents(next, input, env)
     case "Disk":

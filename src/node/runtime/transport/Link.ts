@@ -28,28 +28,18 @@ export interface Link {
   readonly hasLostPeers: boolean
   /**
    * Whether some peer reports that it is ready, that is, that it should be sent requests. Such a peer need not be up to
-   * date. Default: the value of `hasCurrentPeer`, or unknown if that is missing too.
+   * date. Default: unknown.
    *
    * @since 0.7.0
    */
   readonly hasReadyPeer?: boolean
-  /** @deprecated The former name of `hasReadyPeer`. */
-  readonly hasCurrentPeer?: boolean
   /**
-   * The peers that report that they are up to date, and not merely ready. A peer that runs a version before 0.6.0 does
-   * not report the difference, so it is included unless it reports that it is not ready. Default: unknown. A node that
-   * is behind then assumes that some peer is up to date.
+   * The peers that report that they are up to date, and not merely ready. Default: unknown. A node that is behind then
+   * assumes that some peer is up to date.
    *
    * @since 0.6.0
    */
   readonly currentPeers?: ReadonlySet<NodeId>
-  /**
-   * Whether this process has ever been ready. Default: false.
-   *
-   * @deprecated The node ignores this field. Use `Env.initialSync`.
-   * @since 0.6.0
-   */
-  readonly hasBeenReady?: boolean
   /**
    * The peers that are still replaying their journals, and that discovery is waiting for. Default: none.
    *
@@ -80,8 +70,6 @@ export interface Link {
    * @since 0.8.1
    */
   readonly joiners?: ReadonlyArray<NodeId>
-  /** The peers that run a version before 0.3.0. */
-  readonly legacyPeers: ReadonlySet<NodeId>
   /**
    * For each component of this node that reports `health`: the peers that do not run that component. If a component has
    * no entry, all peers run it.
@@ -130,19 +118,16 @@ export interface Link {
 export interface Peer {
   /** An id that distinguishes the peer's process from earlier and later processes with the same node name. */
   readonly process: string
-  /**
-   * Whether the peer is ready. Despite the field's name, the peer need not be up to date. Peers that run a version
-   * before 0.3.0 do not report this.
-   */
+  /** Whether the peer is ready. Despite the field's name, the peer need not be up to date. Default: false. */
   readonly current?: boolean
   /**
    * Whether the peer is unresponsive: no message has come from it for seconds, and it is still a member only because
    * its failure timeout is long. Default: false.
    */
   readonly isSilent?: boolean
-  /** The size limit for a message to the peer. Peers that run a version before 0.4.0 do not report it. */
+  /** The size limit for a message to the peer. Default: unknown. */
   readonly maxBytes?: number | undefined
-  /** The peer's `Health.revisions`. Peers that run a version before 0.4.0 have none. */
+  /** The peer's `Health.revisions`. Default: none. */
   readonly revisions?: Readonly<Record<string, string>>
 }
 
@@ -231,9 +216,6 @@ export interface Health {
    */
   readonly currentUntilWallMs?: number
 }
-
-/** Whether some peer says that it is ready; undefined if the transport does not know. */
-export const hasReadyPeer = (link: Link | undefined): boolean | undefined => link?.hasReadyPeer ?? link?.hasCurrentPeer
 
 /** The readiness of a part with this health. */
 export const readinessOf = ({ notCurrent, readiness }: Health): Readiness.Readiness =>

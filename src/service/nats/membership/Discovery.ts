@@ -24,7 +24,7 @@ export interface Discovery {
    * The nodes that have sent `starting`. For each: the first process that sent it under this name, and the round in
    * which that process last sent it.
    */
-  readonly starting: ReadonlyMap<NodeId, { readonly process: string | undefined; readonly round: number }>
+  readonly starting: ReadonlyMap<NodeId, { readonly process: string; readonly round: number }>
 }
 
 /**
@@ -76,7 +76,7 @@ export const onStarting = (
 ): Discovery => {
   const { isFirst, rounds, starting } = discovery
   const known = starting.get(node)
-  const renews = known === undefined ? has_data !== false || rounds < roundsFor.stall : known.process === process
+  const renews = known === undefined ? has_data || rounds < roundsFor.stall : known.process === process
   if (!isFirst || !renews) return discovery
   return { ...discovery, starting: new Map(starting).set(node, { process, round: rounds }) }
 }

@@ -9,7 +9,6 @@
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as FailureTimeout from "../FailureTimeout.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import {
   broadcastHeartbeat,
@@ -97,14 +96,11 @@ export const isViewStale = ({ members, suspects }: State, nowMs: number): boolea
   )
 
 /** The peers whose heartbeats this node expects, each with the time at which its first round of probes begins. */
-const deadlines = ({ contacts, members }: State): ReadonlyArray<readonly [name: NodeId, lateMs: number]> => {
-  const after = (silenceMs: number) => (name: NodeId) =>
-    [name, (lookUp(contacts, name)?.heardMs ?? 0) + silenceMs + roundMs] as const
-  return [
-    ...Members.predecessors(members).map(after(heartbeatIntervalMs)),
-    ...members.offRing.map(after(Legacy.timeoutMs(members) - 3 * heartbeatIntervalMs))
-  ]
-}
+const deadlines = ({ contacts, members }: State): ReadonlyArray<readonly [name: NodeId, lateMs: number]> =>
+  Members.predecessors(members).map((name) => [
+    name,
+    (lookUp(contacts, name)?.heardMs ?? 0) + heartbeatIntervalMs + roundMs
+  ])
 
 /** When the next round should begin. A round begins with a ping to the NATS server. */
 export const roundDueMs = (state: State): number => {
@@ -175,9 +171,7 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
     }
     const members = rounds >= misses.silent ? Members.markSilent(state.members, name) : state.members
     if (members !== state.members) state = { ...state, members, epoch: state.epoch + 1 }
-    if (isProbed && peer?.seq !== undefined) {
-      outputs.push(send(name, Legacy.lacksHandshake(peer) ? { type: "probe" } : challengeOf(before, nowMs)))
-    }
+    if (isProbed && peer !== undefined) outputs.push(send(name, challengeOf(before, nowMs)))
   }
   const roundsOf = (name: NodeId): number => lookUp(suspects, name)?.rounds ?? 0
   const accused = watched.filter((name) =>

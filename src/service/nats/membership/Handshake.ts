@@ -9,19 +9,9 @@
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as FailureTimeout from "../FailureTimeout.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { Here } from "./Messages.ts"
-import {
-  broadcastHeartbeat,
-  heartbeatIntervalMs,
-  heartbeatOf,
-  lookUp,
-  type Output,
-  send,
-  type State,
-  type Transition
-} from "./State.ts"
+import { heartbeatIntervalMs, heartbeatOf, lookUp, type Output, send, type State, type Transition } from "./State.ts"
 
 /** If the ages of two processes differ by less than this, latency may explain the difference. */
 const ageToleranceMs = 2000
@@ -37,18 +27,18 @@ const isResponse = ({ echo = NaN }: Here, nowMs: number, sinceMs = -Infinity): b
   echo <= nowMs && echo >= Math.max(Math.floor(sinceMs), nowMs - silenceMs)
 
 const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): boolean => {
-  const { age, echo = nowMs, process, seq = 0 } = heartbeat
+  const { age, echo = nowMs, process, seq } = heartbeat
   const [known, contact] = [Members.get(state.members, from), lookUp(state.contacts, from)]
   if (known?.process === process) {
     // A response to a challenge counts even if its `age` or `seq` has gone back: the sender's machine was restored from
     // a snapshot.
-    const isLatest = (age ?? 0) >= (contact?.ageMs ?? 0) && seq >= (known.seq ?? 0)
+    const isLatest = age >= (contact?.ageMs ?? 0) && seq >= known.seq
     return isLatest || isResponse(heartbeat, nowMs, contact?.heardMs)
   }
   // Only a process that started later may replace the member of its name. But late heartbeats can make the member seem
   // to have started after its successor. So any process may replace a member that is unresponsive.
-  const mayReplace = echo - (age ?? 0) > (contact?.startedMs ?? -Infinity) || state.members.silent.includes(from)
-  return mayReplace && (Legacy.lacksHandshake(heartbeat) || isResponse(heartbeat, nowMs))
+  const mayReplace = echo - age > (contact?.startedMs ?? -Infinity) || state.members.silent.includes(from)
+  return mayReplace && isResponse(heartbeat, nowMs)
 }
 
 /** Whether this node has received no heartbeat for so long that its peers may have declared it dead. */
@@ -59,7 +49,7 @@ const isCutOff = ({ heardMs }: State, nowMs: number): boolean => nowMs - heardMs
  * have less data than the process before it.
  */
 const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Transition => {
-  const { age: ageMs = 0, ask: _ask, away: _away, echo: _echo, type: _type, view, ...description } = heartbeat
+  const { age: ageMs, ask: _ask, away: _away, echo: _echo, type: _type, view, ...description } = heartbeat
   const known = Members.get(state.members, peer)
   const isNew = known?.process !== description.process
   const isNews = isNew || description.current !== known.current || state.members.silent.includes(peer)
@@ -67,7 +57,7 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
   const members = hasChanged ? Members.set(state.members, peer, description) : state.members
   const earlier = isNew ? undefined : lookUp(state.contacts, peer)
   const [size, digest] = view ?? [0, members.digest]
-  const difference = peer === members.ring[0] && size > Members.viewSize(members) ? "larger" : digest ^ members.digest
+  const difference = peer === members.ring[0] && size > members.ring.length ? "larger" : digest ^ members.digest
   const next: State = {
     ...state,
     members,
@@ -94,7 +84,7 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
  * A heartbeat that is itself a response is never challenged, so the exchange ends.
  */
 const respond = (to: NodeId, own: Here, heard: Here, isBelieved: boolean, nowMs: number): ReadonlyArray<Output> => {
-  const asks = !isBelieved && heard.echo === undefined && !Legacy.lacksHandshake(heard)
+  const asks = !isBelieved && heard.echo === undefined
   const fields = { ...(asks && { ask: Math.floor(nowMs) }), ...(heard.ask !== undefined && { echo: heard.ask }) }
   return asks || heard.ask !== undefined ? [send(to, { ...own, ...fields })] : []
 }
@@ -116,12 +106,9 @@ export const onHeartbeat = (before: State, from: NodeId, heartbeat: Here, nowMs:
  * the start.
  */
 const yieldsTo = (own: Here, rival: Here): boolean => {
-  const { age = 0 } = own
-  const { age: rivalAge = age } = rival
-  const isYounger = Math.abs(age - rivalAge) > ageToleranceMs ? age < rivalAge : own.process > rival.process
-  if (Legacy.lacksHandshake(rival)) return isYounger
   if (own.away !== rival.away) return own.away === true
-  const hasYoungerTakenOver = Math.min(age, rivalAge) > silenceMs
+  const isYounger = Math.abs(own.age - rival.age) > ageToleranceMs ? own.age < rival.age : own.process > rival.process
+  const hasYoungerTakenOver = Math.min(own.age, rival.age) > silenceMs
   return hasYoungerTakenOver ? !isYounger : isYounger
 }
 
@@ -134,8 +121,7 @@ export const claimOf = (state: State, nowMs: number): Here => ({
 /** Handles a heartbeat from another process that has this node's name. */
 export const onRival = (state: State, rival: Here, nowMs: number): Transition => {
   const claim = claimOf(state, nowMs)
-  const isLive = Legacy.lacksHandshake(rival) || isResponse(rival, nowMs)
+  const isLive = isResponse(rival, nowMs)
   if (isLive && yieldsTo(claim, rival)) return [state, [{ _tag: "NameTaken" }]]
-  if (Legacy.lacksHandshake(rival)) return [broadcastHeartbeat(state, nowMs), []]
   return [state, respond(state.members.self, claim, rival, isLive, nowMs)]
 }

@@ -18,11 +18,6 @@ export interface Members {
   /** The nodes on the ring, this one included. */
   readonly ring: ReadonlyArray<NodeId>
   /**
-   * The peers that run a version before 0.4.0. They send their heartbeats to all nodes, and expect all nodes to do the
-   * same, so they are not on the ring.
-   */
-  readonly offRing: ReadonlyArray<NodeId>
-  /**
    * The unresponsive peers: those that would have been declared dead by now, had they not asked for a longer failure
    * timeout. A joining node cannot learn of them, and they watch nobody, so they are neither on the ring nor in the
    * digest.
@@ -43,7 +38,7 @@ const hashOf = (text: string): number => {
   return hash ^ (hash >>> 13)
 }
 
-const digestOf = (name: NodeId, { process, seq = 0 }: Description): number => hashOf(`${name} ${process} ${seq}`)
+const digestOf = (name: NodeId, { process, seq }: Description): number => hashOf(`${name} ${process} ${seq}`)
 
 /** The index of a name on the ring, or the index at which it would be inserted. */
 const indexOn = (ring: ReadonlyArray<NodeId>, name: NodeId): number => {
@@ -56,7 +51,7 @@ const indexOn = (ring: ReadonlyArray<NodeId>, name: NodeId): number => {
 
 /** A node that knows only itself. */
 export const alone = (self: NodeId, description: Description): Members =>
-  set({ self, descriptions: HashMap.empty(), ring: [], offRing: [], silent: [], digest: 0 }, self, description)
+  set({ self, descriptions: HashMap.empty(), ring: [], silent: [], digest: 0 }, self, description)
 
 /** The description of a member. */
 export const get = ({ descriptions }: Members, name: NodeId): Description | undefined =>
@@ -65,18 +60,14 @@ export const get = ({ descriptions }: Members, name: NodeId): Description | unde
 /** How many members there are. */
 export const size = ({ descriptions }: Members): number => HashMap.size(descriptions)
 
-/** How many members the digest covers. */
-export const viewSize = ({ offRing, ring }: Members): number => ring.length + offRing.length
-
 /** Marks a member as unresponsive: takes it off the ring and out of the digest, until `set` is called for it again. */
 export const markSilent = (before: Members, name: NodeId): Members => {
-  const { digest, offRing, ring, silent } = before
+  const { digest, ring, silent } = before
   const description = get(before, name)
   if (description === undefined || silent.includes(name)) return before
   return {
     ...before,
-    ring: description.seq === undefined ? ring : ring.toSpliced(indexOn(ring, name), 1),
-    offRing: offRing.filter((other) => other !== name),
+    ring: ring.toSpliced(indexOn(ring, name), 1),
     silent: [...silent, name],
     digest: digest ^ digestOf(name, description)
   }
@@ -91,13 +82,11 @@ export const remove = (before: Members, name: NodeId): Members => ({
 
 /** Adds a member, or replaces its description. */
 export const set = (before: Members, name: NodeId, description: Description): Members => {
-  const { descriptions, digest, offRing, ring, self, silent } = remove(before, name)
-  const isOnRing = description.seq !== undefined
+  const { descriptions, digest, ring, self, silent } = remove(before, name)
   return {
     self,
     descriptions: HashMap.set(descriptions, name, description),
-    ring: isOnRing ? ring.toSpliced(indexOn(ring, name), 0, name) : ring,
-    offRing: isOnRing ? offRing : [...offRing, name],
+    ring: ring.toSpliced(indexOn(ring, name), 0, name),
     silent,
     digest: digest ^ digestOf(name, description)
   }

@@ -2,31 +2,33 @@
  * The messages of the membership protocol. They go to all nodes on the subject `@members`, or to one node on its own
  * subject.
  */
+import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
+import * as Struct from "effect/Struct"
 
-/** What a node says about itself. A field is optional if nodes of earlier versions do not send it. */
+/**
+ * What a node says about itself. Until the node first reports its health, it omits `stale`, `initial_sync_done`,
+ * `has_data` and `revisions`, and `components` is empty.
+ */
 export const Description = Schema.Struct({
   /** Distinguishes this process from earlier and later ones of the same name. */
   process: Schema.String,
-  /** Grows whenever any other field changes. Nodes before 0.4.0 do not send it. */
-  seq: Schema.optionalKey(Schema.Natural),
-  /**
-   * Despite its name, whether the node is ready: its readiness is `current` or `isolated`. Nodes before 0.3.0 do not
-   * send it.
-   */
-  current: Schema.optionalKey(Schema.Boolean),
-  /** Whether the node is ready, but not up to date. Nodes before 0.6.0 do not send it. */
+  /** Grows whenever any other field changes. */
+  seq: Schema.Natural,
+  /** Despite its name, whether the node is ready: its readiness is `current` or `isolated`. */
+  current: Schema.Boolean,
+  /** Whether the node is ready, but not up to date. */
   stale: Schema.optionalKey(Schema.Boolean),
-  /** Whether the node has finished its initial sync. Nodes before 0.7.0 do not send it. */
+  /** Whether the node has finished its initial sync. */
   initial_sync_done: Schema.optionalKey(Schema.Boolean),
-  /** Whether the node holds a value, a stored key or a removal. Nodes before 0.7.1 do not send it. */
+  /** Whether the node holds a value, a stored key or a removal. */
   has_data: Schema.optionalKey(Schema.Boolean),
   /** The names of the node's replicated components. */
-  components: Schema.optionalKey(Schema.Array(Schema.String)),
+  components: Schema.Array(Schema.String),
   /** The `max_payload` of the node's NATS server. */
   max_bytes: Schema.optionalKey(Schema.Natural),
-  /** The node's failure timeout. Nodes before 0.5.0 do not send it. */
-  timeout_ms: Schema.optionalKey(Schema.Natural),
+  /** The node's failure timeout. */
+  timeout_ms: Schema.Natural,
   /** See `Health.revisions`. */
   revisions: Schema.optionalKey(Schema.Record(Schema.String, Schema.String))
 })
@@ -43,8 +45,8 @@ export const Here = Schema.Struct({
   msg_id: Schema.optionalKey(Schema.Never),
   ...Description.fields,
   /** How long the process has run, in ms. */
-  age: Schema.optionalKey(Schema.Finite),
-  /** How many members the sender has, and its membership digest. */
+  age: Schema.Finite,
+  /** How many members the sender has, and its membership digest. Absent during discovery. */
   view: Schema.optionalKey(Schema.Tuple([Schema.Natural, Schema.Int])),
   /**
    * A challenge: a reading of the sender's clock. The receiver answers with a heartbeat that has this number as its
@@ -61,41 +63,35 @@ export type Here = typeof Here.Type
 const Gone = Schema.Struct({
   type: Schema.tag("gone"),
   process: Schema.String,
-  initial_sync_done: Description.fields.initial_sync_done,
-  has_data: Description.fields.has_data,
+  initial_sync_done: Schema.Boolean,
+  has_data: Schema.Boolean,
   /** Whether the node has a journal, so that its data survives the shutdown. */
-  durable: Schema.optionalKey(Schema.Boolean)
+  durable: Schema.Boolean
 })
-/** The leave message (goodbye) of a node that shuts down. Nodes before 0.7.1 send only `process`. */
+/** The leave message (goodbye) of a node that shuts down. */
 export type Gone = typeof Gone.Type
 
 /** Every message of the protocol. */
 export const Message = Schema.Union([
   Here,
   /**
-   * Asks all nodes for a heartbeat. With `from`, the sender also introduces itself, and the nodes answer to it alone
-   * rather than to all.
+   * With `from`, the sender introduces itself, and asks all nodes for a heartbeat. With `starting` and `ask`, it has
+   * not joined yet, and only asks whether another process has its name.
    */
   Schema.Struct({
     type: Schema.tag("who"),
     from: Schema.optionalKey(Here),
-    /** The sender has not joined yet, and only needs to know whether its name is taken. */
     starting: Schema.optionalKey(Schema.Boolean),
     ask: Here.fields.ask
   }),
-  /** The node has not joined yet, and may be replaying its journal. Nodes before 0.7.0 send neither field. */
+  /** The node has not joined yet, and may be replaying its journal. */
   Schema.Struct({
     type: Schema.tag("starting"),
-    process: Schema.optionalKey(Schema.String),
+    process: Schema.String,
     /** Whether it has found data in its journal. */
-    has_data: Schema.optionalKey(Schema.Boolean)
+    has_data: Schema.Boolean
   }),
   Gone,
-  /**
-   * Asks one node for a heartbeat. It is used only if one of the two nodes runs 0.4.0; later versions probe with a
-   * challenge.
-   */
-  Schema.Struct({ type: Schema.tag("probe") }),
   /**
    * Reports that `node` has missed a heartbeat and several probes. If `node` is alive, it refutes that with a heartbeat
    * to all nodes.
@@ -111,4 +107,13 @@ export const Message = Schema.Union([
 export type Message = typeof Message.Type
 
 /** Decodes a payload. */
-export const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Message))
+export const decode = Schema.decodeUnknownResult(Schema.fromJsonString(Message))
+
+const AnyHeartbeat = Schema.Struct(Struct.pick(Here.fields, ["type", "msg_id", "process"]))
+
+const decodeAnyHeartbeat = Schema.decodeUnknownOption(
+  Schema.fromJsonString(Schema.Union([AnyHeartbeat, Schema.Struct({ type: Schema.tag("who"), from: AnyHeartbeat })]))
+)
+
+/** Whether a payload is meant as a heartbeat, or carries one, even if {@link decode} refuses it. */
+export const hasHeartbeat = (payload: string): boolean => Option.isSome(decodeAnyHeartbeat(payload))

@@ -17,17 +17,17 @@ const set = (state: State, node: NodeId, source: Source | undefined): State => {
  * Records a source. If this process is already recorded, nothing changes, so a heartbeat that arrives after the
  * process's leave message does not make it a source again.
  */
-const add = (state: State, node: NodeId, process: string | undefined): State =>
+const add = (state: State, node: NodeId, process: string): State =>
   state.sources.has(node) && state.sources.get(node)?.process === process
     ? state
     : set(state, node, { process, hasLeftWithoutDisk: false })
 
 const onGoodbye = (state: State, node: NodeId, { durable, has_data, initial_sync_done, process }: Gone): State => {
-  if (has_data !== true) return state
-  // The sender may have a disk, so its data can come back. It may have got its first write after its last heartbeat, so
-  // the leave message itself can make it a source. But a sender that has not finished its own initial sync is no
-  // source, just as for heartbeats in `onMessage`.
-  if (durable !== false) return initial_sync_done === true ? add(state, node, process) : state
+  if (!has_data) return state
+  // The sender has a disk, so its data can come back. It may have got its first write after its last heartbeat, so the
+  // leave message itself can make it a source. But a sender that has not finished its own initial sync is no source,
+  // just as for heartbeats in `onMessage`.
+  if (durable) return initial_sync_done ? add(state, node, process) : state
   // The sender had no disk. But if the recorded source is another process of the same name, that process may have a
   // disk, so this node must keep waiting for it.
   const known = state.sources.get(node)
@@ -36,7 +36,7 @@ const onGoodbye = (state: State, node: NodeId, { durable, has_data, initial_sync
 }
 
 /**
- * Updates the sources from what a message says about its sender's data. A sender whose version is too old to say
+ * Updates the sources from what a message says about its sender's data. A sender whose heartbeat does not say yet
  * whether it has data counts as a source.
  */
 export const onMessage = (state: State, from: NodeId, given: Message): State => {

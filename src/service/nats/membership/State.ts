@@ -47,7 +47,7 @@ export interface Suspect {
 
 /** A source of the initial sync: the latest process of some node name that has said that it has data. */
 export interface Source {
-  readonly process: string | undefined
+  readonly process: string
   readonly hasLeftWithoutDisk: boolean
 }
 
@@ -135,7 +135,7 @@ export const heartbeatOf = ({ discovery, members, own, startedMs }: State, nowMs
   type: "here",
   ...own,
   age: Math.round(nowMs - startedMs),
-  ...(discovery === undefined && { view: [Members.viewSize(members) + joinerCount, members.digest] })
+  ...(discovery === undefined && { view: [members.ring.length + joinerCount, members.digest] })
 })
 
 /**

@@ -6,14 +6,11 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/transport/Link.ts"
 import * as Discovery from "./Discovery.ts"
 import { isIsolated, isViewStale } from "./FailureDetector.ts"
-import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { State } from "./State.ts"
 
 /** The members, and the fields of the link that describe them. */
-export interface Summary extends Required<
-  Omit<Link, "all" | "connects" | "hasBeenReady" | "hasCurrentPeer" | "isConnected" | "maxBytes">
-> {
+export interface Summary extends Required<Omit<Link, "all" | "connects" | "isConnected" | "maxBytes">> {
   /** All nodes, in an order that is the same everywhere. */
   readonly nodes: ReadonlyArray<NodeId>
 }
@@ -26,8 +23,8 @@ export const summarize = (state: State, nowMs: number): Summary => {
     ([name, peer]) =>
       [name, members.silent.includes(name) ? { ...peer, current: false, isSilent: true } : peer] as const
   )
-  const peersWithout = (own.components ?? []).flatMap((component) => {
-    const others = peers.filter(([, peer]) => !Legacy.componentsOf(peer).includes(component))
+  const peersWithout = own.components.flatMap((component) => {
+    const others = peers.filter(([, peer]) => !peer.components.includes(component))
     return others.length === 0 ? [] : [[component, new Set(others.map(([name]) => name))] as const]
   })
   return {
@@ -37,10 +34,8 @@ export const summarize = (state: State, nowMs: number): Summary => {
     isIsolated: isIsolated(state),
     isViewStale: isViewStale(state, nowMs),
     hasLostPeers: !HashMap.isEmpty(lost),
-    hasReadyPeer: peers.some(([, { current }]) => current === true),
-    currentPeers: new Set(
-      peers.flatMap(([name, { current, stale }]) => (current === false || stale === true ? [] : [name]))
-    ),
+    hasReadyPeer: peers.some(([, { current }]) => current),
+    currentPeers: new Set(peers.flatMap(([name, { current, stale }]) => (current && stale !== true ? [name] : []))),
     awaited: Discovery.awaited(discovery, members),
     sources: new Set([...sources].flatMap(([name, { hasLeftWithoutDisk }]) => (hasLeftWithoutDisk ? [] : [name]))),
     departedSources: [...sources].flatMap(([name, { hasLeftWithoutDisk }]) => (hasLeftWithoutDisk ? [name] : [])),
@@ -48,7 +43,6 @@ export const summarize = (state: State, nowMs: number): Summary => {
       ...peers.flatMap(([name, peer]) => (peer.initial_sync_done === false ? [name] : [])),
       ...HashMap.keys(lostJoiners)
     ],
-    legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
     peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),
     sharedMaxBytes: peers.reduce((min, [, { max_bytes = min }]) => Math.min(min, max_bytes), own.max_bytes ?? Infinity)

@@ -244,11 +244,8 @@ describe("the renewal of the lease", () => {
     assert.deepStrictEqual([times("renewal", node.wait(1000)), node.readiness], [[], "current"])
   })
 
-  it.each([
-    { reason: "it cannot pull", setup: {}, link: { legacyPeers: new Set(["n3"]) } },
-    { reason: "repair is off", setup: { settings: { repair_interval_ms: 0 } }, link: {} }
-  ])("a node requests no digest from a peer whose writes arrive late, if $reason", ({ link, setup }) => {
-    const node = joining(setup, { ...ready, ...link })
+  it("a node requests no digest from a peer whose writes arrive late, if repair is off", () => {
+    const node = joining({ settings: { repair_interval_ms: 0 } }, ready)
     if (node.state.pulls.active !== undefined) node.page()
     node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
     assert.isEmpty(times("renewal", node.wait(2000)))

@@ -346,7 +346,7 @@ describe("catching up", () => {
     "a node that started with the values $values is $readiness if its peer (current: $current) goes in mid-pull",
     ({ current, readiness, values }) => {
       const node = joining({ store: setOf(values) }, peers({ n2: true }), ["n1", "n2"])
-      node.page({ current, messages: ["part"], ...leaving(1) })
+      node.page({ current, initial_sync_done: true, messages: ["part"], ...leaving(1) })
       assertMentions(node.health.notCurrent ?? "", "catching up", "n2")
       node.update(peers({}), ["n1"])
       node.wait(5000)

@@ -41,7 +41,6 @@ export const connected: Link = {
   connects: 1,
   isDiscovered: true,
   hasLostPeers: false,
-  legacyPeers: new Set(),
   all: "all",
   maxBytes: 1 << 20
 }

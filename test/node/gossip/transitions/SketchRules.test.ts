@@ -1,10 +1,12 @@
 /**
- * The rules of repair by IBLTs: under Maelstrom, and with peers before 0.3.0.
+ * The rules of repair by IBLTs, as under Maelstrom.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
+import * as Schema from "effect/Schema"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import * as Iblt from "../../../../src/node/gossip/data/Iblt.ts"
+import { GossipSketch } from "../../../../src/node/gossip/Messages.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { assertMentions } from "../../../Mentions.ts"
@@ -16,7 +18,6 @@ import {
   type Message,
   only,
   outline,
-  peers,
   ScriptedNode,
   type Setup,
   times
@@ -146,7 +147,6 @@ describe("a comparison without a link", () => {
     assert.deepInclude(hostList(node, "n2", 1)[0], {
       is: "gossip_sketch",
       to: "n2",
-      pulls: true,
       confirmed: node.digest(1000)
     })
     assertMentions(node.notes[0] ?? "", "host n2")
@@ -233,29 +233,27 @@ describe("the answer to a summary", () => {
   const undecodable = (count: number, cellCount: number) => Iblt.make(Arr.range(-count, -1).map(Digest.hash), cellCount)
 
   it.each([
-    { count: 9000, cellCount: Iblt.smallCellCount, pulls: true, sent: "gossip_offer" },
-    { count: 9001, cellCount: Iblt.smallCellCount, pulls: true, sent: "gossip_sketch" },
-    { count: 11_002, cellCount: Iblt.smallCellCount, pulls: true, sent: "gossip_pull" },
-    { count: 11_002, cellCount: Iblt.smallCellCount, pulls: undefined, sent: "gossip_sketch" },
-    { count: 10_000, cellCount: Iblt.largeCellCount, pulls: true, sent: "gossip_offer" },
-    { count: 10_001, cellCount: Iblt.largeCellCount, pulls: true, sent: "gossip_pull" }
+    { count: 9000, cellCount: Iblt.smallCellCount, sent: "gossip_offer" },
+    { count: 9001, cellCount: Iblt.smallCellCount, sent: "gossip_sketch" },
+    { count: 11_002, cellCount: Iblt.smallCellCount, sent: "gossip_pull" },
+    { count: 10_000, cellCount: Iblt.largeCellCount, sent: "gossip_offer" },
+    { count: 10_001, cellCount: Iblt.largeCellCount, sent: "gossip_pull" }
   ])(
-    "a node with 10,001 values answers an undecodable IBLT ($cellCount cells, $count values, pulls: $pulls) with $sent",
-    ({ cellCount, count, pulls, sent }) => {
+    "a node with 10,001 values answers an undecodable IBLT ($cellCount cells, $count values) with $sent",
+    ({ cellCount, count, sent }) => {
       const summary = {
         type: "gossip_sketch",
         kind: "sketch",
         part: 0,
         parts: 1,
-        cells: undecodable(count, cellCount),
-        pulls
+        cells: undecodable(count, cellCount)
       } as const
       assert.deepStrictEqual(outline(new ScriptedNode({ store: many }).receive("n2", summary)), [`${sent} n2`])
     }
   )
 
   it("a set of 10,000 values is repaired at once, and never by a pull", () => {
-    const sent = listHashes(withoutLink(Arr.range(1, 10_000)), "n2", [], { pulls: true })
+    const sent = listHashes(withoutLink(Arr.range(1, 10_000)), "n2", [])
     assert.deepStrictEqual(outline(sent), ["gossip_repair n2"])
   })
 
@@ -268,105 +266,23 @@ describe("the answer to a summary", () => {
       [0, 1]
     )
   })
-})
 
-describe("a peer before 0.3.0", () => {
-  const legacy = { legacyPeers: new Set(["n2"]) }
-  const pair = ["n1", "n2"]
-
-  it("a joining node prefers to pull from a peer of 0.3.0 or later, and sends no digest until it has caught up", () => {
-    const node = joining({}, legacy)
-    assert.deepStrictEqual([node.request.to, only("compare", node.wait(500))], ["n3", []])
-    assert.isEmpty(node.compare("n2", 1))
-    node.page()
-    assert.deepStrictEqual(
-      [outline(node.compare("n2", 1)), node.compare("n2", undefined, 6000)],
-      [["gossip_sketch n2"], []]
+  it("a repair sends at most 10,000 values in one step, even if the peer lacks more", () => {
+    const sent = listHashes(withoutLink(Arr.range(1, 21_000)), "n2", [], { parts: 2 })
+    assert.lengthOf(
+      sent.flatMap(({ messages }) => messages),
+      10_000
     )
-    assert.isNotEmpty(only("compare", node.wait(2000)))
   })
 
-  it("a node has caught up with a peer older than 0.3.0 when that peer's full summary has nothing new", () => {
-    const node = joining({}, legacy, pair)
-    assert.deepInclude(node.sent[0], { to: "n2", confirmed: { up_to: node.wallMs, count: 0, sum: -1 } })
-    listHashes(node, "n2", [], { parts: 2 })
-    listHashes(node, "n3", [])
-    listHashes(node, "n2", ["theirs"])
-    repair(node, "n2", ["theirs"])
-    assert.deepStrictEqual([node.readiness, isBroughtToMeeting(node)], ["catching-up", false])
-    listHashes(node, "n2", ["theirs"])
-    assert.strictEqual(node.readiness, "current")
-  })
-
-  it("a summary from a peer of 0.3.0 or later does not end a joining node's catch-up", () => {
+  it("a summary does not end a joining node's catch-up", () => {
     const node = joining()
     listHashes(node, "n2", [])
     assert.strictEqual(node.readiness, "catching-up")
   })
+})
 
-  it("replayed data counts as delivered once a legacy peer's summary of its whole set includes it", () => {
-    const node = joining({ store: setOf([1]) }, legacy, pair)
-    const after = (values: ReadonlyArray<Value>, parts: number) => (
-      listHashes(node, "n2", values, { parts }),
-      node.health.undelivered
-    )
-    assert.deepStrictEqual([after([], 1), after([1], 2), after([1], 1)], [1, 1, 0])
-  })
-
-  it.each([
-    { host: "n2", undelivered: 0 },
-    { host: "n3", undelivered: 1 }
-  ])(
-    "the legacy peer n2 is not asked to acknowledge a write; a list from $host leaves $undelivered undelivered",
-    ({ host, undelivered }) => {
-      const node = joining({}, legacy, pair)
-      assert.notProperty(node.write("a")[0], "ack")
-      assert.deepStrictEqual(times("arrival", node.wait(1000)), ["1000 n2"])
-      node.nodes = ["n1", "n2", "n3"]
-      node.receive(host, { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs, wait: 0 })
-      assert.strictEqual(node.health.undelivered, undelivered)
-    }
-  )
-
-  it.each([true, false])(
-    "at shutdown, a node hands its data to a peer older than 0.3.0 only if that peer lacks it (caught up: %s)",
-    (isEqual) => {
-      const node = joining({ store: setOf([1]) }, {}, ["n1"])
-      node.update({ ...legacy, ...peers({ n2: false }) }, pair)
-      if (isEqual) node.compare("n2")
-      node.wait(1)
-      node.update()
-      const probes = [...node.drain(), ...node.wait(2000)].filter(({ to }) => to === "n2")
-      assert.deepStrictEqual(times("compare", probes), isEqual ? [] : ["0 n2", "1000 n2", "2000 n2"])
-    }
-  )
-
-  it.each([
-    { isEqual: true, undelivered: 0 },
-    { isEqual: false, undelivered: 1 }
-  ])(
-    "a node that stops beside a new legacy peer (equal digest: $isEqual) has $undelivered undelivered writes",
-    (given) => {
-      const node = caughtUp()
-      node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs, wait: 0 })
-      node.update({}, ["n1"])
-      node.wait(1000)
-      node.update({ ...legacy, ...peers({ n2: false }) }, pair)
-      if (given.isEqual) node.compare("n2")
-      node.drain()
-      assert.strictEqual(node.health.undelivered, given.undelivered)
-    }
-  )
-
-  it("large differences are pushed to peers before 0.3.0 in turns, a page every 20 ms, and each value once", () => {
-    const node = new ScriptedNode({ store: many, settings: { message_bytes: 25_000 } })
-    assert.isEmpty(["n2", "n3", "n2"].flatMap((peer) => listHashes(node, peer, [])))
-    const pages = only("gossip_repair", node.wait(500))
-    assert.deepStrictEqual(
-      [...new Set(times("gossip_repair", pages))],
-      ["0 n2", "20 n3", "40 n2", "60 n3", "80 n2", "100 n3"]
-    )
-    assert.strictEqual(pages.flatMap(({ messages }) => messages).length, 2 * many.size)
-    assert.strictEqual(node.state.statistics.gossipSent, pages.length)
-  })
+it("a summary has `pulls: true` on the wire, without which a node of 0.8.17 would not switch to a pull", () => {
+  const summary = { type: "gossip_sketch", kind: "hashes", part: 0, parts: 1, hashes: [] } as const
+  assert.propertyVal(Schema.encodeSync(GossipSketch)(summary), "pulls", true)
 })
