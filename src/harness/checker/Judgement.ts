@@ -41,8 +41,8 @@ export interface Judgement {
   readonly findings?: ReadonlyArray<Finding>
   /**
    * False if the run was aborted before its final requests had completed. Its nodes then had no time to converge, so no
-   * value counts as lost, missing or unseen. Absent unless a run with final requests was aborted. `Verdict.judge`
-   * sets this field. If it drops findings for that reason, it rebuilds `problems` from the other findings.
+   * value counts as lost, missing or unseen. Absent unless a run with final requests was aborted. `Verdict.judge` and
+   * a workload's `check` set this field. If they drop findings for that reason, they rebuild `problems` from the other findings.
    *
    * @since 0.8.16
    */

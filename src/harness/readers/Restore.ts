@@ -3,7 +3,6 @@
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
-import * as Aborted from "../checker/Aborted.ts"
 import type { Policy } from "../checker/ExpectedErrors.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History, Operation } from "../history/History.ts"
@@ -93,7 +92,7 @@ const toRestored = <Op extends Operation>(
     errors,
     mustSucceed,
     hasFinalRead: final !== undefined,
-    check: (options, rest) => Aborted.check(make(options), { ...rest, operations, pending })
+    check: (options, rest) => make(options).check({ ...rest, operations, pending })
   }
 }
 

@@ -13,7 +13,7 @@ import * as Schema from "effect/Schema"
 import * as CounterChecker from "../checker/counter/Counter.ts"
 import type { History, Operation } from "../history/History.ts"
 import * as Message from "../../node/protocol/Message.ts"
-import * as Pending from "../history/Pending.ts"
+import * as Aborted from "../checker/Aborted.ts"
 import * as Workload from "./Workload.ts"
 
 export type { CounterJudgement, LastRead } from "../checker/counter/Counter.ts"
@@ -66,7 +66,7 @@ export type CounterOperation =
  * @since 0.1.0
  */
 export const check: (history: History<CounterOperation>) => CounterChecker.CounterJudgement = (history) =>
-  CounterChecker.check(Pending.merge(history))
+  Aborted.check({ asksLast: true, check: CounterChecker.check }, history)
 
 const counter = (name: string, isAllowed: (delta: number) => boolean) =>
   Workload.make({
@@ -84,7 +84,7 @@ const counter = (name: string, isAllowed: (delta: number) => boolean) =>
       }
     },
     final: { type: "read" },
-    check
+    check: CounterChecker.check
   })
 
 /**

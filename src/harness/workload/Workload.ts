@@ -23,6 +23,7 @@ import {
   type Outcome
 } from "../history/History.ts"
 import type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
+import * as Aborted from "../checker/Aborted.ts"
 import type { Checker, Judgement } from "../checker/Verdict.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
@@ -31,7 +32,6 @@ import type { RawBody } from "../../node/protocol/Wire.ts"
 import { recordSchema } from "../history/JsonBodies.ts"
 import * as MessageType from "../history/MessageType.ts"
 import { reasonOfError, timedOut } from "../history/OperationCause.ts"
-import * as Pending from "../history/Pending.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
@@ -444,7 +444,10 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * @since 0.5.0
    */
   readonly mustSucceed?: boolean
-  /** Checks the history. The requests that were open when a run was aborted are among its `operations`. */
+  /**
+   * Checks the history. The requests that were open when a run was aborted are among its `operations`. The workload's
+   * own `check` drops the findings that more time could have cleared, such as a lost value that was still on its way.
+   */
   readonly check: (history: History<Ops[number]>) => Judged
 }): Workload<Ops[number], Judged> => {
   const { calls, check, final, name, poolSize, requests, takesLateAnswers = false, timeout, topology = false } = options
@@ -464,12 +467,13 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
       `f: the workload ${name} has no request ${String(saved.request["type"])}, so another one made this`
     )
   }
+  const asksLast = final !== undefined || (!Predicate.isFunction(requests) && requests.last !== undefined)
   const common = {
     name,
     ask,
     restore,
     final: final === undefined ? undefined : ask(final),
-    asksLast: final !== undefined,
+    asksLast,
     takesLateAnswers,
     mustSucceed: options.mustSucceed,
     ...(timeout === undefined ? {} : { timeout }),
@@ -478,7 +482,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     topology,
     check(history: History<Ops[number]>): Judged {
       // A user's `check` may be a method that reads the workload as `this`.
-      return check.call(this, Pending.merge(history))
+      return Aborted.check({ asksLast, check: check.bind(this) }, history)
     }
   }
   if (Predicate.isFunction(requests)) {
@@ -526,7 +530,6 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
   }
   return {
     ...common,
-    asksLast: requests.last !== undefined || final !== undefined,
     converse,
     requests: function* (random) {
       const { next } = converse({ nodes: 1, clients: 1 }, random)

@@ -2,7 +2,7 @@
  * Propagation metrics: how fast, how far and at what cost values spread, and how soon the cluster converges after a
  * partition.
  *
- * All are computed from the propagation of the values (see `Propagation.courses`). Relative message redundancy and last
+ * All are computed from the propagation of the values (see `Courses.courses`). Relative message redundancy and last
  * delivery hop are defined in Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007).
  *
  * @module
