@@ -188,8 +188,8 @@ export const importKeys = Command.make(
       Flag.withMetavar("name=a,b"),
       Flag.atLeast(0),
       Flag.withDescription(
-        "With --value, reads FILE as a table, and imports only the rows that have one of these values in this column, " +
-          "even if they say allow. If it is repeated, all conditions must hold"
+        "With --value, reads FILE as a table, and imports only the rows that have one of these values in this column. " +
+          "If it is repeated, all conditions must hold"
       )
     ),
     ttlMs: TtlFlag.make("The time to live of the keys that have none of their own"),

@@ -11,7 +11,7 @@ export type Flags = ReadonlyArray<string>
 /** In a text, `@7` stands for the address 192.0.2.7. */
 export const expand = (text: string): string => text.replaceAll(/@(?=\d)/g, "192.0.2.")
 
-/** Returns the keys in the short form of `expand`, and the lines of the note. */
+/** Returns the keys in the short form of `expand`. */
 export const dryRun = (input: Buffer | string, ...flags: Flags) =>
   live(
     Effect.gen(function* () {
@@ -19,7 +19,7 @@ export const dryRun = (input: Buffer | string, ...flags: Flags) =>
       yield* (yield* FileSystem.FileSystem).writeFile(file, Buffer.isBuffer(input) ? input : Buffer.from(expand(input)))
       const { exitCode, stderr, stdout } = yield* ask("no://node", ["import", "--dry-run", "--value=1", ...flags, file])
       const keys = stdout.replaceAll("192.0.2.", "@").trim().replaceAll("\n", " ")
-      return { exitCode, keys, stderr, note: stderr.split("\n").filter((line) => line.includes("differ")) }
+      return { exitCode, keys, stderr }
     })
   )
 

@@ -127,7 +127,7 @@ it.live("importing an empty list warns, and fails with the flags of the blocklis
 )
 
 describe("a list of addresses", () => {
-  it.effect("adding a comment column to a line removes none of its keys, and adds no key without a warning", () =>
+  it.effect("a column of remarks adds no key to a line, and removes none without a message", () =>
     Effect.gen(function* () {
       const entries = [
         ...addresses,
@@ -165,7 +165,8 @@ describe("a list of addresses", () => {
         ]
         const isSilent = after.length === keysOf(after).length
         if (isSilent) assert.deepStrictEqual(keysOf(after), before, longer)
-        if (entries.includes(line)) assert.includeMembers(keysOf(after), before, longer)
+        const isRefused = after.some((one) => one.startsWith("Invalid"))
+        if (entries.includes(line) && !isRefused) assert.includeMembers(keysOf(after), before, longer)
       }
     }).pipe(Random.withSeed(1))
   )

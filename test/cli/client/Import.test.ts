@@ -49,6 +49,19 @@ describe("a list of addresses", () => {
     ["203.0.113.1-2001:db8::1", "range"],
     ["203.0.113.1,203.0.113.9", "two addresses"],
     ["203.0.113.0 203.0.113.255 25", "two addresses"],
+    ["192.0.2.1 .. 192.0.2.9", "range"],
+    ["192.0.2.1 - 192.0.2.999", "range"],
+    ["192.0.2.1 - 20", "range"],
+    ["192.0.2.1 - 2.50", "range"],
+    ["2001:db8::1 - ff", "range"],
+    ["192.0.2.0 /24", "range"],
+    ["192.0.2.7 to 198.51.100.1 port 22", "range"],
+    ["192.0.2.7 to 198.51.100.1, port 22", "range"],
+    ["192.0.2.7 - 198.51.100.1 port 22", "range"],
+    ["192.0.2.7\t-\t198.51.100.1", "range"],
+    ["192.0.2.6 to 192.0.2.7 port 22", "range"],
+    ["192.0.2.0/24,198.51.100.0/24", "--column"],
+    ["a.example,b.example,c.example", "--column"],
     ["0.0.0.0 ads..example", "ads..example"],
     ["ads.example##.banner", "Adblock"],
     ["a.example,b.example###banner", "Adblock"],
@@ -94,7 +107,9 @@ describe("a list of addresses", () => {
       "192.0.2.1 192.0.2.2 192.0.2.3"
     ],
     ["counts between semicolons", "192.0.2.1;1;\n192.0.2.2;0;", "192.0.2.1 192.0.2.2"],
-    ["nothing but allowed addresses", "ip,action\n192.0.2.1,allow\n192.0.2.2,allow", "192.0.2.1 192.0.2.2"],
+    ["IP addresses between commas", "192.0.2.1, 192.0.2.2,192.0.2.0/24", "192.0.2.1 192.0.2.2 192.0.2.0/24"],
+    ["a dash before a remark", "192.0.2.1 - scanner\n192.0.2.2,spam - 20", "192.0.2.1 192.0.2.2"],
+    ["capitals and final dots", "A.Example.\nAnn@B.example\n2001:DB8::1", "a.example ann@b.example 2001:DB8::1"],
     ["localhost in a table", "ip,host,count\n127.0.0.1,localhost,5", "127.0.0.1"],
     ["several names for a host", "127.0.0.1 a.example localhost b.example 192.0.2.1", "a.example b.example 192.0.2.1"],
     ["addresses whose host name is localhost", "192.0.2.1 localhost\n192.0.2.2,local", "192.0.2.1 192.0.2.2"],
@@ -135,29 +150,18 @@ describe("a list of addresses", () => {
     ["192.0.2.1 host.example", "192.0.2.1", "host.example"],
     ["a.example,phishing,source.example", "a.example", "source.example"],
     ["domain,source\na.example,source.example", "a.example", "source.example"],
-    ["192.0.2.1 .. 192.0.2.9", "192.0.2.1", "192.0.2.9"],
-    ["192.0.2.1 - 192.0.2.999", "192.0.2.1", "192.0.2.999"],
     ["a.example b..example", "a.example", "b..example"],
     ["a.example https://b.example/", "a.example", "b.example"],
     ["192.0.2.0/24 198.51.100.0/33", "192.0.2.0/24", "/33"],
-    ["192.0.2.1 - 20", "192.0.2.1", "- 20"],
-    ["192.0.2.1 - 2.50", "192.0.2.1", "- 2.50"],
-    ["2001:db8::1 - ff", "2001:db8::1", "- ff"],
     ["192.0.2.1 net:192.0.2.0-192.0.2.9", "192.0.2.1", "192.0.2.9"],
     ["a.example,source.example", "a.example", "source.example"],
-    ["192.0.2.0 /24", "192.0.2.0", "/24"],
     ["first seen 192.0.2.9\n192.0.2.1", "192.0.2.1", "192.0.2.9"],
     ["a.example\nlocalhost", "a.example", "localhost"],
     ["a.example - source.example", "a.example", "source.example"],
     ["a.example,inetnum:192.0.2.0-192.0.2.255", "a.example", "192.0.2.255"],
     ["192.0.2.7,198.51.100.0-198.51.100.255", "192.0.2.7", "198.51.100.255"],
     ["192.0.2.7 192.0.2.0/24", "192.0.2.7", "192.0.2.0/24"],
-    ["192.0.2.7 to 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
-    ["192.0.2.7 to 198.51.100.1, port 22", "192.0.2.7", "198.51.100.1"],
-    ["192.0.2.7 - 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
-    ["192.0.2.7\t-\t198.51.100.1", "192.0.2.7", "198.51.100.1"],
     ["a.example,banned\nb.example,allowed", "a.example", "b.example"],
-    ["192.0.2.6 to 192.0.2.7 port 22", "192.0.2.6", "192.0.2.7"],
     ["a.example 521 go away\nb.example permit_auth_destination", "a.example", "b.example"],
     ['a.example ERROR:"550 no"\nb.example RELAY', "a.example", "b.example"],
     ["a.example,drop,ok\nb.example,accept,blocked before", "a.example", "b.example"],
@@ -215,88 +219,6 @@ describe("a list of addresses", () => {
     Effect.map(read(input, template), (found) => assert.strictEqual(keysOf(found).join(" "), expected))
   )
 
-  /** In a list, `+` stands for an address that must be imported, and `~` for one that must be left out. */
-  const assertMarked = ([, list]: readonly [string, string]): Effect.Effect<void, unknown> => {
-    const expected = [...list.matchAll(/\+/g)].map(({ index }) => `192.0.2.${index}`)
-    const input = list.replaceAll(/[+~]/g, (_, index: number) => `192.0.2.${index}`)
-    return Effect.map(read(input, template, []), (found) => assert.deepStrictEqual(keysOf(found), expected))
-  }
-
-  it.effect.each<readonly [string, string]>([
-    ["remarks before it", "ip,why,action\n+,spam,block\n+,relay,block\n+,Accept flood,block\n+,whitelist,block"],
-    ["remarks after it", "+;deny;whitelisted\n+;deny;spam\n~;allow;office"],
-    ["remarks that deny", "+,spam,REJECT\n~,blocked,OK\n+,banned,REJECT"],
-    ["a status in every row", "+,pass,block\n+,pass,block\n~,pass,allow\n+,pass,log"],
-    ["an empty or unknown action", "+,x,block\n+,x,block\n+,x,block\n+,relay,\n+,permit,log"],
-    ["separators within cells", '+,"a, b",block\n+,"a,allow",block\n+,a;permit,block\n~,"a,drop",OK'],
-    ["empty cells between tabs", "+\t\tblock\tpermit\n+\tpermit\tblock\tx\n~\t\tOK\tbanned\n+\t\tblock\tx"],
-    ["spaces or tabs before it", "+ REJECT spam, whitelisted\n+\t\tREJECT x, permit\n~\tOK\tblocked\n~\t\t\tOK\tban"],
-    ["many bare addresses", "+\n+\n+\n+,permit,block\n+,spam,block\n~,office,allow"],
-    ["rows of another width", "+,x,block\n+,x,block\n+,x,block\n+,x,block\n~ OK\n~,a, b,allow\n+,relay, open,block"],
-    ["a tie with remarks that deny", "+,blacklist,block\n~,blacklist,allow"],
-    ["a tie with remarks that allow", "+,reject,block\n+,pass,block\n+,permit,block"],
-    ["a tie with remarks that describe", "~\tOK\tblacklisted\n+\tREJECT\tblacklisted\n+\tREJECT\tblocklist"],
-    ["a tie with former actions", "+,DROP,ACCEPT\n~,ACCEPT,DROP"],
-    ["the same remark in every row", "+,relay,blacklist\n~,relay,whitelist"],
-    ["a remark that is more frequent", "+,relay,\n+,relay,block\n~,relay,allow"],
-    ["varied remarks that command", "+,drop,blocked\n+,permit,blocked\n+,ok,blocked\n~,x,allowed"],
-    ["remarks that begin with a code", "+,blocked,404 scan\n+,blocked,404 scan\n~,whitelisted,404 monitor"],
-    ["sentences beside rare actions", "+,,blocked by fail2ban\n+,,banned for spam\n~,allow,office"],
-    ["a source beside rare actions", "+,blacklist,\n+,blacklist,\n~,blacklist,allow"],
-    ["actions that only describe", "+,whitelisted,blocked\n+,spam,blocked\n+,scan,blocked"],
-    ["an empty last cell", "+\tx\tblock\n+\tx\tblock\n+\trelay\t"],
-    ["a later status in every row", "+,REJECT,pass\n~,OK,pass\n+,HOLD,pass"],
-    ["codes and texts in it", "+ REJECT spam, blocked\n+ 554 relay, blocked\n+ 550 bot, blocked\n~ OK partner, x"],
-    ["a source that sounds like a command", "+,REJECT,DROP\n+,REJECT,DROP\n~,OK,DROP"],
-    ["a source that commands in most rows", "+,DROP,blocked\n+,DROP,blocked\n~,manual,allowed"],
-    ["a source in more rows", "+,blacklist,blocked\n+,blacklist,blocked\n~,blacklist,allowed\n+,blacklist,"],
-    ["actions that are sentences", "+,blocked by admin,relay\n+,blocked by admin,relay\n~,allowed by admin,x"],
-    ["one sentence as every action", "+,spam,banned for 24h\n+,spam,banned for 24h\n+,relay,banned for 24h"],
-    ["the name of a list as every action", "+,spam,blacklist\n+,spam,blacklist\n+,whitelisted,blacklist"],
-    ["rare remarks among empty cells", "+,blocked,\n+,blocked,\n+,blocked,whitelisted"],
-    ["rare remarks between tabs", "+\t\tblock\n+\t\tblock\n+\twhitelisted\tblock"],
-    ["a status that allows, and a short row", "+,blocked,ok\n+,blocked,ok\n+,blocked"],
-    ["a status beside two words that allow", "+,block,ok\n+,block,ok\n~,allow,ok\n~,whitelist,ok"],
-    ["a status beside an unknown action", "+,block,ok\n+,block,ok\n+,challenge,ok\n~,allow,ok"],
-    ["reasons beside unknown actions", "+,challenge,banned by x\n+,challenge,banned by x\n~,whitelist,office"],
-    ["reasons beside a rare vague action", "+,,blocked by fail2ban\n+,,banned for spam\n~,allowed,office"],
-    ["a source beside rare commands", "+,blacklist,\n+,blacklist,\n~,blacklist,allow\n+,blacklist,block"],
-    ["a source beside a rare description", "+,blacklist,\n+,blacklist,\n~,blacklist,whitelisted"],
-    ["a source that ends most rows", "+,blacklist\n+,blacklist\n~,blacklist,allow"],
-    ["an empty cell in a wider row", "+,block\n+,block\n~,,allow"],
-    ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
-  ])("import finds the allow/deny column of a table, despite %s", assertMarked)
-
-  it.effect("a line with both a second address and the word allow gets a warning that mentions both", () =>
-    Effect.map(read("192.0.2.1,DROP,,\n192.0.2.2,DROP,,\n192.0.2.3,DROP,allow,a.example", template), (found) =>
-      assertMentions(found.at(-1) ?? "", "line 3", "allowed", "a.example")
-    )
-  )
-
-  it.effect("outside the allow/deny column, the word allow gets a warning, and the ambiguous word relay does not", () =>
-    Effect.map(read("192.0.2.1,DROP,\n192.0.2.2,DROP,relay\n192.0.2.3,DROP,allow", template), (found) => {
-      assert.deepStrictEqual(found.slice(0, -1), ["b/192.0.2.1", "b/192.0.2.2", "b/192.0.2.3"])
-      assertMentions(found.at(-1) ?? "", "Warning", "line 3", "allowed")
-    })
-  )
-
-  it.effect.each<readonly [string, string]>([
-    ["a bare address", "+\tpermit\n+\tpermit\n+"],
-    ["several words, and a remark", "ip,action\n+,partner\n+,allow\n+,OK"],
-    ["remarks that deny", "+,blocked before,OK\n+,banned,permit\n+,x,permit\n+,x,permit\n+,x,permit\n+,banned,"],
-    ["nothing but remarks that sound like actions", "+,permit,blocked before\n+,permit,OK since May\n+"],
-    ["mixed remarks before the action", "+,banned,permit\n+,relay,permit\n+,x,permit"],
-    ["mixed remarks after the action", "+,OK,banned\n+,OK,relay\n+,OK,x"],
-    ["sentences, and a remark that denies", "+,allowed until May,x\n+,allowed until May,x\n+,allowed until May,banned"],
-    ["reasons that deny and allow", "+,OK,blocked by x\n+,OK,blocked by x\n+,OK,allowed by Ann"],
-    ["only a section that allows", "[allow]\n+\n+"],
-    ["just half that allow", "~ allow\n~ allow\n+\n+"],
-    ["one line that denies", "~ permit\n~ permit\n~ permit\n+ reject\n+"],
-    ["a restriction of Postfix that denies", "~ permit\n~ permit\n+ reject_unknown_client"],
-    ["a short row that denies", "~,x,allow\n~,x,allow\n+,deny"],
-    ["blocks before a longer section that allows", "+\n[allow]\n~\n~\n~"]
-  ])("a list is an allowlist only if no line denies and most allow: %s", assertMarked)
-
   it.effect.each([
     ["", "nas.example", 2, 2, false],
     ["", "web1", 1, 1, false],
@@ -347,7 +269,7 @@ describe("a list of addresses", () => {
     })
   )
 
-  it.effect("a long line is read whole, and one beyond a mebibyte is reported", () =>
+  it.effect("a long line is read whole, and one beyond a mebibyte is invalid", () =>
     Effect.gen(function* () {
       const findingsOf = (count: number) => {
         const line = Buffer.from(`${"x".repeat(1000)}.example `.repeat(count))
@@ -358,7 +280,7 @@ describe("a list of addresses", () => {
         yield* findingsOf(50),
         Array.from({ length: 100 }, () => "Entry")
       )
-      assert.deepStrictEqual(yield* findingsOf(600), ["Entry", "Warning"])
+      assert.deepStrictEqual(yield* findingsOf(600), ["Invalid"])
     })
   )
 

@@ -33,18 +33,14 @@ it.live("a dry run on the output of list skips announced keys, as a real import 
   })
 )
 
-it.live("suspicious entries, such as private networks, are imported, and reported with a count and an example", () => {
+it.live("private networks are imported, and reported with a count and an example", () => {
   const local = ["10.0.0.0/8", "0.0.0.0/0", "::ffff:127.0.0.1", "fe80::1%eth0"]
-  const all = [...local, "192.0.2.7/24", "A.example", "b.example.", "172.32.0.0/16", "2001:DB8::/32"]
+  const all = [...local, "192.0.2.7/24", "172.32.0.0/16", "2001:DB8::/32"]
   return Effect.map(dryRun(all.join("\n")), ({ exitCode, stderr, stdout }) => {
     assert.deepStrictEqual([exitCode, stdout], [0, all.map((address) => `B/${address}\n`).join("")])
-    assertMentions(stderr, "4 entries", "10.0.0.0/8", "1 entry", "192.0.2.7/24", "line 5", "2 entries", "A.example")
+    assertMentions(stderr, "4 keys", "10.0.0.0/8", "line 1")
   })
 })
-
-it.live("a list that has only allow rules is imported with a warning", () =>
-  Effect.map(dryRun("192.0.2.1 allow"), ({ stderr }) => assertMentions(stderr, "warning", "allows", "1 key"))
-)
 
 it.live(
   "from a small hosts file, import takes the blocked names and skips the real hosts, even if those are more",
@@ -52,8 +48,4 @@ it.live(
     Effect.map(dryRun("192.0.2.1 git.example\n192.0.2.2 wiki.example\n0.0.0.0 a.example"), ({ exitCode, stdout }) =>
       assert.deepStrictEqual([exitCode, stdout], [0, "B/a.example\n"])
     )
-)
-
-it.live("a line whose comment might mean allow, such as OK, is imported with a warning", () =>
-  Effect.map(dryRun("a.example,spam\nb.example,OK"), ({ stderr }) => assertMentions(stderr, "line 2", "2 keys"))
 )

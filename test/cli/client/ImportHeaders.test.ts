@@ -1,6 +1,5 @@
 /**
- * Where `import` could misread a table in silence: headings that look like addresses, columns of actions that `--where`
- * leaves open, and defanged addresses.
+ * Where `import` could misread a table in silence: headings that look like addresses, and defanged addresses.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -91,49 +90,6 @@ describe("headings that look like addresses", () => {
   )
 })
 
-describe("columns that no condition of --where is about", () => {
-  const withColumn = ([heading, first, second]: ReadonlyArray<string>, ...flags: ReadonlyArray<string>) =>
-    dryRun(`T,V,${heading}\nx,a.example,${first}\nx,b.example,${second}`, "--column=V", "--where=T=x", ...flags)
-
-  it.live.each([
-    ["A", "Block", "Unblocked"],
-    ["A", "Block", "Monitor"],
-    ["A", "", "Do not block"],
-    ["A", "Malicious", "Trusted"],
-    ["A", "Alert", "AlertAndAllow"],
-    ["Whitelisted", "no", "yes"],
-    ["Blocked", "yes", "no"],
-    ["is_blocked", "1", "0"]
-  ])("the column %j gets a note, until a condition is about it", (column) =>
-    Effect.gen(function* () {
-      const { stderr, stdout } = yield* withColumn(column)
-      assert.strictEqual(stdout, bothKeys)
-      assertMentions(stderr, `${column[2]} (1)`, `--where ${column[0]}=VALUE`)
-      assert.notInclude((yield* withColumn(column, `--where=3=${column.slice(1).join()}`)).stderr, "warning")
-    })
-  )
-
-  it.live.each([
-    ["Country", "Albania", "Lebanon"],
-    ["City", "Durban", "Bangkok"],
-    ["#reject_media", "true", "false"],
-    ["Blocked", "yes", "yes"],
-    ["A", "Block", "Block"]
-  ])("the harmless column %j gets no note with --where", (column) =>
-    Effect.map(withColumn(column), ({ stderr, stdout }) => {
-      assert.strictEqual(stdout, bothKeys)
-      assert.notInclude(stderr, "warning")
-    })
-  )
-
-  it.live("--where imports a cell that says allow after its address, with a note", () =>
-    Effect.map(dryRun("T,V\nx,a.example\nx,b.example allow", "--column=V", "--where=T=x"), ({ stderr, stdout }) => {
-      assert.strictEqual(stdout, bothKeys)
-      assertMentions(stderr, "b.example allow")
-    })
-  )
-})
-
 describe("defanged addresses", () => {
   it.live.each([
     ["a[.]example\nb.example\nc.example", undefined],
@@ -145,12 +101,12 @@ describe("defanged addresses", () => {
   )
 
   it.live.each([
-    ["0.0.0.0 a[.]example", [], "0.0.0.0\n"],
-    ["a [.] example\nb.example", [], "b.example\n"],
-    ["a[.]example\nb.example", ["--column=a[.]example"], "b.example\n"]
-  ] as const)("a defanged address that passes for a remark or a heading gets a warning: %j", ([input, flags, keys]) =>
-    Effect.map(dryRun(input, ...flags), ({ stderr, stdout }) => {
-      assert.strictEqual(stdout, keys)
+    ["0.0.0.0 a[.]example"],
+    ["a [.] example\nb.example"],
+    ["a[.]example\nb.example", "--column=a[.]example"]
+  ] as const)("a defanged address does not pass for a remark or a heading: %j", ([input, ...flags]) =>
+    Effect.map(dryRun(input, ...flags), ({ exitCode, stderr }) => {
+      assert.strictEqual(exitCode, 2)
       assertMentions(stderr, "line 1", "defanged")
     })
   )

@@ -1,5 +1,5 @@
 /**
- * Tables in `import`: the note on columns that differ, `--column` and `--where`.
+ * Tables in `import`: `--column` and `--where`.
  */
 import { gzipSync } from "node:zlib"
 import { assert, describe, it, vi } from "@effect/vitest"
@@ -10,68 +10,7 @@ import * as Csv from "../../../src/cli/client/import/table/Csv.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { live } from "../../process/Executable.ts"
 import { ask } from "./Ask.ts"
-import { dryRun, type Flags, table, withTop, rows } from "./DryRun.ts"
-
-describe("the note on columns that differ", () => {
-  it.live("the note counts the values of a column in any letter case, and changes neither keys nor exit code", () =>
-    Effect.map(dryRun("IP,Blocked,Why\n@1,yes,a\n@2,no,b\n@3, YES ,c\n@4,,d\n@5,yes,e\n@6,no,f\n"), (result) => {
-      assert.deepStrictEqual([result.exitCode, result.keys, result.note.length], [0, "@1 @2 @3 @4 @5 @6", 1])
-      assertMentions(result.note[0], "Blocked", "yes (3)", "no (2)", '"" (1)', "--where Blocked=VALUE")
-    })
-  )
-
-  it.live("many warnings on single lines do not hide the note", () =>
-    Effect.map(dryRun(rows(30, (at) => `@${at},h${at}.example,${at === 29 ? "no" : "yes"}`)), ({ stderr }) =>
-      assertMentions(stderr, "20 more", "column 3", "no (1)")
-    )
-  )
-
-  it.live("the note escapes control characters, and gives the number of a column whose heading has any", () =>
-    Effect.map(dryRun("IP,A\u009b\n@1,\u001b[2J\u202e\n@2,\u001b[2J\u202e\n@3,x"), ({ note, stderr }) => {
-      assertMentions(note[0], "\\u009b", "\\u001b", "\\u202e", "--where 2=VALUE")
-      for (const control of ["\u001b", "\u009b", "\u202e"]) assert.notInclude(stderr, control)
-    })
-  )
-
-  it.live("when import suggests --where, it warns that the flag would also import the allow rules", () =>
-    Effect.map(dryRun("@1,a,block\n@2,a,block\n@3,b,block\n@4,a,allow"), ({ stderr }) =>
-      assertMentions(stderr, "--where 2=VALUE", "with --where", "allows")
-    )
-  )
-})
-
-describe("allow rules among the rows that --where selects", () => {
-  const tableOf = (actions: ReadonlyArray<string>): string =>
-    `IP,Type,Action\n${rows(actions.length, (at) => `@${at},ip,${actions[at]}`)}n/a,hash,Allow`
-
-  it.live.each<readonly [ReadonlyArray<string>, string]>([
-    [["Block", "Allow", "Block"], "Allow (1)"],
-    [["Block", "Allowed"], "Allowed (1)"],
-    [["", "whitelist", ""], "whitelist (1)"],
-    [["REJECT", "OK our office"], "OK our office (1)"],
-    [["", "nomatch"], "nomatch (1)"],
-    [["Allow", "Allow"], "Allow"],
-    [["a", "b", "c", "d", "e", "f", "g", "permit"], "permit"]
-  ])("rows with the actions %j are all imported, with a note on their column", ([actions, mention]) =>
-    Effect.gen(function* () {
-      for (const flags of [[], ["--column=IP"]]) {
-        const { exitCode, keys, stderr } = yield* dryRun(tableOf(actions), "--where=Type=ip", ...flags)
-        assert.deepStrictEqual([exitCode, keys], [0, actions.map((_, at) => `@${at}`).join(" ")])
-        assertMentions(stderr, mention, "--where Action=VALUE")
-      }
-    })
-  )
-
-  it.live.each<readonly [string, ReadonlyArray<string>, Flags]>([
-    ["a condition asks for the rows that allow", ["Block", "Allow", "Block"], ["--where=3=allow,block"]],
-    ["no imported row allows", ["Block", "Block", "Block"], []]
-  ])("--where prints no warning if %s", ([, actions, flags]) =>
-    Effect.map(dryRun(tableOf(actions), "--where=Type=ip", ...flags), ({ keys, stderr }) => {
-      assert.strictEqual(keys, "@0 @1 @2")
-      assert.notInclude(stderr, "warning")
-    })
-  )
-})
+import { dryRun, expand, type Flags, table, withTop } from "./DryRun.ts"
 
 describe("--column and --where", () => {
   it.live.each<readonly [string, string, number]>([
@@ -101,7 +40,7 @@ describe("--column and --where", () => {
     "Review,March,final\n"
   ])("the title %j does not hide the header", (title) =>
     Effect.gen(function* () {
-      const input = `${title}Host,Blocked\na.example,yes\nb.example,no`
+      const input = `${title}Host,Blocked\na.example,yes\nb.example,yes`
       assertMentions((yield* dryRun(input, "--column", "Hots")).stderr, "Host", "Blocked")
       assert.strictEqual((yield* dryRun(input, "--column", "1")).keys, "a.example b.example")
     })
@@ -122,13 +61,17 @@ describe("--column and --where", () => {
     })
   )
 
-  const actions = "Who,IP,Action\na,@1,block\nb,@2,allow\na,@3,log\n"
+  const windows1252 = Buffer.from(expand("IP,Do,Why\n@1,x,Büro\n@2,geprüft,a\n@3,später,b"), "latin1")
+  const actions = "Who,IP,Action\na,@1,block\nb,@2,allow\na,@3,drop\n"
 
-  it.live.each<readonly [string, string, string, string]>([
+  it.live.each<readonly [string, Buffer | string, string, string]>([
+    ["other cells may be in Windows-1252", windows1252, "--where Do=x,früher", "@1"],
+    ["a cell may have lines that are no rows", 'IP,A\n@1,"seen from\n@2"\n@4,y', "--column IP", "@1 @4"],
+    ["a wider row may fail the condition anyway", "IP,Why,Do\n@1,a, b,y\n@2,c,x", "--where Do=x", "@2"],
     ["--column alone skips a row that allows", actions, "--column IP", "@1 @3"],
     ["allow counts before the address, and after a #", "x #1,deny,@1\nx #2,allow,@2\ny,deny,@3", "--column 3", "@1 @3"],
-    ["--where interprets no words", actions, "--column IP --where Who=a,b", "@1 @2 @3"],
-    ["all conditions must hold", actions, "--column IP --where Who=a --where Action=allow,log", "@3"],
+    ["--where on another column skips it too", actions, "--column IP --where Who=a,b", "@1 @3"],
+    ["all conditions must hold", actions, "--column IP --where Who=a --where Action=allow,drop", "@3"],
     ["a row that is not chosen may be invalid", "IP,Do\nn/a,no\n@1,yes", "--where Do=yes", "@1"],
     ["a cell may have a range, or lines", 'a,@0 - @3\nb,"@8\n@9"', "--column 2", "@0/30 @8 @9"],
     ["other columns of addresses are ignored", "From,To\n@1,@2\n@3,@4", "--column To", "@2 @4"],
@@ -150,10 +93,7 @@ describe("--column and --where", () => {
     ["no match", table, "--column IP --where Blocked=ja", ["ja", "Blocked", "yes", "no", "0 keys"]],
     ["conditions that exclude each other", table, "--column 2 --where 1=web --where 3=no", ["no row", "0 keys"]],
     ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
-    ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]],
-    ["a defanged address in the header", "a[.]example,x\nb.example,y", "--column 1", ["a[.]example", "1 key"]],
-    ["rows between stray quotes", 'IP,A\n@1,"x\n@2,y\n@3,19"\n@4,y', "--column IP", ["line 2", "192.0.2.3", "2 keys"]],
-    ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header", "1 key"]]
+    ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]]
   ])("the user is warned of %s", ([, input, flags, mentions]) =>
     Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 0)
@@ -177,7 +117,11 @@ describe("--column and --where", () => {
     ["an open quote in the header", 'IP,"A\n@1,x', "--where A=x", ["line 1", "quote"]],
     ["a mistyped address in the first row", "a,@999\nb,@1", "--column 2", ["line 1", "192.0.2.999"]],
     ["a row of words among addresses", "@1 x,a\npending,b\nc.example,d", "--column 1", ["line 2", "pending"]],
-    ["an empty cell", `${table}web,,yes`, "--column IP", ["line 6", "IP"]],
+    ["a defanged address in the header", "a[.]example,x\nb.example,y", "--column 1", ["a[.]example", "defanged"]],
+    ["rows between stray quotes", 'IP,A\n@1,"x\n@2,y\n@3,19"\n@4,y', "--column IP", ["line 2", "192.0.2.3"]],
+    ["a row that a comma shifts", "IP,Why,Do\n@1,a, b,x\n@2,c,x", "--where Do=x", ["line 2", "header"]],
+    ["a value that is not UTF-8", windows1252, "--where Do=x,geprüft", ["line 3", "UTF-8"]],
+    ["an empty cell", `${table}web,,yes`, "--column IP --where 3=yes", ["line 6", "IP"]],
     ["a mistyped address after an empty first cell", "Why;IP\nx;@1\n;@999", "--column IP", ["line 3", "192.0.2.999"]],
     ["the wrong column", table, "--column Owner", ["ops", "--column IP"]],
     ["no match, with --fail-if-empty", table, "--column IP --where 3=ja --fail-if-empty", ["ja"]],

@@ -1,33 +1,87 @@
 /**
- * Recognises the action of a line: whether it allows or denies its address. A blocklist may contain allow rules that
- * look like its other lines, and their addresses must not be blocked.
+ * Recognises the words and the syntax with which a list allows or denies an address. A blocklist may contain allow
+ * rules that look like its other lines, and their addresses must not be blocked.
  */
-import type { Line } from "./Lines.ts"
 
-const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
+const allowWords = "allow|permit|(?:allow|white)[ _-]?list(?:ed)?"
 
 const columnEnd = String.raw`(?=["']? *(?:$|[,;|\t:]))`
 const wordEnd = String.raw`(?=["']?(?:$|[\s,;|]))`
 
-const nouns: ReadonlyArray<string> = ["pass", "relay", "except", "exception"]
+/** These are actions of Postfix, iptables and others, but may just as well begin a remark, as in `accept flood`. */
+const vagueAllowWords = `${allowWords}|allowed|permitted|permit_[a-z_]+|accept|ok|dunno|exempt|unblock`
 
-/** These are actions of Postfix, iptables and others, but may just as well be a remark, such as `relay abuse`. */
-const vagueAllowWords =
-  `${allowWords}|allowed|permitted|permit_[a-z_]+|accept|ok|dunno|exempt|unblock|` +
-  `(?:${nouns.join("|")})${columnEnd}`
+const denyWords =
+  "deny|denied|reject(?:ed)?|defer|ban(?:ned)?|drop(?:ped)?|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?|" +
+  "suspend|silence|refuse|quarantine|tarpit|(?:black|sink)hole|nxdomain"
 
-const denyWords = "deny|denied|reject|defer|ban(?:ned)?|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
+/** Matches one of these words at the beginning of a cell, or after a separator within it. */
+const wordIn = (words: string, end: string): RegExp =>
+  new RegExp(String.raw`(?:^|[,;|\t]) *["']?(?:${words})${end}`, "i")
 
-/** Matches one of these words after the first address or range of a line, or at the beginning of a column. */
-const actionOf = (words: string, end: string): RegExp =>
-  new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(${words})${end}`, "i")
-
-const [allowColumn, denyColumn] = [actionOf(allowWords, columnEnd), actionOf(denyWords, columnEnd)]
-const command = actionOf(`(?:${allowWords}|${denyWords})(?<!ed|list)`, columnEnd)
+const [allow, bareDeny] = [wordIn(allowWords, columnEnd), wordIn(denyWords, columnEnd)]
 
 // In nginx's `geo` and `map`, `0;` allows and `1;` denies. Postfix and Sendmail reject with a code.
-const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
-const deny = actionOf(String.raw`${denyWords}|reject_[a-z_]+|(?<=\s)1;$|[45]\d\d(?= )|55[04]|error:\S+`, wordEnd)
+const vagueAllow = wordIn(`${vagueAllowWords}|0;$`, wordEnd)
+const allowNoun = wordIn("pass|relay|except|exception", columnEnd)
+const deny = wordIn(String.raw`(?:${denyWords})[.!]?|reject_[a-z_]+|1;$|[45]\d\d(?= )|55[04]|error:\S+`, wordEnd)
+
+const objection = new RegExp(
+  [
+    // `do not block`, `DontBlock`, `never ban`, but neither `not blocked by the firewall` nor `no-block.example`.
+    String.raw`(?<![\w./-])(?:(?:do|should|must)?[ _-]?n[o'’]?t|never|no(?: longer)?)[ _-]?(?:to |be )*` +
+      String.raw`(?:block|ban|deny|(?:black|block)list)(?:n?ed)?\b(?! by|[\w-]*\.\w)`,
+    String.raw`^(?:un-?(?:block|ban)(?:n?ed)?|false[ _-]?positive|(?:allow|white)listed)(?:\W*$| (?:on|by|since)\b| \W)`,
+    String.raw`^(?:block|ban)\w* (?:removed|lifted|expired|by mistake|in error)\b|and[ _]?allow$`
+  ].join("|"),
+  "i"
+)
+
+const harmless = new RegExp(
+  String.raw`^(?:${vagueAllowWords}|accepted|exempted|excluded?|ignored?|bypass|noop|nomatch|` +
+    String.raw`trusted|safe|benign|harmless|legitimate|delisted|disabled)\W*$`,
+  "i"
+)
+
+/**
+ * What a cell says about the address of its row:
+ *
+ * - `deny` and `allow` are clear.
+ * - `objection` is a phrase such as `do not block`, which speaks against a block wherever it stands.
+ * - `vagueAllow` is a word such as `OK`, or Sendmail's `RELAY`. It allows in a list of actions, and raises a doubt in any other list.
+ * - `allowNoun` is a word such as `relay`. It allows in a list of actions, and is a common remark in any other list.
+ * - `harmless` is a word such as `trusted`, which raises a doubt.
+ */
+export type Action = "deny" | "allow" | "objection" | "vagueAllow" | "allowNoun" | "harmless"
+
+/** Undefined if the cell has no known word. */
+export const ofCell = (cell: string): Action | undefined => {
+  const clear = allow.exec(cell)
+  if (clear) return deny.test(cell.slice(0, clear.index)) ? "objection" : "allow"
+  if (objection.test(cell)) return "objection"
+  if (bareDeny.test(cell)) return "deny"
+  // The first action wins: in `OK, blocked last year`, the text after `OK` is a remark.
+  const [vague, noun] = [vagueAllow.exec(cell), allowNoun.exec(cell)]
+  if (deny.test(cell.slice(0, (vague ?? noun)?.index))) return "deny"
+  if (vague ?? noun) return vague || cell === "RELAY" ? "vagueAllow" : "allowNoun"
+  return harmless.test(cell) ? "harmless" : undefined
+}
+
+/** Whether an action allows only in a list of actions. */
+export const isVague = (action: Action | undefined): boolean => action === "vagueAllow" || action === "allowNoun"
+
+/** Whether a cell answers "yes", perhaps with a remark. */
+export const isYes = (cell: string): boolean => /^(?:yes|y|true|t|[✓✔✅]\uFE0F?)(?:$|[.!]$|[\s,(])/iu.test(cell)
+
+/** Whether a cell answers "no", perhaps with a remark. */
+export const isNo = (cell: string): boolean => /^(?:no|n|false|f)(?:$|[.!]$|[\s,(])/i.test(cell)
+
+/** Whether a cell shows that its column has actions. `blacklist` may name a source, and `blocked by Ann` is a remark. */
+export const isCommand = (cell: string): boolean =>
+  /^(?:block(?:ed)?|deny|denied|reject|ban(?:ned)?|drop|suspend|silence)\W*$|^reject /i.test(cell)
+
+/** Whether a cell is the action of a firewall that neither allows nor denies. */
+export const isNeutral = (cell: string): boolean => /^(?:monitor|log|watch|alert|count|challenge|review)\b/i.test(cell)
 
 const exceptions: ReadonlyArray<RegExp> = [
   // A response policy zone. In its older form, a name is an alias of itself.
@@ -41,65 +95,23 @@ const exceptions: ReadonlyArray<RegExp> = [
   /^\S+ nomatch$/
 ]
 
-/**
- * `exception` is an allow rule in the syntax of a known format, such as ipset's `nomatch`. `allow` is a clear word in a
- * cell or in the heading of a section. `vagueAllow` is a word such as `OK`, which counts as an action only if most
- * lines of the list have actions.
- */
-export type Action = "exception" | "allow" | "vagueAllow" | "deny"
-
-/** The action in a cell, or in a whole line. */
-export const ofText = (text: string): Action | undefined => {
-  if (allowColumn.test(text)) return "allow"
-  if (denyColumn.test(text)) return "deny"
-  // The first action wins: in `OK, blocked last year`, the text after `OK` is a remark.
-  const allowIndex = vagueAllow.exec(text)?.index
-  if (deny.test(text.slice(0, allowIndex))) return "deny"
-  return allowIndex === undefined ? undefined : "vagueAllow"
-}
-
-/** The word that names the action of a cell, in lower case. */
-export const wordOf = (cell: string): string | undefined =>
-  (deny.exec(cell) ?? vagueAllow.exec(cell) ?? allowColumn.exec(cell) ?? denyColumn.exec(cell))?.[1]?.toLowerCase()
-
-/** Whether a cell is just an imperative, such as `block`. `blocked` and `blacklist` may be mere descriptions. */
-export const isCommand = (cell: string): boolean => command.test(cell)
-
-/** Whether a cell reads like a reason, such as `blocked by fail2ban`, or like a source, such as `blacklist`. */
-export const mayBeRemark = (cell: string): boolean => /^\W+(?:[a-z]+ed +\w|(?:black|block|deny)list\b)/i.test(cell)
-
-/** Whether a word that may allow is also a noun, and so a common remark. */
-export const isNoun = (word: string): boolean => nouns.includes(word)
+/** Whether a line is an allow rule in the syntax of a known format, such as ipset's `nomatch`. */
+export const isException = (line: string): boolean =>
+  /\s/.test(line) && exceptions.some((exception) => exception.test(line))
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
 export const isAllowHeading = (name: string): boolean =>
   /(?<![a-z])(?:allow|permit|white_?list|except|exclu|exempt)|^\{ *-block/i.test(name)
 
 /** The name of the section that a line opens: `[allow]`, `allow:`, `"allow": [` or Privoxy's `{-block}`. */
-export const headingOf = ({ text }: Line): string | undefined =>
-  /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(text)?.[0]
+export const sectionOf = (line: string): string | undefined =>
+  /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(line)?.[0]
 
-/** Makes a function that is given all lines in their order, and returns the action of each or of its section. */
-export const makeReader = (): ((line: Line, actionText?: string) => Action | undefined) => {
-  let isInAllowSection = false
-  return (line, actionText = line.text) => {
-    const heading = headingOf(line)
-    if (heading !== undefined) isInAllowSection = isAllowHeading(heading)
-    if (exceptions.some((exception) => exception.test(line.text))) return "exception"
-    return ofText(actionText) ?? (isInAllowSection ? "allow" : undefined)
+/** Makes a function that is given all lines in their order, and says whether a line is in a section that allows. */
+export const trackSections = (): ((line: string) => boolean) => {
+  let isAllowed = false
+  return (line) => {
+    const section = sectionOf(line)
+    return section === undefined ? isAllowed : (isAllowed = isAllowHeading(section))
   }
 }
-
-const anyAllowWord = new RegExp(String.raw`^(?:${vagueAllowWords}|\+d|direct|resolve|forward|return|nomatch)$`, "i")
-
-/** Whether a field might mean "allow". This affects only advice and warnings, so it takes more words than `ofText`. */
-export const mayAllow = (field: string): boolean =>
-  anyAllowWord.test(field) || (/^[\w:=-]+$/.test(field) && isAllowHeading(field))
-
-const lastAction = new RegExp(String.raw`\b(?:un)?(?:${vagueAllowWords}|${denyWords}|trusted)\W?(?:$|\()`, "i")
-
-/**
- * Whether a heading or a value ends with a word for allowing or denying, as `Do not block` and `AlertAndAllow` do. An
- * earlier word does not count, because a column such as `Block reason` or `reject_media` only gives details.
- */
-export const endsWithAction = (text: string): boolean => lastAction.test(text.replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, " "))

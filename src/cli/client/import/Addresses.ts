@@ -57,8 +57,6 @@ export const p2pRangeOf = (text: string): string | undefined =>
 interface Span {
   readonly first: bigint
   readonly last: bigint
-  /** The address that is written before the slash. */
-  readonly written: bigint
 }
 
 const spanOf = (network: string): Span => {
@@ -66,7 +64,7 @@ const spanOf = (network: string): Span => {
   const widthBits = widthBitsOf(address)
   const written = toInteger(address) + (widthBits === 32 ? 0xffff_0000_0000n : 0n)
   const hostMask = (1n << BigInt(widthBits - Number(prefixBits ?? widthBits))) - 1n
-  return { first: written & ~hostMask, last: written | hostMask, written }
+  return { first: written & ~hostMask, last: written | hostMask }
 }
 
 /** Whether a network or range has all addresses of another, and more. False for any other text. */
@@ -77,13 +75,6 @@ export const encloses = (outer: string, inner: string): boolean => {
   })
   if (a === undefined || b === undefined) return false
   return a.first <= b.first && b.last <= a.last && a.last - a.first > b.last - b.first
-}
-
-/** Whether a text is a network whose address has bits beyond its prefix, as `192.0.2.7/24` has. */
-export const hasHostBits = (text: string): boolean => {
-  if (!text.includes("/") || !isNetwork(text)) return false
-  const { first, written } = spanOf(text)
-  return first !== written
 }
 
 const localSpans: ReadonlyArray<Span> = [
@@ -120,8 +111,12 @@ export const isAddress = (text: string): boolean => kindOf(text) !== undefined
 /** Whether the first word of a text is an address. */
 export const beginsWithAddress = (text: string): boolean => isAddress(/^'?([^\s,;|']*)/.exec(text)?.[1] ?? "")
 
-/** What an address is stored as: a range as its networks, and any other as it is written. */
+/**
+ * What an address is stored as: a range as its networks, and an IP address or a network as it is written. A name is
+ * stored as it is looked up: in lower case, and without a final dot.
+ */
 export const expand = (address: string): ReadonlyArray<string> => {
   const networks = networksIn(address)
-  return networks.length === 0 ? [address] : networks
+  if (networks.length > 0) return networks
+  return [/\p{Lu}|\.$/u.test(address) && !isNetwork(address) ? address.toLowerCase().replace(/\.$/, "") : address]
 }

@@ -7,11 +7,11 @@ import * as Words from "../../../node/text/Words.ts"
 import * as Process from "../../Process.ts"
 import * as Input from "../Input.ts"
 import * as Output from "../Output.ts"
-import type { Finding, Recognised, Template } from "./Entries.ts"
+import { isLocal } from "./Addresses.ts"
+import type { Finding, Placed, Recognised, Template } from "./Entries.ts"
 import * as Formats from "./Formats.ts"
 import { Notes } from "./Notes.ts"
 import type { Source } from "./Source.ts"
-import { Suspects } from "./Suspects.ts"
 
 /** What the user has asked for. */
 export interface Rules {
@@ -31,13 +31,14 @@ export const refuseCompressed = (source: Source, { file }: Rules): Effect.Effect
 
 /** Checks the whole input, and prints its warnings. Returns the number of valid entries, or refuses the input. */
 export const check = Effect.fnUntraced(function* (
-  { list, source, summarisingPass }: Recognised,
+  { list, pass, source }: Recognised,
   { failsIfEmpty, file, skipsInvalid, template }: Rules
 ): Effect.fn.Return<number, Process.UsageError> {
   const [name, isList] = [Input.nameOf(file), template !== undefined]
-  const [invalid, warnings, suspects] = [new Notes(), new Notes(), new Suspects()]
+  const [invalid, warnings] = [new Notes(), new Notes()]
   const summaries: Array<string> = []
-  let entryCount = 0
+  let [entryCount, localCount] = [0, 0]
+  let firstLocal: Placed | undefined
   let fatal: string | undefined
   const count = (finding: Finding): void => {
     if (finding._tag === "Invalid" && finding.isFatal) fatal ??= finding.message
@@ -46,10 +47,12 @@ export const check = Effect.fnUntraced(function* (
     else if (finding._tag === "Summary") summaries.push(finding.message)
     else {
       entryCount++
-      if (template) suspects.add(finding.entry.key.slice(template.prefix.length), finding.entry.place)
+      if (!template || !isLocal(finding.entry.key.slice(template.prefix.length))) return
+      localCount++
+      firstLocal ??= finding.entry
     }
   }
-  yield* Stream.runForEach(summarisingPass, (findings) => Effect.sync(() => findings.forEach(count)))
+  yield* Stream.runForEach(pass, (findings) => Effect.sync(() => findings.forEach(count)))
   if (fatal !== undefined) return yield* refuse(file, `of ${fatal}`)
 
   // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not
@@ -70,8 +73,13 @@ export const check = Effect.fnUntraced(function* (
     return yield* refuse(file, `of ${Words.plural(invalid.count, "bad entry", "bad entries")}${yield* advise}`)
   }
   yield* warnings.print()
-  if (list?.isAllowlist) yield* Output.note(`warning: ${name}: it allows its addresses, so it is no blocklist`)
-  yield* suspects.print()
+  // Published lists have such networks on purpose, so they are imported. Only the user knows what they will block.
+  if (firstLocal !== undefined) {
+    summaries.push(
+      `${Words.plural(localCount, "key has", "keys have")} loopback or private addresses, whose block may lock out ` +
+        `your own proxy, such as ${Output.json(firstLocal.key)} on ${firstLocal.place}`
+    )
+  }
   for (const summary of summaries) yield* Output.note(`warning: ${summary}`)
   if (entryCount > 0) return entryCount
   const empty = `${name}: has no entries, so no key is set or renewed`

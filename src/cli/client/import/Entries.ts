@@ -85,9 +85,9 @@ const findingsOf = ({ isFatal, outcome, place }: List.Placed, { prefix, value }:
   return warning === undefined ? entries : [...entries, { _tag: "Warning", message: `${place}: ${warning}` }]
 }
 
-const readList = (list: List.List, template: Template, options: { readonly summarises: boolean }): Pass =>
+const readList = (list: List.List, template: Template): Pass =>
   Stream.suspend(() => {
-    const { outcomes, summarise } = list.begin(options)
+    const { outcomes, summarise } = list.begin()
     return Stream.concat(
       Stream.map(outcomes, (chunk) => chunk.flatMap((one) => findingsOf(one, template))),
       Stream.sync(() => summarise().map((message): Finding => ({ _tag: "Summary", message })))
@@ -101,8 +101,6 @@ export interface Recognised {
   /** Undefined unless it is a list of addresses. */
   readonly list: List.List | undefined
   readonly pass: Pass
-  /** Like `pass`, but slower: it ends with the warnings about the whole list, such as that on columns that differ. */
-  readonly summarisingPass: Pass
 }
 
 const openList = Effect.fnUntraced(function* (source: Source, query: Table.Query | undefined) {
@@ -122,15 +120,7 @@ export const recognise = Effect.fnUntraced(function* (
   query?: Table.Query
 ): Effect.fn.Return<Recognised, Process.UsageError> {
   const source = Encoding.toUtf8(bytes, (reason) => Process.usage(`the input ${reason}`))
-  if (template === undefined) {
-    const pass = readJson(source, limit)
-    return { source, list: undefined, pass, summarisingPass: pass }
-  }
+  if (template === undefined) return { source, list: undefined, pass: readJson(source, limit) }
   const list = yield* openList(source, query)
-  return {
-    source,
-    list,
-    pass: readList(list, template, { summarises: false }),
-    summarisingPass: readList(list, template, { summarises: true })
-  }
+  return { source, list, pass: readList(list, template) }
 })

@@ -8,6 +8,9 @@ import type { Line } from "./Lines.ts"
 /** Matches a sink: an address such as `0.0.0.0`, to which a hosts file maps the names that it blocks. */
 export const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
 
+/** Whether the first word of a line is a sink. */
+export const beginsWithSink = (text: string): boolean => /^[0:1]/.test(text) && sink.test(text.replace(/\s.*/s, ""))
+
 /**
  * Matches `0.0.0.0` and `::`. Only these begin a hosts line with commas, because `127.0.0.1,a.example` may be an
  * address with a remark.

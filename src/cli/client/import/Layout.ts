@@ -4,10 +4,9 @@
  */
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
-import * as ActionColumn from "./ActionColumn.ts"
-import * as Actions from "./Actions.ts"
 import { isAddress, isLocal, kindOf, p2pRangeOf } from "./Addresses.ts"
 import * as Apache from "./Apache.ts"
+import { hasDefanged } from "./Defanged.ts"
 import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
@@ -21,29 +20,18 @@ export type Format = "plain" | "hosts" | "p2p" | "drop" | "apache" | "html"
 export interface Layout {
   readonly format: Format
   readonly header: Line | undefined
-  readonly actionColumn: ActionColumn.Column | undefined
-  /** Whether no line denies and most lines allow. Lines that say `allow` are then imported instead of skipped. */
-  readonly isAllowlist: boolean
-  /** The actions whose lines are left out. */
-  readonly excluded: ReadonlyArray<Actions.Action>
 }
 
-/** The layout of a list of addresses without a header, in which no word allows or denies. */
-export const plain: Layout = {
-  format: "plain",
-  header: undefined,
-  actionColumn: undefined,
-  isAllowlist: false,
-  excluded: []
-}
+/** The layout of a list of addresses without a header. */
+export const plain: Layout = { format: "plain", header: undefined }
 
 /**
  * What a line looks like. An `idleSink` begins with an address such as `0.0.0.0` but blocks no domain, so it is no
  * evidence for any format. A `preamble` is a line that only a system's hosts file has, such as the line for
  * `broadcasthost`.
  */
-type Appearance = "line" | "bare" | "heading" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
-type Trait = Appearance | Hosts.Role | Actions.Action
+type Appearance = "line" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
+type Trait = Appearance | Hosts.Role
 
 /** How many lines have a trait. */
 type Count = (trait: Trait) => number
@@ -61,11 +49,9 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   const [{ fields, text }, role] = [line, Hosts.roleOf(line)]
   return [
     "line",
-    fields.length === 1 && "bare",
-    Actions.headingOf(line) !== undefined && "heading",
     role,
     role === "mapping" && classifyMapping(line),
-    role === undefined && Hosts.sink.test(text.replace(/\s.*/s, "")) && "idleSink",
+    role === undefined && Hosts.beginsWithSink(text) && "idleSink",
     role === "own" && /broadcasthost|ip6-all/.test(text) && "preamble",
     p2pRangeOf(text) !== undefined && !fields.slice(0, -1).some(isAddress) && "p2p",
     text.startsWith('{"cidr"') && "drop"
@@ -110,47 +96,30 @@ const formatOf = (count: Count, first: Line | undefined): Format => {
   return isUsual(count("drop")) ? "drop" : "plain"
 }
 
-const policyOf = (count: Count, rowCount: number): Pick<Layout, "excluded" | "isAllowlist"> => {
-  const allowing = count("allow") + count("vagueAllow")
-  // A list can deny without saying `deny`: with a hosts line, or with an address outside its `[allow]` sections.
-  const denies = count("deny") + count("block") + count("heading") > 0 && allowing < rowCount
-  if (!denies && 2 * allowing > rowCount) return { isAllowlist: true, excluded: ["exception"] }
-  const hasActions = count("deny") > 0 && 2 * (allowing + count("deny")) > rowCount
-  return { isAllowlist: false, excluded: hasActions ? ["exception", "allow", "vagueAllow"] : ["exception", "allow"] }
-}
-
 /** Matches a single word, such as a heading or a host name. It has no dot or colon, unlike a mistyped address. */
 export const word = /^\p{L}[\p{L}\p{N}_-]*$/u
 
 const isHeader = ({ fields, text }: Line): boolean => {
   const [first = "", second = ""] = fields.filter((field) => field !== "-")
-  return word.test(first) && !isAddress(second) && p2pRangeOf(text) === undefined
+  return word.test(first) && !isAddress(second) && !hasDefanged(text) && p2pRangeOf(text) === undefined
 }
 
-/** Detects the layout from all lines. If it finds an action column, a second pass counts the actions by that column. */
+/** Detects the layout from all lines. `visit` gets each line too, which saves its caller a pass. */
 export const detect = Effect.fnUntraced(function* <E>(
   lines: Stream.Stream<ReadonlyArray<Line>, E>,
-  actionColumn?: ActionColumn.Column
+  visit?: (line: Line) => void
 ): Effect.fn.Return<Layout, E> {
   const counts = new Map<Trait, number>()
   const count: Count = (trait) => counts.get(trait) ?? 0
-  const actionOf = Actions.makeReader()
-  const table: ActionColumn.Tally = { columns: new Map(), emptyCountByIndex: [] }
   let first: Line | undefined
   const add = (line: Line): void => {
     first ??= line
-    // A header may have a column that is called `allow`.
-    const action =
-      line === first && isHeader(line) ? undefined : actionOf(line, ActionColumn.select(actionColumn, line))
-    if (action !== undefined && actionColumn === undefined) ActionColumn.tally(table, line)
-    for (const trait of [...traitsOf(line), action]) if (trait) counts.set(trait, count(trait) + 1)
+    visit?.(line)
+    for (const trait of traitsOf(line)) if (trait) counts.set(trait, count(trait) + 1)
   }
   yield* Stream.runForEach(lines, (chunk) => Effect.sync(() => chunk.forEach(add)))
   const header = first !== undefined && count("line") > 1 && isHeader(first) ? first : undefined
-  const rowCount = count("line") - (header === undefined ? 0 : 1)
-  const chosen = ActionColumn.choose(table, rowCount - count("bare"))
-  if (chosen !== undefined) return yield* detect(lines, chosen)
-  return { format: formatOf(count, first), header, actionColumn, ...policyOf(count, rowCount) }
+  return { format: formatOf(count, first), header }
 })
 
 const names: Record<Format, string> = {

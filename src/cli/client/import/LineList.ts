@@ -4,66 +4,66 @@
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../Process.ts"
+import { sectionOf } from "./Actions.ts"
+import { isAddress } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
 import * as Layout from "./Layout.ts"
 import * as Lines from "./Lines.ts"
 import type { List, Placed } from "./List.ts"
 import * as ListLines from "./ListLines.ts"
 import type { Source } from "./Source.ts"
+import { type Row, Survey, type Table } from "./Survey.ts"
 import * as Csv from "./table/Csv.ts"
-import { Differences } from "./table/Differences.ts"
 import * as Shape from "./table/Shape.ts"
+import * as Verdicts from "./Verdicts.ts"
 
-/** Whether a list of this format can be a table. JSON and P2P cannot, and in a hosts file, tabs are only spacing. */
-const mayHaveColumns = ({ format }: Layout.Layout, { separator }: Shape.Shape): boolean =>
-  format === "plain" || (format === "hosts" && separator !== "\t")
-
-/** The cell with the address: the first cell that is not empty, or the cell after the `0.0.0.0` of a hosts line. */
-const addressIndexOf = (cells: Csv.Cells, { format }: Layout.Layout): number =>
-  format === "hosts" && Hosts.sink.test(cells[0] ?? "") ? 1 : cells.findIndex((cell) => cell !== "")
-
-/** Decides whether a separator makes columns, or is only punctuation in remarks and comments. Mutable. */
-class ColumnEvidence {
-  /** The number of lines like `192.0.2.1,spam`, minus the number of lines like `192.0.2.1 spam, seen twice`. */
-  #balance = 0
-  #isInAllLines = true
-
-  add(text: string, separator: string): void {
-    const end = text.indexOf(separator)
-    this.#isInAllLines &&= end !== -1
-    if (/ [^\s.:-]+(?!\S)/.test(end === -1 ? text : text.slice(0, end))) this.#balance--
-    else if (end !== -1) this.#balance++
-  }
-
-  hasColumns(): boolean {
-    return this.#isInAllLines || this.#balance > 0
+/** A line as a row. Only a line that begins with an address has cells: a name in the P2P format may have any words. */
+export const toRow = (line: Lines.Line, split: (line: Lines.Line) => Csv.Cells): Row => {
+  const [{ fields, raw, text }, [first = ""]] = [line, line.fields]
+  return {
+    text,
+    split: () => {
+      if (fields.length === 1 && !Lines.columnSeparator.test(raw)) return []
+      if (!(isAddress(first) || Hosts.sink.test(first))) return []
+      // The `;` of nginx's `192.0.2.1 0;` is part of the action.
+      return /\s[01];$/.test(text) ? [text] : split(line)
+    }
   }
 }
 
-/** Reads ahead to find the layout. */
+/** Splits a line with spaces between its columns. The first cell is the whole line, so that phrases stay whole. */
+const toWords = ({ fields, text }: Lines.Line): Csv.Cells => [text, ...fields.slice(1)]
+
+/** The headings of a list, and how to split its lines. */
+const columnsOf = (shape: Shape.Shape): Table & { readonly split: (line: Lines.Line) => Csv.Cells } => {
+  const [headings, { separator }] = [shape.header?.cells ?? [], shape]
+  // Below a header, `#` in a cell hides no later cell.
+  if (headings.length > 1) return { headings, shape, split: ({ raw }) => Csv.splitLine(raw, separator) }
+  // A header such as `IP Blocked Comment` shows a table with spaces between its columns.
+  const [, words] = /^#*\s*(?:ip(?: address)?|address|cidr|network|domain|host)\s+(\S.*)/i.exec(headings[0] ?? "") ?? []
+  return words === undefined || /^address$/i.test(words) || shape.width > 1
+    ? { headings: [], shape, split: ({ text }) => Csv.splitLine(text, separator) }
+    : { headings: ["", ...words.split(/\s+/)], shape: undefined, split: toWords }
+}
+
+/** Reads ahead to find the layout, and the columns that say whether to block. */
 export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Return<List, Process.UsageError> {
-  const lines = Lines.read(source)
-  const [layout, shape] = [yield* Layout.detect(lines), yield* Shape.detect(source, [])]
-  const { separator } = shape
-  const begin: List["begin"] = ({ summarises }) => {
-    const leaveOutAllowed = ListLines.makeAllowFilter(layout)
-    const differences = summarises && mayHaveColumns(layout, shape) ? new Differences(shape) : undefined
-    const evidence = layout.header?.raw.includes(separator) ? undefined : new ColumnEvidence()
-    const read = (line: Lines.Line): Placed => {
-      const outcome = leaveOutAllowed(line, ListLines.read(line, layout))
-      if (differences !== undefined) {
-        evidence?.add(line.text, separator)
-        const cells = Csv.splitLine(line.raw, separator)
-        differences.add(outcome, cells, addressIndexOf(cells, layout))
-      }
-      return { place: `line ${line.number}`, outcome }
-    }
-    return {
-      outcomes: Stream.map(lines, (chunk) => chunk.map(read)),
-      summarise: () => (evidence?.hasColumns() === false ? [] : (differences?.describe() ?? []))
-    }
+  const [lines, shape] = [Lines.read(source), yield* Shape.detect(source, [])]
+  const { split, ...table } = columnsOf(shape)
+  const survey = new Survey(table)
+  const layout = yield* Layout.detect(lines, (line) => {
+    if (line.number !== shape.header?.firstLine || sectionOf(line.text)) survey.add(toRow(line, split))
+  })
+  const policy = survey.conclude()
+  const begin: List["begin"] = () => {
+    const filter = Verdicts.makeFilter(policy)
+    const read = (line: Lines.Line): Placed => ({
+      place: `line ${line.number}`,
+      ...filter(toRow(line, split), ListLines.read(line, layout))
+    })
+    return { outcomes: Stream.map(lines, (chunk) => chunk.map(read)), summarise: () => [] }
   }
   const rows = Stream.map(Shape.readRows(source, shape), (chunk) => chunk.filter((row) => Shape.isData(shape, row)))
-  const { format, isAllowlist } = layout
-  return { format, isAllowlist, description: Layout.describe(layout), table: { shape, column: undefined, rows }, begin }
+  const description = Layout.describe(layout)
+  return { format: layout.format, description, table: { shape, column: undefined, rows }, begin }
 })

@@ -37,9 +37,8 @@ export const withoutComment = (text: string): string => text.trim().replace(comm
 
 /** Returns undefined for a blank line or a comment. */
 export const parse = (whole: string, number: number): Line | undefined => {
-  // A line that is too long is cut, and gets `…` as its last field, so that it cannot pass for a complete line of
-  // addresses.
-  const raw = whole.length > maxLineLength ? `${whole.slice(0, maxLineLength)} …` : whole
+  // A line that is too long is cut, but stays too long, so that its reader refuses it.
+  const raw = whole.slice(0, maxLineLength + 1)
   const text = withoutComment(raw)
   const fields = fieldsOf(text)
   return fields[0] === "" && fields.every((field) => /^-?$/.test(field)) ? undefined : { number, raw, text, fields }

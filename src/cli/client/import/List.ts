@@ -36,10 +36,9 @@ export interface TableView {
 /** A list whose layout is decided. */
 export interface List {
   readonly format: Format
-  readonly isAllowlist: boolean
   /** Names the format for the user. */
   readonly description: string
   /** If the list is refused, this shows whether `--column` would help. */
   readonly table: TableView | undefined
-  readonly begin: (options: { readonly summarises: boolean }) => Reading
+  readonly begin: () => Reading
 }

@@ -8,13 +8,11 @@ import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
-import * as ActionColumn from "./ActionColumn.ts"
-import * as Actions from "./Actions.ts"
 import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
 import { hasDefanged } from "./Defanged.ts"
 import * as Hosts from "./Hosts.ts"
 import { type Layout, word } from "./Layout.ts"
-import { columnSeparator, fieldsOf, type Line } from "./Lines.ts"
+import { columnSeparator, fieldsOf, type Line, maxLineLength } from "./Lines.ts"
 
 type Fields = ReadonlyArray<string>
 
@@ -22,8 +20,6 @@ type Fields = ReadonlyArray<string>
 export interface Accepted {
   readonly addresses: Fields
   readonly warning: string | undefined
-  /** Whether the addresses of the line are left out because the list allows them. */
-  readonly isAllowRule?: boolean
 }
 
 /** The addresses of a line, or why it is invalid. */
@@ -38,6 +34,16 @@ const accept = (addresses: Fields, warning?: string): Outcome => Result.succeed(
 
 const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Outcome =>
   Result.fail(`${quote(text)} is ${what}`)
+
+const twoAddresses = "two addresses; write each on a line of its own, or a range with a dash and no spaces"
+
+const severalOrRemarks =
+  "either several entries, or one with remarks; put each entry on a line of its own, or choose a column with --column"
+
+const defangedHint = "this line has a defanged address, so restore its usual spelling first"
+
+/** Refuses a text with a defanged address. */
+export const refuseDefanged = (text: string): Outcome => refuse(text, `not imported; ${defangedHint}`)
 
 /** Accepts `addresses`, with a warning that `fields` are not imported, if there are any. */
 export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Outcome =>
@@ -54,9 +60,6 @@ const withRemark = (address: string, remark: Fields): Outcome => {
     mayBeAddress(field) && (kindOf(field) !== "e-mail" || kindOf(address) === "e-mail")
   return leaveOut([address], remark.filter(mayBeEntry))
 }
-
-const acceptColumns = (addresses: Fields): Outcome =>
-  accept(addresses, `${quote(addresses.slice(1).join(" "))} is imported too, though it may be a column of remarks`)
 
 const decodeDrop = Schema.decodeUnknownOption(
   Schema.fromJsonString(
@@ -91,10 +94,10 @@ const readHosts: Form = (line, { format }) => {
   const remark = rest.filter(Hosts.isForeign).slice(names.length)
   const [next = "-"] = remark
   if (names.length === 0 && next !== "-" && !word.test(next) && !isAddress(next)) return refuse(next)
-  if (remark.length > 0) return leaveOut(names, remark)
-  if (format !== "hosts")
-    return accept(names, `${quote(line.text)} is read as in a hosts file, though the list is none`)
-  return names.length > 1 && column.includes("\t") ? acceptColumns(names) : accept(names)
+  // A tab between names is spacing only if a tab also follows the sink. Otherwise it may begin a column.
+  const hasTabBetweenNames = names.length > 1 && column.slice(0, column.lastIndexOf(names.at(-1) ?? "")).includes("\t")
+  if (hasTabBetweenNames && !line.text.startsWith(`${address}\t`)) return refuse(line.text, severalOrRemarks)
+  return leaveOut(names, remark)
 }
 
 /**
@@ -113,7 +116,7 @@ const readP2p: Form = ({ fields, text }, { format }) => {
 
 /**
  * Reads `192.0.2.4 - 192.0.2.8` or `192.0.2.4 to 192.0.2.8` as a range. If more text follows, the line may come from a
- * log, and name an attacker and its target. docs/internals/IMPORT.md says when only the first address is imported.
+ * log, and name an attacker and its target. docs/internals/IMPORT.md says when such a line is refused.
  */
 const readSpacedRange: Form = ({ fields, text }) => {
   const [, first = "", link = "", last = "", remark = ""] =
@@ -125,7 +128,7 @@ const readSpacedRange: Form = ({ fields, text }) => {
   const takesRemark = /to/i.test(link) ? fillsColumn && isOneNetwork : fillsColumn || isOneNetwork
   // Between tabs, a dash may be an empty column.
   const fillsLine = remark === "" && !link.includes("\t")
-  if (!fillsLine && fields[0] === first && !takesRemark) return withRemark(first, fields.slice(1))
+  if (!fillsLine && fields[0] === first && !takesRemark) return refuse(text, twoAddresses)
   return isRange(range) ? withRemark(range, fieldsOf(remark)) : refuse(range)
 }
 
@@ -137,12 +140,13 @@ const readSeveral: Form = ({ fields, text }, { header }) => {
   const [first = "", ...others] = fields
   if (others.length === 0 || (header !== undefined && header.fields.length > 1)) return undefined
   const [kind, hasColumns] = [kindOf(first), columnSeparator.test(text)]
-  if (kind === undefined || (hasColumns && kind !== "ip")) return undefined
-  if (others.some((other) => kindOf(other) !== kind)) return undefined
+  if (kind === undefined || others.some((other) => kindOf(other) !== kind)) return undefined
+  if (hasColumns && kind !== "ip" && others.length === 1) return undefined
   const isProvider = (other: string): boolean => (isRange(other) && !isRange(first)) || encloses(other, first)
   const beginsWithPair = fields.slice(0, 2).every((field) => isIP(field) !== 0)
   if (beginsWithPair ? others.length === 1 : others.some(isProvider)) return undefined
-  return hasColumns || others.some(isProvider) ? acceptColumns(fields) : accept(fields)
+  const isRowOfIps = kind === "ip" && others.length > 1 && !/[^\s,;|] +[^\s,;|]/.test(text)
+  return !hasColumns || isRowOfIps ? accept(fields) : refuse(text, severalOrRemarks)
 }
 
 /**
@@ -154,7 +158,7 @@ const readTwoAddresses: Form = ({ fields, text }) => {
   if (isIP(last) === 0 || isIP(first) === 0) return undefined
   return networksIn(`${first}-${last}`).join() === `${first}/${bits}`
     ? accept([`${first}/${bits}`])
-    : refuse(text, "two addresses; write each on a line of its own, or a range with a dash")
+    : refuse(text, twoAddresses)
 }
 
 const forms: ReadonlyArray<Form> = [readDrop, readHosts, readP2p, readSpacedRange, readSeveral, readTwoAddresses]
@@ -163,13 +167,14 @@ const forms: ReadonlyArray<Form> = [readDrop, readHosts, readP2p, readSpacedRang
 export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 
 /** Matches a line's end that may be the detached rest of a range or a network, such as `- 20` or `/24`. */
-const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
+const fragment = /^[^\s,;|]+(?:\s*[\s,;|]["']?\/ ?\d{1,3}| +(?:[-–—]|\.\.) ?[\da-f]{1,4}(?:[.:][\da-f]+)*)$/
 
 const readAnyForm = (line: Line, layout: Layout): Outcome => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
   // Refuse every line of these formats, even a line that happens to be just an address.
   if (layout.format === "html") return refuse(text, "HTML")
   if (layout.format === "apache") return refuse(text, "part of Apache's access rules")
+  if (raw.length > maxLineLength) return refuse(text, "longer than 1 MiB; put each address on a line of its own")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
   if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
   for (const form of forms) {
@@ -180,35 +185,16 @@ const readAnyForm = (line: Line, layout: Layout): Outcome => {
     const isOwnName = Hosts.ownName.test(first) && remark.every((field) => field === "-")
     return isOwnName ? leaveOut([], [first], "is no domain") : refuse(first || text)
   }
-  return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
+  return isIP(first) !== 0 && fragment.test(text)
+    ? refuse(text, "perhaps a range or a network; write it in full and without spaces, or remove its end")
+    : withRemark(first, remark)
 }
 
 /** Reads the addresses of a line, whether the line allows or denies them. */
 export const read = (line: Line, layout: Layout): Outcome => {
   const outcome = readAnyForm(line, layout)
   if (!hasDefanged(line.text)) return outcome
-  const hint = "this line has a defanged address, so restore its usual spelling first"
-  if (Result.isFailure(outcome)) return Result.fail(`${outcome.failure}; ${hint}`)
+  if (Result.isFailure(outcome)) return Result.fail(`${outcome.failure}; ${defangedHint}`)
   // `0.0.0.0 a[.]example` is valid as the address `0.0.0.0` with a remark, but its author meant the domain.
-  const { addresses, warning } = outcome.success
-  if (addresses.some((address) => !Hosts.sink.test(address))) return outcome
-  return accept(addresses, warning === undefined ? hint : `${warning}; ${hint}`)
-}
-
-/** Makes a filter that skips allow rules, with a warning. Call it for every line in order: it tracks sections. */
-export const makeAllowFilter = (layout: Layout): ((line: Line, outcome: Outcome) => Outcome) => {
-  const actionOf = Actions.makeReader()
-  return (line, outcome) => {
-    const action = actionOf(line, ActionColumn.select(layout.actionColumn, line))
-    if (Result.isFailure(outcome)) return outcome
-    const { addresses, warning } = outcome.success
-    if (action && layout.excluded.includes(action)) {
-      const allowed = leaveOut([], addresses, "is allowed by the list, not blocked")
-      return Result.map(allowed, (accepted) => ({ ...accepted, isAllowRule: true }))
-    }
-    // The action column is a guess, so a row that says `allow` in another column gets a warning.
-    const isInDoubt = action === "vagueAllow" || (layout.actionColumn && Actions.ofText(line.text) === "allow")
-    const doubt = `is imported, though its remark may mean that it is allowed${warning ? `; ${warning}` : ""}`
-    return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, doubt) : outcome
-  }
+  return outcome.success.addresses.every((address) => Hosts.sink.test(address)) ? refuseDefanged(line.text) : outcome
 }

@@ -9,10 +9,14 @@ import * as Stream from "effect/Stream"
 import type * as Process from "../../Process.ts"
 import { JsonArray, type Parsed } from "./JsonArray.ts"
 import * as Layout from "./Layout.ts"
+import { toRow } from "./LineList.ts"
 import * as Lines from "./Lines.ts"
 import type { List, Placed } from "./List.ts"
 import * as ListLines from "./ListLines.ts"
 import type { Source } from "./Source.ts"
+import { Survey } from "./Survey.ts"
+import * as Csv from "./table/Csv.ts"
+import * as Verdicts from "./Verdicts.ts"
 
 /** Whether an input begins as an array of strings, or as an empty array. `[allow]` begins a section of a plain list. */
 export const begins = (source: Source): Effect.Effect<boolean, Process.UsageError> =>
@@ -43,21 +47,26 @@ const toLine = ({ value }: Parsed): Result.Result<Lines.Line | undefined, string
       : Result.fail("is no string of one line")
   )
 
+const split = ({ text }: Lines.Line): Csv.Cells => Csv.splitLine(text, ",")
+
 /** Reads ahead to find the layout. */
 export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Return<List, Process.UsageError> {
   const elements = readElements(source)
   const lines = Stream.map(elements, (chunk) => chunk.flatMap((one) => Result.getOrUndefined(toLine(one)) ?? []))
-  const layout = { ...(yield* Layout.detect(lines)), header: undefined }
+  const survey = new Survey({ headings: [], shape: undefined })
+  const { format } = yield* Layout.detect(lines, (line) => survey.add(toRow(line, split)))
+  const policy = survey.conclude()
   const begin: List["begin"] = () => {
-    const leaveOutAllowed = ListLines.makeAllowFilter(layout)
+    const filter = Verdicts.makeFilter(policy)
     const read = (element: Parsed): ReadonlyArray<Placed> => {
       const [{ isFatal, place }, line] = [element, toLine(element)]
       if (Result.isFailure(line)) return [{ place, outcome: Result.fail(line.failure), isFatal }]
       if (line.success === undefined) return []
-      return [{ place, outcome: leaveOutAllowed(line.success, ListLines.read(line.success, layout)) }]
+      return [
+        { place, ...filter(toRow(line.success, split), ListLines.read(line.success, { format, header: undefined })) }
+      ]
     }
     return { outcomes: Stream.map(elements, (chunk) => chunk.flatMap(read)), summarise: () => [] }
   }
-  const { format, isAllowlist } = layout
-  return { format, isAllowlist, description: "a JSON array of strings", table: undefined, begin }
+  return { format, description: "a JSON array of strings", table: undefined, begin }
 })

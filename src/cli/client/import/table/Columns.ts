@@ -15,7 +15,7 @@ export const maxShownLength = 60
 export const show = (text: string): string => Output.json(shorten(text, maxShownLength))
 
 /** Whether a text can be part of a flag that a message suggests: it is short, and printing it does not change it. */
-export const isPasteable = (text: string): boolean =>
+const isPasteable = (text: string): boolean =>
   text.length <= maxShownLength && printable(text) === text && !/[\t\n\uFFFD]/.test(text)
 
 const maxListedColumns = 100

@@ -14,9 +14,10 @@ import * as Lines from "../Lines.ts"
 import type { List, Placed, Reading, TableView } from "../List.ts"
 import * as ListLines from "../ListLines.ts"
 import type { Source } from "../Source.ts"
+import * as Survey from "../Survey.ts"
+import * as Verdicts from "../Verdicts.ts"
 import * as Columns from "./Columns.ts"
 import { type Row, splitLine } from "./Csv.ts"
-import { Differences } from "./Differences.ts"
 import * as Shape from "./Shape.ts"
 import * as Where from "./Where.ts"
 
@@ -62,14 +63,7 @@ const locate = Effect.fnUntraced(function* (shape: Shape.Shape, allRows: Rows, f
 /** A whole row as one line of a list. */
 const asLine = ({ firstLine, raw }: Row): Lines.Line | undefined => Lines.parse(raw.replaceAll("\n", " "), firstLine)
 
-/** A row as a line that begins with its address, which is where the rules for allow and deny expect it. */
-const withAddressFirst = ({ cells, firstLine }: Row, column: number, separator: string): Lines.Line => {
-  const text = [cells[column] ?? "", ...cells.toSpliced(column, 1)]
-    .map((cell) => Lines.withoutComment(cell.replaceAll("\n", " ")).replaceAll('"', ""))
-    .map((cell) => (cell.includes(separator) ? `"${cell}"` : cell))
-    .join(separator)
-  return { number: firstLine, raw: text, text: text.trimEnd(), fields: Lines.fieldsOf(text) }
-}
+const toSurveyed = ({ cells, raw }: Row): Survey.Row => ({ text: Lines.withoutComment(raw), split: () => cells })
 
 /** Reads each line of a cell like a line of a list. Returns undefined if the cell is empty. */
 const readCell = (cell: string): ListLines.Outcome | undefined => {
@@ -88,72 +82,65 @@ const readAddresses = ({ column, shape }: Table, layout: Layout.Layout, row: Row
   return outcome ?? Result.fail(`has no address in column ${Columns.labelOf(shape, column ?? 0)}`)
 }
 
-/**
- * Detects what the flags leave open. `--column` says where the addresses are, so the format is not detected. `--where`
- * chooses the rows, so allow rules are not detected.
- */
-const detectLayout = Effect.fnUntraced(function* ({ allRows, column, conditions, shape }: Table) {
-  if (column !== undefined && conditions.length > 0) return Layout.plain
-  const toLine = (row: Row) => (column === undefined ? asLine(row) : withAddressFirst(row, column, shape.separator))
+/** `--column` says where the addresses are. Without it, the format is detected as for the lines of a list. */
+const detectLayout = Effect.fnUntraced(function* ({ allRows, column, shape }: Table) {
+  if (column !== undefined) return Layout.plain
   const rows = filter(allRows, (row) => Shape.isData(shape, row))
-  const detected = yield* Layout.detect(Stream.map(rows, (chunk) => chunk.flatMap((row) => toLine(row) ?? [])))
-  const layout: Layout.Layout =
-    column === undefined
-      ? { ...Layout.plain, format: detected.format, header: shape.header && asLine(shape.header) }
-      : { ...detected, format: "plain", header: undefined }
+  const { format } = yield* Layout.detect(Stream.map(rows, (chunk) => chunk.flatMap((row) => asLine(row) ?? [])))
+  const layout: Layout.Layout = { format, header: shape.header && asLine(shape.header) }
   return layout
 })
 
-/** The warning for a row that is left out although the user may expect it to be imported. */
-const warnOfSkipped = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
-  const { cells, firstLine } = row
-  if (Shape.isData(shape, row)) {
-    const warning = "is left out by --where, but has more cells than the header, so a separator may have shifted them"
-    return Where.matchesIfShifted(conditions, cells, shape) ? Result.succeed({ addresses: [], warning }) : undefined
-  }
-  const [cell = "", headerLine = 0] = [cells[column], shape.header?.firstLine]
-  if (firstLine <= headerLine && hasDefanged(cell)) return ListLines.leaveOut([], [cell], "is defanged")
+/** Reports a comment, a title or the header, if the user may expect it to be imported. */
+const checkNoData = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+  const [{ cells, firstLine }, headerLine = 0] = [row, shape.header?.firstLine]
+  const cell = cells[column] ?? ""
+  if (firstLine <= headerLine && hasDefanged(cell)) return ListLines.refuseDefanged(cell)
   if (firstLine === headerLine || !beginsWithAddress(cell) || !Where.matches(conditions, cells)) return undefined
   return ListLines.leaveOut([], [cell], firstLine < headerLine ? "is above the header" : "is in a comment")
 }
 
+/** Refuses a row that fails the conditions of `--where`, if it may have been meant to meet them. */
+const checkUnchosen = ({ conditions, shape }: Table, { cells }: Row): ListLines.Outcome | undefined => {
+  if (Where.matchesIfShifted(conditions, cells, shape)) {
+    return Result.fail("has more cells than the header, and meets --where if they have shifted; quote its separators")
+  }
+  return Where.matchesIfDecoded(conditions, cells)
+    ? Result.fail("is not UTF-8, so --where cannot compare it; save the table as UTF-8")
+    : undefined
+}
+
 /**
- * Warns of rows that have become part of a quoted cell. If a stray quote opens a cell, and a later quote such as that
+ * Refuses rows that have become part of a quoted cell. If a stray quote opens a cell, and a later quote such as that
  * in `rack 19"` closes it, the file is still valid CSV.
  */
-const warnOfSwallowed = ({ column = 0, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+const checkSwallowed = ({ column = 0, shape }: Table, row: Row): ListLines.Outcome | undefined => {
   if (row.lastLine === row.firstLine || shape.width === 1 || row.cells[column]?.includes("\n")) return undefined
   const lines = row.raw.split("\n").map((line) => splitLine(line, shape.separator))
   const swallowed = lines.slice(1).flatMap((cells) => (cells.length === shape.width ? (cells[column] ?? []) : []))
-  const addresses = swallowed.filter(beginsWithAddress)
-  const why = `is within a quoted cell that ends on line ${row.lastLine}; check the quotes`
-  return addresses.length === 0 ? undefined : ListLines.leaveOut([], addresses, why)
+  const addresses = swallowed.filter(beginsWithAddress).join(" ")
+  const reason = `${Columns.show(addresses)} is within a quoted cell that ends on line ${row.lastLine}; check the quotes`
+  return addresses === "" ? undefined : Result.fail(reason)
 }
 
-const begin = (table: Table, layout: Layout.Layout, summarises: boolean): Reading => {
-  const { allRows, column = 0, conditions, shape } = table
-  const hasConditions = conditions.length > 0
-  const misses = summarises && hasConditions ? new Where.Misses(shape, conditions) : undefined
-  const whereIndices = conditions.map(({ index }) => index)
-  const differences = summarises ? new Differences(shape, whereIndices) : undefined
-  const leaveOutAllowed = ListLines.makeAllowFilter(layout)
-  const read = (row: Row): ListLines.Outcome | undefined => {
-    if (!Shape.isData(shape, row)) return warnOfSkipped(table, row)
+const begin = (table: Table, layout: Layout.Layout, policy: Survey.Policy): Reading => {
+  const { allRows, conditions, shape } = table
+  const misses = conditions.length > 0 ? new Where.Misses(shape, conditions) : undefined
+  const applyVerdict = Verdicts.makeFilter(policy)
+  const read = (row: Row): { readonly outcome: ListLines.Outcome | undefined } => {
+    if (!Shape.isData(shape, row)) return { outcome: checkNoData(table, row) }
     const isMatch = Where.matches(conditions, row.cells)
     misses?.add(row.cells, isMatch)
-    if (!isMatch) return warnOfSkipped(table, row)
-    const found = readAddresses(table, layout, row)
-    const outcome = hasConditions ? found : leaveOutAllowed(withAddressFirst(row, column, shape.separator), found)
-    differences?.add(outcome, row.cells, column)
-    return outcome
+    if (!isMatch) return { outcome: checkUnchosen(table, row) }
+    return applyVerdict(toSurveyed(row), readAddresses(table, layout, row))
   }
   const readPlaced = (row: Row): ReadonlyArray<Placed> =>
-    [read(row), warnOfSwallowed(table, row)]
-      .filter((outcome) => outcome !== undefined)
-      .map((outcome) => ({ place: `line ${row.firstLine}`, outcome }))
+    [read(row), { outcome: checkSwallowed(table, row) }].flatMap(({ outcome, ...rest }) =>
+      outcome === undefined ? [] : { ...rest, outcome, place: `line ${row.firstLine}` }
+    )
   return {
     outcomes: Stream.map(allRows, (chunk) => chunk.flatMap(readPlaced)),
-    summarise: () => [misses, differences].flatMap((summary) => summary?.describe() ?? [])
+    summarise: () => misses?.describe() ?? []
   }
 }
 
@@ -179,11 +166,13 @@ export const open = Effect.fnUntraced(function* (
   const table: Table = { shape, column, conditions, allRows }
   const layout = yield* detectLayout(table)
   const rows = filter(allRows, (row) => Shape.isData(shape, row) && Where.matches(conditions, row.cells))
+  const survey = new Survey.Survey({ column, conditions, headings: shape.header?.cells ?? [], shape })
+  yield* Stream.runForEach(rows, (chunk) => Effect.sync(() => chunk.forEach((row) => survey.add(toSurveyed(row)))))
+  const policy = survey.conclude()
   return {
     format: layout.format,
-    isAllowlist: layout.isAllowlist,
     description: describe(shape),
     table: { shape, column, rows },
-    begin: ({ summarises }) => begin(table, layout, summarises)
+    begin: () => begin(table, layout, policy)
   }
 })

@@ -54,6 +54,19 @@ export const matchesIfShifted = (conditions: ReadonlyArray<Located>, cells: Csv.
   )
 }
 
+/**
+ * Whether a row would meet the conditions if its invalid bytes were the letters of a value. A file in Windows-1252 has
+ * such a byte for `ü`.
+ */
+export const matchesIfDecoded = (conditions: ReadonlyArray<Located>, cells: Csv.Cells): boolean => {
+  const toAscii = (text: string): string => text.replaceAll(/\P{ASCII}/gu, "")
+  return conditions.every(({ index, values }) => {
+    const cell = valueAt(cells, index)
+    if (!cell.includes("\uFFFD")) return values.has(cell)
+    return [...values].some((value) => value !== toAscii(value) && toAscii(value) === toAscii(cell))
+  })
+}
+
 /** What the rows have in the column of a condition. Mutable. */
 interface Seen {
   readonly condition: Located
