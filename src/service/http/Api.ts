@@ -69,13 +69,13 @@ export const PutAllBody = Schema.Struct({
       value: Value,
       ttl_ms: Schema.optionalKey(
         count(
-          "After how long the key expires. With 0 it expires at once, and its old value is gone too. " +
-            "Leave the field out for a key that never expires"
+          "After how long the key expires, at least 1. Leave the field out for a key that never expires. " +
+            "An entry with 0 and a version has expired, and is refused with 410"
         ).check(Schema.isBetween({ minimum: 0, maximum: Messages.limits.ttlMs }))
       ),
       version: Schema.optionalKey(text("Ignored: the write gets a new one")),
       node: Schema.optionalKey(text("Marks an announced entry, which is refused with 409"))
-    })
+    }).check(Ttl.isNotZero)
   ).check(
     Schema.isMaxLength(Messages.limits.pageSize),
     Schema.makeFilter(

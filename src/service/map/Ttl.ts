@@ -1,6 +1,7 @@
 /**
  * A time to live as people write it.
  */
+import * as Schema from "effect/Schema"
 import * as Predicate from "effect/Predicate"
 import * as Durations from "../../node/text/Durations.ts"
 import { limits } from "./Messages.ts"
@@ -25,3 +26,12 @@ export const hasMonthsOrYears = (ttl: unknown): boolean =>
 /** The error for `put(key, value, date)`. A `Date` would count as empty options, so the key would never expire. */
 export const dateAsOptionsMessage =
   "options: must not be a Date; to let the key expire at a date, pass { ttl: date.getTime() - Date.now() }"
+
+/**
+ * Refuses an entry with `ttl_ms: 0`, which some clients mean as "never expires", and which Go sends for an unset field.
+ * With a version, the entry is from a listing of 0.8.17, which has 0 for a key in its last ms. Its reader skips it.
+ */
+export const isNotZero = Schema.makeFilter(
+  ({ ttl_ms, version }: { readonly ttl_ms?: number; readonly version?: string }) =>
+    ttl_ms !== 0 || Boolean(version) || { path: ["ttl_ms"], issue: "must be at least 1; leave it out for no expiry" }
+)

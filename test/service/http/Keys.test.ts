@@ -487,14 +487,27 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
-  it.effect("a batch counts an entry with ttl_ms 0 as written, and the OpenAPI document says that it expires", () =>
+  it.effect("a batch leaves a key alone if its entry has ttl_ms 0", () =>
     Effect.gen(function* () {
-      const { document, get, put, send } = yield* Node
+      const { get, put, send } = yield* Node
       yield* put("zero", "1")
-      const { json } = yield* send("POST", "/v1/keys", { body: '{"entries":[{"key":"zero","value":2,"ttl_ms":0}]}' })
-      assert.deepStrictEqual(json, { written: 1, refused: [] })
-      yield* until(404, get("/v1/keys/zero"))
-      assert.match(JSON.stringify(document.paths["/v1/keys"]?.post), /"description":"[^"]*\b0\b[^"]*expires/)
+      const post = (fields: object) =>
+        send("POST", "/v1/keys", {
+          body: JSON.stringify({
+            entries: [
+              { key: "beside-zero", value: 1, ttl_ms: 60_000 },
+              { key: "zero", value: 2, ttl_ms: 0, ...fields }
+            ]
+          })
+        })
+      for (const fields of [{}, { version: "" }]) {
+        const { status, text } = yield* post(fields)
+        assert.strictEqual(status, 400)
+        assert.include(text, "entries.1.ttl_ms")
+      }
+      assert.strictEqual((yield* get("/v1/keys/beside-zero")).status, 404)
+      assert.containSubset((yield* post({ version: "v" })).json, { written: 1, refused: [{ index: 1, status: 410 }] })
+      assert.strictEqual((yield* get("/v1/keys/zero")).text, "1")
     })
   )
 

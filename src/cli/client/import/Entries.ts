@@ -10,6 +10,7 @@ import type { Value } from "../../../node/protocol/Value.ts"
 import * as Encoding from "../../../node/text/Encoding.ts"
 import type { Client } from "../../../service/client/Client.ts"
 import { limits, Put } from "../../../service/map/Messages.ts"
+import * as Ttl from "../../../service/map/Ttl.ts"
 import * as Process from "../../Process.ts"
 import * as ValueLines from "../ValueLines.ts"
 import { expand } from "./Addresses.ts"
@@ -26,7 +27,7 @@ const Entry = Schema.Struct({
   version: Schema.optionalKey(Schema.String),
   ttl_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.ttlMs }))),
   node: Schema.optionalKey(Schema.String)
-})
+}).check(Ttl.isNotZero)
 
 /** An entry, and where in the input it is. */
 export type Placed = typeof Entry.Type & { readonly place: string }

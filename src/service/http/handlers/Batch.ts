@@ -5,7 +5,6 @@ import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
-import * as RateLimitedWarning from "../../../node/runtime/diagnostics/RateLimitedWarning.ts"
 import type { Api } from "../../map/ReplicatedMap.ts"
 import { PutAllBody } from "../Api.ts"
 import * as Pages from "../Pages.ts"
@@ -23,6 +22,10 @@ const maxPutsInFlight = 256
 
 const announced = new Problems.Conflict({
   detail: "node: the entry is announced, and so only there while a process lives; without this field it is written"
+})
+
+const expired = new Problems.Gone({
+  detail: "ttl_ms: the entry had expired when it was listed, so the key is left alone"
 })
 
 /** Equal refusals share one string, to save memory while the response waits for a slow client. */
@@ -43,43 +46,28 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
   return printed(Texts.measure(Pages.partsOf("refused", indexes, print, { written: texts.length - indexes.length })))
 }
 
-/** The minimum time between two warnings about `ttl_ms: 0`. */
-const warningIntervalMs = 10_000
-
-// Clients write 0 for "never expires", and Go sends 0 for an unset field. The response counts such a key as written.
-const zeroTtlWarning =
-  "a batch (POST /v1/keys) has an entry with ttl_ms: 0, so its key expires at once, and the key's old value is " +
-  "gone too; leave ttl_ms out if the key must not expire"
-
-/** Makes the function that carries out the body of a request. */
-export const make = Effect.fnUntraced(function* (map: Api<Value>) {
-  const warn = yield* RateLimitedWarning.make(warningIntervalMs)
-
-  /**
-   * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node
-   * would refuse all further entries too.
-   */
-  const put = ({
-    key,
-    node,
-    ttl_ms,
-    value
-  }: Entry): Effect.Effect<Problems.Problem | undefined, Problems.Unavailable> => {
-    if (node !== undefined) return Effect.succeed(announced)
-    // A list reports `ttl_ms: 0` in a key's last millisecond, and must still be valid as input here.
-    const ttl = ttl_ms === 0 ? 1 : ttl_ms
-    // The cast is safe: the schema leaves `value` unchecked, but the body was parsed as JSON.
-    return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl })), {
-      onSuccess: () => (ttl_ms === 0 ? Effect.as(warn(zeroTtlWarning), undefined) : Effect.undefined),
-      onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))
-    })
-  }
-
-  return Effect.fnUntraced(function* (body: Value) {
-    const { entries } = yield* Effect.mapError(
-      decodeStrictly(body),
-      ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
-    )
-    return respond(yield* Effect.forEach(entries, put, { concurrency: maxPutsInFlight }))
+/**
+ * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node would
+ * refuse all further entries too.
+ */
+const put = (
+  map: Api<Value>,
+  { key, node, ttl_ms, value }: Entry
+): Effect.Effect<Problems.Problem | undefined, Problems.Unavailable> => {
+  if (node !== undefined) return Effect.succeed(announced)
+  if (ttl_ms === 0) return Effect.succeed(expired)
+  // The cast is safe: the schema leaves `value` unchecked, but the body was parsed as JSON.
+  return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl: ttl_ms })), {
+    onSuccess: () => Effect.undefined,
+    onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))
   })
+}
+
+/** Carries out the body of a request. */
+export const putAll = Effect.fnUntraced(function* (map: Api<Value>, body: Value) {
+  const { entries } = yield* Effect.mapError(
+    decodeStrictly(body),
+    ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
+  )
+  return respond(yield* Effect.forEach(entries, (entry) => put(map, entry), { concurrency: maxPutsInFlight }))
 })

@@ -102,7 +102,6 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       const detail = `the key's value is too large to reach this node: ${tooLargeAdvice}`
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
-  const putAll = yield* Batch.make(map)
   const batches = yield* BatchQueue.make
   const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
@@ -116,7 +115,13 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
         return Effect.map(written, (version) => json({ version }, { etag: etagOf(version) }))
       }),
 
-    putAll: ({ exchange }) => withValue(exchange, limits.bodyBytes, putAll, (batch) => batches.run(exchange, batch)),
+    putAll: ({ exchange }) =>
+      withValue(
+        exchange,
+        limits.bodyBytes,
+        (body) => Batch.putAll(map, body),
+        (batch) => batches.run(exchange, batch)
+      ),
 
     get: ({ params: { key } }) => lookUp(key, valueOf),
 

@@ -28,9 +28,9 @@ export const snapshotOf = ({ keys: { changes, counts, slots }, uptimeMs }: Snaps
   uptimeMs
 })
 
-/** What is left of a version's time to live; undefined if it has none. */
+/** What is left of a version's time to live; undefined if it has none. Never 0, which no write accepts. */
 export const ttlMsOf = ({ deadlineMs }: Version.Version, uptimeMs: number): number | undefined =>
-  deadlineMs === undefined ? undefined : Math.max(0, Math.floor(deadlineMs - uptimeMs - 1))
+  deadlineMs === undefined ? undefined : Math.max(1, Math.floor(deadlineMs - uptimeMs - 1))
 
 /** A version as an entry, with a copy of its value. */
 export const entryOf = (version: Version.Version, uptimeMs: number, value = Packed.unpack(version.packed)): Entry => {

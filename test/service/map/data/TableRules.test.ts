@@ -233,7 +233,7 @@ describe("deltas and versions", () => {
   it("a version is sent with its remaining TTL, and a snapshot uses the present uptime of its replica", () => {
     const table = tableOf(put(0, "k", { ttl: 100 }))
     const ttls = [30, 200].map((uptimeMs) => allDeltas(table.at(uptimeMs))[0]?.ttl)
-    assert.deepStrictEqual([ttls, Views.ttlMsOf(versionOf(put(0, "k", { ttl: 100 })), 200)], [[70, 0], 0])
+    assert.deepStrictEqual([ttls, Views.ttlMsOf(versionOf(put(0, "k", { ttl: 100 })), 200)], [[70, 0], 1])
     assert.strictEqual(Views.ttlMsOf(versionOf(put(0, "k", { ttl: 101 })), 30), 70)
     assert.propertyVal(table.at(30).removals.rewindTo(table), "uptimeMs", 30)
   })
