@@ -1,6 +1,6 @@
 /**
- * Handles common mistakes in environment variables and flags: stray line ends, spaces or quotes in a value, misspelt
- * variable names, and a repeated `--prefix`. Either the value is cleaned, or a message points out the mistake.
+ * Handles common mistakes in environment variables and flags: stray line ends, spaces or quotes in a value, and
+ * misspelt variable names. Either the value is cleaned, or a message points out the mistake.
  */
 import * as ConfigProvider from "effect/ConfigProvider"
 import * as Config from "effect/Config"
@@ -62,18 +62,6 @@ export const warnOfStrays = Effect.fnUntraced(function* (args: ReadonlyArray<str
     if (warning !== undefined) yield* Effect.logWarning(warning)
   }
 })
-
-/** Warns if a command ignores an earlier `--prefix`, because a user may expect the command to work on each prefix. */
-export const warnOfIgnoredPrefixes = (args: ReadonlyArray<string>): Effect.Effect<void> => {
-  const prefixes = flagsOf(args).flatMap(([name, value]) =>
-    name === "prefix" && value !== undefined ? [JSON.stringify(value)] : []
-  )
-  const last = prefixes.at(-1)
-  const ignored = [...new Set(prefixes)].filter((earlier) => earlier !== last)
-  if (ignored.length === 0) return Effect.void
-  const advice = `only the last one, ${last}, is used, so run one command for each prefix`
-  return Effect.logWarning(`--prefix: ${ignored.join(", ")} ${ignored.length === 1 ? "is" : "are"} ignored; ${advice}`)
-}
 
 /** Kubernetes sets these for a Service that is called maelstrom-gossip. */
 const isServiceLink = (name: string, value = ""): boolean =>

@@ -164,8 +164,7 @@ const toUsageError = (error: Config.ConfigError): UsageError => new UsageError({
 export const withStderrLogging = Effect.fnUntraced(
   function* <A, E, R>(program: Effect.Effect<A, E, R>, args: ReadonlyArray<string> = []) {
     const format = yield* Effect.orElseSucceed(Logging.formatOf(args), (): Logging.Format => "logfmt")
-    const warnings = Effect.andThen(Environment.warnOfStrays(args), Environment.warnOfIgnoredPrefixes(args))
-    const checked = Effect.andThen(warnings, program)
+    const checked = Effect.andThen(Environment.warnOfStrays(args), program)
     const logged = format === "json" ? Effect.andThen(logWarnings, checked) : checked
     return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
       Effect.mapError(toUsageError),

@@ -6,7 +6,7 @@ import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
 import { variables } from "../../src/cli/Environment.ts"
 import { withEnvironment } from "../../src/service/nats/Options.ts"
-import { assertEachMentions, assertMentions } from "../Mentions.ts"
+import { assertMentions } from "../Mentions.ts"
 import { assertRefused, live, run as execute } from "../process/Executable.ts"
 import { run } from "./CommandLine.ts"
 
@@ -52,22 +52,6 @@ describe("settings as people have them", () => {
     )
   )
 
-  it.live.each(["remove", "rm", "list", "watch", "import no-such-file"])(
-    "%s warns of each earlier --prefix that differs from the last",
-    (command) =>
-      live(
-        Effect.gen(function* () {
-          const warningsOf = (flags: string) =>
-            Effect.map(run(`${command} ${flags}`.split(" ")), ({ stderr }) =>
-              stderr.split("\n").filter((line) => line.includes("WARN"))
-            )
-          assertEachMentions(yield* warningsOf("--prefix a/ --prefix=b/ --prefix c/"), ["--prefix", "a/", "b/", "c/"])
-          for (const flags of ["--prefix a/", "--prefix a/ --prefix=a/", "--prefix a/ --prefix"])
-            assert.isEmpty(yield* warningsOf(flags))
-        })
-      )
-  )
-
   it.live.each([
     ["--log-level error", 0],
     ["--log-level=none", 0],
@@ -76,7 +60,7 @@ describe("settings as people have them", () => {
   ] as const)("with %s, two mistakes in flags get %d warnings, and the error is still printed", ([level, count]) =>
     live(
       Effect.gen(function* () {
-        const { stderr } = yield* run(`list --prefix a/ --prefix "b/" ${level}`.split(" "))
+        const { stderr } = yield* run(`list --cluster "a" --prefix "b/" ${level}`.split(" "))
         assert.lengthOf(stderr.match(/WARN/g) ?? [], count)
         assert.include(stderr, "maelstrom-gossip: ")
       })

@@ -177,11 +177,11 @@ export const importKeys = Command.make(
       "Takes FILE as a list of addresses, such as a blocklist or a hosts file, and gives each this value"
     ),
     prefix: Flag.withDescription(
-      Flags.optionalText("prefix", "text"),
+      Flags.singleText("prefix", "text"),
       "With --value, goes before each address to make its key"
     ),
     column: Flag.withDescription(
-      Flags.optionalText("column", "name"),
+      Flags.singleText("column", "name"),
       "With --value, reads FILE as a table, and takes the addresses from this column: a heading, or a number from 1"
     ),
     where: Flag.String("where").pipe(

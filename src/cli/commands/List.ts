@@ -39,7 +39,7 @@ export const list = Command.make(
   "list",
   {
     ...Cluster.flags,
-    flag: Flag.withDescription(Flags.optionalText("prefix", "text"), "The same as PREFIX"),
+    flag: Flag.withDescription(Flags.singleText("prefix", "text"), "The same as PREFIX"),
     keysOnly: Cluster.toggle("keys", "Prints only the keys, one per line"),
     countOnly: Cluster.toggle("count", "Prints only how many keys there are"),
     argument: Argument.String("PREFIX").pipe(

@@ -18,7 +18,7 @@ export const put = Command.make(
     ...Cluster.flags,
     ttlMs: TtlFlag.make("The time to live, before which the key does not expire"),
     isText: Cluster.toggle("text", "Takes the value as plain text, and stores it as a JSON string"),
-    file: Flag.withDescription(Flags.optionalText("file", "file"), "Reads the value from this file"),
+    file: Flag.withDescription(Flags.singleText("file", "file"), "Reads the value from this file"),
     key: Input.keyArgument,
     argument: Argument.String("VALUE").pipe(
       Argument.withDescription("Any JSON, or - for standard input"),

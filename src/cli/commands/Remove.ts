@@ -44,7 +44,7 @@ const named = <const Name extends string>(name: Name) =>
     name,
     {
       ...Cluster.flags,
-      prefix: Flag.withDescription(Flags.optionalText("prefix", "text"), "Removes all keys with this prefix"),
+      prefix: Flag.withDescription(Flags.singleText("prefix", "text"), "Removes all keys with this prefix"),
       all: Cluster.toggle("all", "Removes every key; without this flag, an empty --prefix is refused"),
       key: Argument.withDefault(Input.keyArgument, undefined)
     },

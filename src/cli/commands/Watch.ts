@@ -23,7 +23,7 @@ export const watch = Command.make(
   "watch",
   {
     ...Cluster.flags,
-    prefix: Flags.optionalText("prefix", "text").pipe(
+    prefix: Flags.singleText("prefix", "text").pipe(
       Flag.withDescription(`Watches the keys with this prefix instead of the set; "" for all keys`)
     )
   },

@@ -56,6 +56,22 @@ export const number = (name: string, range: Range.Range): Flag.Flag<number> => {
 export const optionalText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
   last(Flag.String(name)).pipe(Flag.withMetavar(metavar), Flag.withDefault(undefined))
 
+/**
+ * An optional flag that says what a command works on, as `--prefix` does. Whoever repeats it may expect the command to
+ * work on each value, so a second, different value is refused.
+ */
+export const singleText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
+  Flag.atLeast(Flag.String(name), 1).pipe(
+    Flag.withMetavar(metavar),
+    Flag.mapEffect((values) => {
+      const distinct = Arr.dedupe(values)
+      if (distinct.length === 1) return Effect.succeed(distinct[0])
+      const given = distinct.map((value) => JSON.stringify(value)).join(", ")
+      return Effect.fail(invalid(name, `takes one value, but got ${given}; run one command for each`))
+    }),
+    Flag.withDefault(undefined)
+  )
+
 /** A documented numeric flag with a default. Its value is multiplied by `unit`. */
 export const numeric = (
   name: string,
