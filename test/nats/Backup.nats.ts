@@ -39,6 +39,8 @@ describe("the manual of backups", () => {
           yield* requests.put("m1", "other", 1)
           yield* requests.add(7, "m1")
           yield* follow("mkdir backup")
+          // The listing must have the stored value of a key that is announced too.
+          yield* requests.announce("m1", "other", 2)
           yield* follow("> keys.jsonl")
           yield* run(url, "remove", "--all")
           yield* run(url, "put", "block/a", '"new"')

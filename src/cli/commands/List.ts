@@ -8,7 +8,7 @@ import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Words from "../../node/text/Words.ts"
-import type { Failure, Page } from "../../service/client/Client.ts"
+import type { Client, Failure, Page } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Output from "../client/Output.ts"
 import * as Flags from "../flags/Flags.ts"
@@ -16,6 +16,25 @@ import * as Process from "../Process.ts"
 
 const keysOf = ({ entries, tooLarge }: Page): ReadonlyArray<string> =>
   [...entries.map(({ key }) => key), ...tooLarge].toSorted()
+
+/** How many announced keys are looked up at a time. */
+const maxLookups = 16
+
+/**
+ * Adds after each announced entry the stored entry that it hides, if there is one. `import` skips announced entries, so
+ * a backup would otherwise lack that key.
+ */
+const withHiddenEntries = Effect.fnUntraced(function* (client: Client, page: Page): Effect.fn.Return<Page, Failure> {
+  const announced = page.entries.flatMap(({ key, node }) => (node === undefined ? [] : key))
+  const lookups = yield* Effect.forEach(announced, (key) => client.get(key), { concurrency: maxLookups })
+  const hidden = lookups.map(({ entries }) => entries.find(({ node }) => node === undefined))
+  const hiddenByKey = new Map(hidden.flatMap((entry) => (entry === undefined ? [] : [[entry.key, entry]])))
+  const unknown = announced.filter((_, index) => hidden[index] === undefined && lookups[index]?.omitted !== 0)
+  return {
+    entries: page.entries.flatMap((entry) => [entry, hiddenByKey.get(entry.key) ?? []].flat()),
+    tooLarge: [...page.tooLarge, ...unknown]
+  }
+})
 
 /** Prints the entries. It then fails if a value was too large to fetch, so that a partial backup is noticed. */
 const printEntries = Effect.fnUntraced(function* (pages: Stream.Stream<Page, Failure>) {
@@ -54,7 +73,7 @@ export const list = Command.make(
     yield* Cluster.withClient(options, (client) => {
       const pages = client.list(argument ?? flag ?? "")
       if (keysOnly && !countOnly) return Output.print(Stream.map(pages, keysOf), Output.key)
-      if (!countOnly) return printEntries(pages)
+      if (!countOnly) return printEntries(Stream.mapEffect(pages, (page) => withHiddenEntries(client, page)))
       return Effect.flatMap(Stream.runSum(Stream.map(pages, (page) => keysOf(page).length)), (count) =>
         Console.log(`${count}`)
       )

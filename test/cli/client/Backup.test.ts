@@ -23,3 +23,33 @@ it.live("import refuses ttl_ms 0, but skips such an entry of a listing, and leav
     })
   )
 )
+
+it.live("a listing restores a stored key that an announcement hides, and counts that key once", () =>
+  live(
+    Effect.gen(function* () {
+      const [source, target] = [yield* standalone(), yield* standalone()]
+      yield* outputOf(source.url, ["put", "pay", '"fallback"', "--ttl", "1h"])
+      yield* outputOf(source.url, ["put", "zone", "1"])
+      for (const key of ["pay", "web"]) yield* (yield* source.announce(key, '"live"')).next
+      const listing = yield* outputOf(source.url, ["list"])
+      const summaryOf = (lines: string) =>
+        lines
+          .trimEnd()
+          .split("\n")
+          .map((line) => JSON.parse(line))
+          .map(({ key, node, ttl_ms, value }) =>
+            [key, value, node && "announced", ttl_ms && "expires"].filter(Boolean).join()
+          )
+      assert.deepStrictEqual(summaryOf(listing), [
+        "pay,live,announced",
+        "pay,fallback,expires",
+        "web,live,announced",
+        "zone,1"
+      ])
+      assert.strictEqual(yield* outputOf(source.url, ["list", "--keys"]), "pay\nweb\nzone\n")
+      assert.strictEqual(yield* outputOf(source.url, ["list", "--count"]), "3\n")
+      yield* outputOf(target.url, ["import", "-"], { input: listing })
+      assert.deepStrictEqual(summaryOf(yield* outputOf(target.url, ["list"])), ["pay,fallback,expires", "zone,1"])
+    })
+  )
+)
