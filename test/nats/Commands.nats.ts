@@ -35,7 +35,7 @@ const stub = Effect.gen(function* () {
     const request = JSON.parse(new TextDecoder().decode(payload))
     const answer = (body: object) => connection.publish(reply, JSON.stringify({ type: `${request.type}_ok`, ...body }))
     if (request.type === "read") Queue.offerUnsafe(reads, { ...request, answer })
-    else answer({ node: "a" })
+    else answer({ node: "a", nodes: ["a"], current: true, ready: true })
   })
   yield* connection.flush
   return { nextRead: Queue.take(reads), reads, url }
