@@ -19,6 +19,7 @@ const args = argv.slice(2)
 // The plain node's bundle has no journal.
 const mayBePlain =
   env["MAELSTROM_GOSSIP_DATA"] === undefined &&
+  env["MAELSTROM_GOSSIP_DURABILITY"] === undefined &&
   args.every((arg, index) => index % 2 === 1 || gossipFlagNames.split(" ").includes(arg))
 // Only flags and their values may come before a command.
 const isFlag = (arg = ""): boolean => arg.startsWith("-")

@@ -15,22 +15,28 @@ import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
 import * as Ref from "effect/Ref"
 import * as References from "effect/References"
-import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as GossipNode from "./node/api/Gossip.ts"
-import * as Issue from "./node/protocol/Issue.ts"
 import { Value } from "./node/protocol/Value.ts"
 import { hasCaughtUp } from "./node/runtime/step/Availability.ts"
 import * as State from "./node/runtime/step/State.ts"
 import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
 import { NatsError } from "./service/nats/NatsError.ts"
 import * as SharedMap from "./service/promises/Map.ts"
-import { check, type JoinOptions, type StandaloneOptions, toService } from "./service/promises/Options.ts"
+import { type JoinOptions, problemOf, type StandaloneOptions, toService } from "./service/promises/Options.ts"
 import * as Service from "./service/Service.ts"
 import * as Startup from "./service/promises/Startup.ts"
 
-export type { JoinOptions, Options, StandaloneOptions } from "./service/promises/Options.ts"
+export type {
+  InMemory,
+  JoinOptions,
+  OnDisk,
+  OnNats,
+  Options,
+  Standalone,
+  StandaloneOptions
+} from "./service/promises/Options.ts"
 export type { Status } from "./node/api/Gossip.ts"
 export type { Change, Entry, RemoveOptions, RemovePrefixOptions, Synced } from "./service/map/ReplicatedMap.ts"
 export type { Announcement, NodeMap, PutOptions, SharedMap } from "./service/promises/Map.ts"
@@ -151,8 +157,8 @@ const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
 export const join = async (
   options: JoinOptions | StandaloneOptions
 ): Promise<Member & { readonly map: SharedMap.NodeMap }> => {
-  const checked = check(options)
-  if (Result.isFailure(checked)) throw new TypeError(Issue.format(checked.failure.issue, ["options"]))
+  const problem = problemOf(options)
+  if (problem !== undefined) throw new TypeError(problem)
   const context = Layer.mergeAll(
     logger,
     Layer.succeed(References.MinimumLogLevel, "Warn"),

@@ -14,7 +14,7 @@ import { join, type NodeMap } from "../../src/promises.ts"
 /** A map whose keys are known to its mirror alone. `apply` returns when the recipe has taken all events. */
 const scriptedMap = Effect.gen(function* () {
   const { map } = yield* Effect.acquireRelease(
-    Effect.promise(() => join({ standalone: true })),
+    Effect.promise(() => join({ standalone: true, inMemory: true })),
     ({ close }) => Effect.promise(close)
   )
   type Event = ReturnType<NodeMap["mirror"]> extends AsyncIterable<infer A> ? A : never
@@ -136,7 +136,7 @@ it.for([
 ] as const)(
   "block, unblock and the check of %s agree on every spelling",
   async ([client, spellings], { onTestFinished }) => {
-    const { close, map } = await join({ standalone: true })
+    const { close, map } = await join({ standalone: true, inMemory: true })
     onTestFinished(close)
     const isBlocked = follow(map)
     await block(map, "192.0.2.70", "a neighbour", "1 hour")

@@ -26,7 +26,7 @@ import { freePort } from "../nats/Servers.ts"
 const recipe = await readFile(new URL("../../docs/examples/map/blocklist.ts", import.meta.url), "utf8")
 
 it("the blocklist refuses an address until it is unblocked, or its time is over", async ({ onTestFinished }) => {
-  const { close, map } = await join({ standalone: true })
+  const { close, map } = await join({ standalone: true, inMemory: true })
   const port = await Effect.runPromise(freePort)
   const server = createServer(guard(map, (_, response) => response.end()))
   await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve))
@@ -59,7 +59,7 @@ it("the blocklist refuses an address until it is unblocked, or its time is over"
 it("a block that expires while the node is not up to date stays in force until the node has caught up", async ({
   onTestFinished
 }) => {
-  const { close, map } = await join({ standalone: true })
+  const { close, map } = await join({ standalone: true, inMemory: true })
   onTestFinished(close)
   const key = "block/127.0.0.1"
   const [expired, caughtUp] = [Deferred.makeUnsafe<void>(), Deferred.makeUnsafe<void>()]
@@ -90,7 +90,7 @@ const statusOf = (options: RequestOptions) =>
   )
 
 it("the request of a blocked client that hangs up at once does not reach the handler", async ({ onTestFinished }) => {
-  const { close, map } = await join({ standalone: true })
+  const { close, map } = await join({ standalone: true, inMemory: true })
   const [host, port] = ["127.0.0.1", await Effect.runPromise(freePort)]
   let handled = 0
   const server = createServer(guard(map, () => handled++)).listen(port, host)
@@ -107,7 +107,7 @@ it("the request of a blocked client that hangs up at once does not reach the han
 it("the blocklist guard works on a Unix socket, reads a proxy's address header, and obeys neverBlocked", async ({
   onTestFinished
 }) => {
-  const { close, map } = await join({ standalone: true })
+  const { close, map } = await join({ standalone: true, inMemory: true })
   await map.put("block/list/10.0.0.0/8", true)
   const listener = guard(map, (_, response) => response.end(), {
     neverBlocked: ["10.1.0.0/16"],
@@ -132,7 +132,7 @@ it.for([
 ] as const)(
   "the blocklist guard answers %d if a proxy reports any of the client addresses %j",
   async ([status, clients], { onTestFinished }) => {
-    const { close, map } = await join({ standalone: true })
+    const { close, map } = await join({ standalone: true, inMemory: true })
     await Promise.all(["192.0.2.0/24", "2001:db8::7"].map((address) => block(map, address, "abuse", "1 hour")))
     const listener = guard(map, (_, response) => response.end(), {
       neverBlocked: ["192.0.2.1"],
@@ -152,7 +152,7 @@ it.for([
 it("the recipe's lines for WebSockets accept only a client that is known not to be blocked", async ({
   onTestFinished
 }) => {
-  const { close, map } = await join({ standalone: true })
+  const { close, map } = await join({ standalone: true, inMemory: true })
   const [host, port] = ["127.0.0.1", await Effect.runPromise(freePort)]
   const server = createServer().listen(port, host)
   onTestFinished(() => void server.close())
@@ -186,7 +186,7 @@ it.for([
 ])(
   "the blocklist warns once of keys like block/%s, and of no key that it can use",
   async (name, { onTestFinished }) => {
-    const { close, map } = await join({ standalone: true })
+    const { close, map } = await join({ standalone: true, inMemory: true })
     const warn = vi.spyOn(console, "warn").mockReturnValue()
     onTestFinished(() => warn.mockRestore())
     onTestFinished(close)
@@ -210,7 +210,7 @@ it.for([
 )
 
 it("a manual block stays when an imported entry for the same address is removed", async ({ onTestFinished }) => {
-  const { close, map } = await join({ standalone: true })
+  const { close, map } = await join({ standalone: true, inMemory: true })
   onTestFinished(close)
   const key = `${/--prefix (\S+)/.exec(recipe)?.[1]}192.0.2.7`
   await map.put(key, true)

@@ -7,7 +7,7 @@ import { join } from "../../src/promises.ts"
 
 const [, , servers = "", cluster = ""] = process.argv
 
-void join({ servers, cluster, node: "app" }).then(async (gossip) => {
+void join({ servers, cluster, node: "app", inMemory: true }).then(async (gossip) => {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 11_000)
   const untilCurrent = async (): Promise<void> => {
     await sleep(500)

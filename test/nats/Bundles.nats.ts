@@ -19,7 +19,7 @@ it.live.each([
     Effect.gen(function* () {
       const [{ url }, folder] = [yield* server(), yield* emptyFolder]
       const contents = `import { join } from "./promises.js"
-        join({ servers: "${url}", cluster: "c" }).then((node) => node.close()).then(() => console.log("joined"))`
+        join({ servers: "${url}", cluster: "c", inMemory: true }).then((node) => node.close()).then(() => console.log("joined"))`
       const files = { stdin: { contents, resolveDir: yield* lib }, outdir: folder, outExtension: { ".js": extension } }
       yield* Effect.promise(() => esbuild.build({ bundle: true, platform: "node", ...files, ...options }))
       const { stderr, stdout } = yield* run("", { folder, file: `stdin${extension}`, cwd: folder })

@@ -65,7 +65,7 @@ describe.concurrent("a node that NATS denies access", () => {
           (spy) => Effect.sync(() => spy.mockRestore())
         )
         const gossip = yield* Effect.acquireRelease(
-          Effect.promise(() => join({ servers: as("node"), cluster, node: "a" })),
+          Effect.promise(() => join({ servers: as("node"), cluster, node: "a", inMemory: true })),
           ({ close }) => Effect.ignore(Effect.tryPromise(close))
         )
         yield* Effect.promise(() => gossip.add(1))

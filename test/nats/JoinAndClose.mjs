@@ -4,4 +4,4 @@ import process from "node:process"
 import { join } from "maelstrom-gossip/promises"
 
 setTimeout(() => fail("close() hangs"), 60_000).unref()
-await (await join({ servers: process.argv[2], cluster: "shop", node: "a" })).close()
+await (await join({ servers: process.argv[2], cluster: "shop", node: "a", inMemory: true })).close()

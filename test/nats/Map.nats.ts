@@ -190,7 +190,7 @@ describe.concurrent("the map on real nodes", () => {
           const { requests, url } = yield* setUp
           const [killed, stopped] = yield* Effect.all([node(url, "killed"), node(url, "stopped")])
           const application = yield* Effect.acquireRelease(
-            Effect.promise(() => join({ servers: url, cluster, node: "app" })),
+            Effect.promise(() => join({ servers: url, cluster, node: "app", inMemory: true })),
             ({ close }) => Effect.promise(close)
           )
           yield* requests.ready("app", "killed", "stopped")

@@ -65,7 +65,7 @@ describe("the permissions in the manual", () => {
         assert.notInclude(known, "forged")
 
         const app = yield* Effect.promise(() =>
-          join({ servers: as("app:secret-5@"), cluster: "shop", node: "pod-7", tls: { ca: NATS_CA } })
+          join({ servers: as("app:secret-5@"), cluster: "shop", node: "pod-7", tls: { ca: NATS_CA }, inMemory: true })
         )
         assert.isTrue(yield* Effect.promise(() => app.has("allowed")))
         yield* Effect.promise(() => app.add("from an instance").then(app.close))

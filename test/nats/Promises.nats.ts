@@ -25,12 +25,17 @@ const first = async (count: number, gossip: Gossip): Promise<ReadonlyArray<Value
 }
 
 /** Runs an async program against a fresh server. */
-const withServer = (program: (options: (node: string) => Options, folder: string) => Promise<void>) =>
+const withServer = (program: (options: (node: string, data?: string) => Options, folder: string) => Promise<void>) =>
   live(
     Effect.gen(function* () {
       const { url } = yield* server()
       const folder = yield* emptyFolder
-      yield* Effect.promise(() => program((node) => ({ servers: url, cluster, node }), folder))
+      yield* Effect.promise(() =>
+        program(
+          (node, data) => ({ servers: url, cluster, node, ...(data === undefined ? { inMemory: true } : { data }) }),
+          folder
+        )
+      )
     })
   )
 
@@ -62,10 +67,10 @@ describe.concurrent("an application that joins a cluster", () => {
 
   it.live("with data, a restarted application has its earlier values", () =>
     withServer(async (options, data) => {
-      const before = await join({ ...options("a"), data })
+      const before = await join(options("a", data))
       await before.add("kept")
       await before.close()
-      const after = await join({ ...options("a"), data })
+      const after = await join(options("a", data))
       assert.deepStrictEqual(await after.known(), ["kept"])
       await after.close()
     })
@@ -74,16 +79,16 @@ describe.concurrent("an application that joins a cluster", () => {
   it.live("writes that reached no peer still count as unconfirmed after a restart, until a peer has them", () =>
     withServer(async (options, data) => {
       await whileDown(async (servers) => {
-        const before = await join({ ...options("a"), servers, data })
+        const before = await join({ ...options("a", data), servers })
         await Promise.all([before.add("value"), before.map.put("key", 1)])
         await before.close()
-        const after = await join({ ...options("a"), servers, data })
+        const after = await join({ ...options("a", data), servers })
         const { lagMs, unconfirmed } = await after.status()
         await after.close()
         assert.strictEqual(unconfirmed, 2)
         assert.isAbove(lagMs, 0)
       })
-      const a = await join({ ...options("a"), data })
+      const a = await join(options("a", data))
       assert.include(await a.status(), { unconfirmed: 0, lagMs: 0 })
       const b = await join(options("b"))
       await vi.waitFor(async () => assert.containSubset(await a.status(), { members: ["b"], unconfirmed: 0 }), 60_000)
@@ -99,7 +104,7 @@ describe.concurrent("an application that joins a cluster", () => {
     ["profile", { profile: "quick" }],
     ["settings.fanout", { settings: { fanout: -1 } }]
   ])("an invalid option from untyped code is refused by name: %j", ([name, wrong]) =>
-    withServer((options, data) => rejects(join({ ...options("a"), data, ...wrong }), new RegExp(`${name}: `)))
+    withServer((options, data) => rejects(join({ ...options("a", data), ...wrong }), new RegExp(`${name}: `)))
   )
 
   it.live("the Promise API rejects with an Error that says why a join or a call failed", () =>
@@ -112,7 +117,7 @@ describe.concurrent("an application that joins a cluster", () => {
           return error instanceof Error ? error.message : "no Error"
         }
       }
-      const a = await join({ ...options("a"), data })
+      const a = await join(options("a", data))
       assert.match(await why(join(options("a"))), /^the cluster shop has a node named a already/)
       assert.match(await why(whileDown((servers) => join({ ...options("b"), servers }))), /^cannot connect to NATS/)
       assert.match(await why(a.add(NaN)), /must be JSON/)
@@ -129,7 +134,7 @@ describe.concurrent("an application that joins a cluster", () => {
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const gossip = yield* Effect.promise(() => join({ servers: url, cluster, node: "a" }))
+        const gossip = yield* Effect.promise(() => join({ servers: url, cluster, node: "a", inMemory: true }))
         const learning = yield* Effect.forkScoped(Effect.tryPromise(() => first(1, gossip)))
         const { connection } = yield* client(url)
         // An older process of the same name sends a heartbeat, and answers the challenge that follows.

@@ -15,7 +15,9 @@ import { client, cluster, freePort, node, pollSchedule, server } from "./Servers
 /** An application that is a node, until the test ends. */
 const member = (servers: string, name: string, data?: string) =>
   Effect.acquireRelease(
-    Effect.promise(() => join({ servers, cluster, node: name, data })),
+    Effect.promise(() =>
+      join({ servers, cluster, node: name, ...(data === undefined ? { inMemory: true } : { data }) })
+    ),
     (joined) => Effect.ignore(Effect.tryPromise(() => joined.close()))
   )
 
@@ -42,7 +44,7 @@ describe.concurrent("readiness and delivery", () => {
           yield* Effect.promise(() => Promise.all(values.map(first.add)))
           for (let job = 0; job < 3; job++) {
             yield* Effect.promise(async () => {
-              const joined = await join({ servers: url, cluster, node: `job${job}` })
+              const joined = await join({ servers: url, cluster, node: `job${job}`, inMemory: true })
               assert.lengthOf(await joined.known(), values.length + job)
               assert.deepStrictEqual([await joined.has(values[7] ?? 0), await joined.has("other")], [true, false])
               assert.includeMembers([...(await joined.members())], ["first", `job${job}`])

@@ -94,7 +94,7 @@ export const serversAway = Effect.fnUntraced(function* (downtimeMs: number, outa
   // Without a server no client can reach a node in another process, so the nodes run inside the applications.
   const members = yield* Effect.forEach(names, (name) =>
     Effect.acquireRelease(
-      Effect.promise(() => join({ ...options, node: name })),
+      Effect.promise(() => join({ ...options, node: name, inMemory: true })),
       // The restarted servers are closed before them, so their last acknowledgements may be lost.
       (member) => Effect.ignore(Effect.tryPromise(() => member.close()))
     )

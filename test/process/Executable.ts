@@ -89,13 +89,19 @@ export const assertRefused = (
   assert.strictEqual(exitCode, 2)
 }
 
+/** `serve` runs in memory, unless the test gives it a folder. */
+const withStorage = ({ args = [], env = {} }: Options): ReadonlyArray<string> =>
+  args.includes("serve") && !args.includes("--data") && !("MAELSTROM_GOSSIP_DATA" in env)
+    ? [...args, "--in-memory"]
+    : args
+
 /** Starts the executable with this input. */
 export const spawn = Effect.fnUntraced(function* (input: Bytes, options: Options = {}) {
   const path = yield* Path.Path
   const folder = options.folder ?? (yield* dist)
   return yield* ChildProcess.make(
     process.execPath,
-    [...(options.execArgv ?? []), path.join(folder, options.file ?? fileName), ...(options.args ?? [])],
+    [...(options.execArgv ?? []), path.join(folder, options.file ?? fileName), ...withStorage(options)],
     {
       env: options.env ?? {},
       extendEnv: true,

@@ -62,16 +62,17 @@ const withAcceptPriority = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effec
 const serve = Command.withHandler(
   ServeFlags.command,
   Effect.fnUntraced(function* (flags) {
-    const { cluster, data, durability, maxMemoryMb, metricsPort, node, refuseConfigure } = flags
+    const { cluster, maxMemoryMb, metricsPort, node, refuseConfigure } = flags
     const [nats, failureTimeout] = [yield* natsOptionsOf(flags), yield* failureTimeoutOf(flags.failureTimeout)]
+    const metricsHost = yield* Sidecar.addressOf("--metrics-host", flags.metricsHost)
+    const http = yield* Sidecar.configure(flags)
+    const journal = yield* Storage.choose(flags)
     const options: Service.Options = {
       nats: nats && { ...nats, failureTimeout },
       node,
-      journal: data === undefined ? undefined : { folder: data, durability, cluster },
+      journal: journal && { ...journal, cluster },
       gossip: Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
     }
-    const metricsHost = yield* Sidecar.addressOf("--metrics-host", flags.metricsHost)
-    const http = yield* Sidecar.configure(flags)
     const name = node ?? (flags.standalone ? StandaloneTransport.defaultName : hostname())
     const identity = { ...(cluster !== undefined && { cluster }), node: name, version: manifest.version }
     yield* Effect.annotateLogs(Effect.logInfo("starting"), identity)

@@ -94,8 +94,7 @@ const data = withVariable(
   "Keeps a journal in this folder, one subfolder per node; a restarted node recovers from it",
   last(Flag.String("data")).pipe(
     Flag.withMetavar("dir"),
-    Flag.map((folder): string | undefined => folder),
-    orVariable(Config.withDefault(Config.String(Node.dataVariable), undefined)),
+    Flag.withDefault(undefined),
     Flag.filterMap(
       (folder) => (folder === "" ? Option.none() : Option.some(folder)),
       () => "the name of a folder"
@@ -103,19 +102,18 @@ const data = withVariable(
   )
 )
 
-const durability = choice(
-  "durability",
-  durabilities,
-  Config.Literals(durabilities, Node.durabilityVariable).pipe(Config.withDefault("disk")),
-  {
-    description:
-      "With --data: disk means that an acknowledged write survives a power cut (fsync); process means that it survives only a crash of the process",
-    defaultText: "disk",
-    variable: Node.durabilityVariable
-  }
-)
+const durability = {
+  ...withVariable(
+    "--durability",
+    Node.durabilityVariable,
+    "With --data: disk, the default, means that an acknowledged write survives a power cut (fsync); process means that it survives only a crash of the process",
+    last(Flag.Literals("durability", durabilities)).pipe(Flag.withDefault(undefined))
+  ),
+  accepts: codes(durabilities),
+  defaultText: code("disk")
+}
 
-/** The flags of the journal. Simulated nodes do not have them. */
+/** The flags of the journal. `Storage` reads their variables. Simulated nodes do not have these flags. */
 export const storage = { data, durability }
 
 const maxMemoryDescription =

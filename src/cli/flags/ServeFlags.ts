@@ -74,6 +74,12 @@ export const described = {
     defaultText: `${FailureTimeout.defaultMs / 1000}s`
   },
   ...NodeFlags.storage,
+  inMemory: Flags.describe(
+    "--in-memory",
+    "Keeps nothing on disk; a node needs this flag or --data. The data ends with the last node that has it, " +
+      "and a killed node can lose the acknowledged writes of about its last 80 ms",
+    Flag.withDefault(Flags.last(Flag.Boolean("in-memory")), undefined)
+  ),
   ...NodeFlags.guards,
   httpPort: port("http-port", "Serves the map and the set over HTTP at this port; /openapi.json describes the API"),
   httpHost: host(
@@ -106,7 +112,7 @@ export const command = Command.make("serve", {
       description: "run the same command on every machine"
     },
     {
-      command: `${Process.executablePath()} serve --standalone --http-port 8080`,
+      command: `${Process.executablePath()} serve --standalone --data data --http-port 8080`,
       description: "a single node, to try with curl"
     }
   ])

@@ -50,7 +50,7 @@ export interface Options {
   /** The parent folder. Each node keeps its journal in a subfolder that is named after the node. */
   readonly folder: string
   /** What an acknowledged write survives; see {@link durabilities}. Default: `disk`. */
-  readonly durability?: Durability
+  readonly durability?: Durability | undefined
   /**
    * The name of the node's cluster. A node's folder belongs to the first cluster that opens it, and a node of another
    * cluster refuses to start with that folder. Default: none; the node then opens the folder of any cluster.

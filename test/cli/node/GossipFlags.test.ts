@@ -25,7 +25,7 @@ const assertFullParserGives = Effect.fnUntraced(function* ({ args, env }: Start,
   const root = Command.withHandler(CommandLine.root, (flags) => Effect.sync(() => void (parsed = flags)))
   const provider = Environment.stripping(ConfigProvider.fromEnv({ env }))
   yield* Effect.provideService(CommandLine.run(root)(args), ConfigProvider.ConfigProvider, provider)
-  assert.deepStrictEqual(parsed, { ...options, data: undefined, durability: "disk" }, JSON.stringify({ args, env }))
+  assert.deepStrictEqual(parsed, { ...options, data: undefined, durability: undefined }, JSON.stringify({ args, env }))
 })
 
 it.effect.each([

@@ -143,7 +143,7 @@ describe("a journal in an application", () => {
       "0,1,2,0",
       `let running = 0
       process.on("worker", (worker) => (running++, worker.on("exit", () => running--)))
-      const inMemory = await join({ standalone: true })
+      const inMemory = await join({ standalone: true, inMemory: true })
       await overwrite(inMemory)
       const counts = [running]
       const node = await start("disk")

@@ -16,8 +16,8 @@ import { assertEachMentions } from "../../Mentions.ts"
 import { layerLog } from "../../node/runtime/Cluster.ts"
 import { startMap } from "./StandaloneMap.ts"
 
-const withNode = async <A>(options: Partial<StandaloneOptions>, use: (node: Member) => Promise<A>): Promise<A> => {
-  const node = await join({ ...options, standalone: true })
+const withNode = async <A>(options: object, use: (node: Member) => Promise<A>): Promise<A> => {
+  const node = await join({ standalone: true, inMemory: !("data" in options), ...options } as StandaloneOptions)
   return use(node).finally(node.close)
 }
 
@@ -53,10 +53,32 @@ it("what one watcher does to an event, however large, no other watcher sees", ()
   }))
 
 describe("the options of a node", () => {
-  it("an unknown option is warned of by name, and the node starts", async () => {
-    const log = await logOf({ dataDir: "unused", settings: { fanOut: 1 }, tls: { cert: "unused" } })
-    for (const name of ["options.dataDir", "options.settings.fanOut", "options.tls.cert"]) assert.include(log, name)
-    assert.strictEqual(await logOf({ maxMemoryMb: 1, settings: { fanout: 1 }, waitForServer: true }), "")
+  it.each([
+    ["options.dataDir", { dataDir: "unused", inMemory: undefined }],
+    ["options.tlsca", { tlsca: undefined }],
+    ["options.settings.fanOut", { settings: { fanOut: 1 } }],
+    ["options.tls.cert", { tls: { cert: "unused" } }],
+    ["options.tls", { tls: "ca.pem" }],
+    ["options.data", { data: "" }]
+  ])("join refuses an unknown or invalid %s by name", (name, options) =>
+    expect(logOf(options)).rejects.toThrow(`${name}: `)
+  )
+
+  it("join takes known options at every depth without a word", async () => {
+    const options = { maxMemoryMb: 1, settings: { fanout: 1 }, tls: { ca: undefined }, waitForServer: true }
+    assert.strictEqual(await logOf({ ...options, data: undefined, durability: undefined, inMemory: true }), "")
+  })
+
+  it("join needs either data or inMemory, also in its type, and a durability needs data", async () => {
+    const choice = /data.*inMemory/
+    // @ts-expect-error -- neither
+    await expect(join({ standalone: true })).rejects.toThrow(choice)
+    // @ts-expect-error -- false counts as unset
+    await expect(join({ cluster: "shop", inMemory: false })).rejects.toThrow(choice)
+    // @ts-expect-error -- both
+    await expect(join({ standalone: true, data: "unused", inMemory: true })).rejects.toThrow(choice)
+    // @ts-expect-error -- a durability without a folder
+    await expect(join({ standalone: true, inMemory: true, durability: "disk" })).rejects.toThrow(/durability/)
   })
 
   it("a name with a line end is warned of", async () => {
@@ -242,7 +264,9 @@ describe("the map with promises", () => {
   )
 
   it("a standalone node with servers is refused", () =>
-    expect(join({ standalone: true, servers: "nats://127.0.0.1:1" } as StandaloneOptions)).rejects.toThrow(/servers/))
+    expect(
+      join({ standalone: true, inMemory: true, servers: "nats://127.0.0.1:1" } as StandaloneOptions)
+    ).rejects.toThrow(/servers/))
 })
 
 describe("the map as a service", () => {
@@ -286,7 +310,7 @@ describe("the map as a service", () => {
 
 describe("prefixes", () => {
   it("removePrefix counts the keys that it removes, leaves announced ones, and takes the empty prefix only with `all`", async () => {
-    const { close, map } = await join({ standalone: true })
+    const { close, map } = await join({ standalone: true, inMemory: true })
     await Promise.all(["a/1", "a/2", "b/1"].map((key) => map.put(key, 0)))
     await map.announce("a/3", 0)
     assert.strictEqual(await map.removePrefix("a/"), 2)
@@ -300,7 +324,7 @@ describe("prefixes", () => {
   })
 
   it("a watcher gets each change of its prefix, though changes of other keys have overrun the log", async () => {
-    const { close, map } = await join({ standalone: true })
+    const { close, map } = await join({ standalone: true, inMemory: true })
     const events = map.mirror("mine/")[Symbol.asyncIterator]()
     assert.deepStrictEqual((await events.next()).value, { type: "synced", current: true })
     await Promise.all(Array.from({ length: 50 }, (_, index) => map.put(`other/${index}`, "x".repeat(100_000))))

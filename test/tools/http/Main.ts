@@ -57,14 +57,19 @@ const comparisons: ReadonlyArray<Comparison> = [
     ],
     share: 1
   },
-  beside("memory", "one node", (dist) => Servers.standalone(dist, 0), "get", "put"),
+  beside("memory", "one node", (dist) => Servers.standalone(dist, 0, "--in-memory"), "get", "put"),
   beside(
     "data",
     "one node with --data",
     (dist) => Effect.flatMap(emptyFolder, (data) => Servers.standalone(dist, 0, "--data", data)),
     "put"
   ),
-  beside("watchers", "one node with 256 watchers of other keys", (dist) => Servers.standalone(dist, 256), "put")
+  beside(
+    "watchers",
+    "one node with 256 watchers of other keys",
+    (dist) => Servers.standalone(dist, 256, "--in-memory"),
+    "put"
+  )
 ]
 
 /** Runs a load, and waits until the servers have done all that it has caused. That counts as its processor time. */

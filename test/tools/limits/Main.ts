@@ -57,7 +57,7 @@ const startFull = Effect.fnUntraced(function* (
   const [{ url }, data, [port = 0, peerPort = 0]] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(2)]
   const serve = [`${dist}/maelstrom-gossip.cjs`, "serve", "--nats", url, "--cluster", cluster]
   const peerLimitMb = Math.floor(1.5 * maxMemoryMb) - 1
-  const peerFlags = ["--node", "peer", "--http-port", `${peerPort}`, "--max-memory-mb", `${peerLimitMb}`]
+  const peerFlags = ["--node", "peer", "--in-memory", "--http-port", `${peerPort}`, "--max-memory-mb", `${peerLimitMb}`]
   yield* start(process.execPath, [...serve, ...peerFlags], { killSignal: "SIGKILL" })
   yield* poll(readStatus(peerPort), ({ ready }) => ready === true)
   yield* fill(peerPort)

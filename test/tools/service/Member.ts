@@ -8,7 +8,7 @@ import { nowMs } from "./Clock.ts"
 /** A write for each value would wake the benchmark while other nodes are still at work. */
 const flushIntervalMs = 500
 
-const [dist = "", servers = "", cluster = "", node, data, part] = process.argv.slice(2)
+const [dist = "", servers = "", cluster = "", node, data = "", part] = process.argv.slice(2)
 const { join }: typeof Promises = await import(pathToFileURL(`${dist}/lib/promises.js`).href)
 const gossip = await join({ servers, cluster, node, data })
 
