@@ -58,7 +58,7 @@ export const judge = Command.make(
 ).pipe(
   Command.withDescription(
     "Checks a saved history with its workload's checker, and shows the operations that prove each anomaly. " +
-      "It reads a folder that --out wrote, a run folder of Maelstrom such as store/latest, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
+      "It reads a folder that --out wrote, Maelstrom's store or one of its runs, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
       "a file may be gzipped. " +
       "Exit code 0 if the history is valid, 1 if not, 2 if it cannot be read."
   ),
@@ -67,7 +67,7 @@ export const judge = Command.make(
       command: `${Process.executablePath()} judge run`,
       description: "The run that test --out run or simulate --out run wrote"
     },
-    { command: `${Process.executablePath()} judge store/latest`, description: "Maelstrom's latest run" },
+    { command: `${Process.executablePath()} judge store`, description: "Maelstrom's newest run" },
     {
       command: `${Process.executablePath()} judge --consistency-models read-committed history.edn`,
       description: "Transactions that need not be serializable"

@@ -23,9 +23,9 @@ import * as RunFolder from "../../harness/readers/RunFolder.ts"
 export interface Loaded extends Restore.Restored {
   /** The name of its file, for messages. */
   readonly source: string
-  /** Warnings from reading the history and its folder, to be shown to the user. */
+  /** Warnings from reading the history, to be shown to the user. */
   readonly warnings: ReadonlyArray<string>
-  /** The run that produced the history, if the user gave a folder that describes that run. */
+  /** The run that produced the history, if the history's folder describes that run. */
   readonly run: RunFolder.Run | undefined
 }
 
@@ -51,8 +51,6 @@ export interface Input {
   readonly run: RunFolder.Run | undefined
   /** The workload according to the saved run in the history's folder, or else according to that folder's path. */
   readonly workload: Workloads.Name | undefined
-  /** Warnings from reading the history's folder. */
-  readonly warnings: ReadonlyArray<string>
 }
 
 const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
@@ -64,8 +62,7 @@ const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
     source: "standard input",
     bytes: Stream.mapError(stdin, toInvalid),
     run: undefined,
-    workload: undefined,
-    warnings: []
+    workload: undefined
   }
   return input
 })
@@ -73,14 +70,14 @@ const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
 const openPath = Effect.fnUntraced(
   function* (path: string) {
     const fs = yield* FileSystem.FileSystem
-    const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
+    const { type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
     const isFolder = type === "Directory"
-    const { file, warnings } = isFolder ? yield* HistoryFile.find(path) : { file: path, warnings: [] }
-    // If the user names a file, ignore its folder, unless the file is empty: only the folder then shows the workload.
-    const usesFolder = isFolder || (type === "File" && size === 0n)
-    const run = usesFolder ? yield* RunFolder.readRun(file) : undefined
+    const file = isFolder ? yield* HistoryFile.find(path) : path
+    // A run's history gets the same verdict whether the user names the file or its folder.
+    const usesFolder = isFolder || (yield* HistoryFile.isOfItsFolder(file))
+    const run = usesFolder ? yield* RunFolder.readRun(file, !isFolder) : undefined
     const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
-    const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload, warnings }
+    const input: Input = { source: file, bytes: streamFile(file), run, workload }
     return input
   },
   Effect.catchTag("FolderError", ({ message }) => new Process.UsageError({ message }))
@@ -104,7 +101,6 @@ export const load = Effect.fnUntraced(function* (input: Input, given: Workloads.
     return yield* refuse(source, new Invalid.Invalid({ reason: "holds no operations; to judge it even so, give -w" }))
   }
   const restored = yield* named(Effect.fromResult(Restore.restore(operations, known)))
-  const allWarnings = [...input.warnings, ...(isEmpty ? ["holds no operations"] : warnings)]
-  const loaded: Loaded = { ...restored, source, run, warnings: allWarnings }
+  const loaded: Loaded = { ...restored, source, run, warnings: isEmpty ? ["holds no operations"] : warnings }
   return loaded
 })

@@ -3,6 +3,7 @@
  * may be any text that a node has put into an error.
  */
 import { print } from "../../node/protocol/JsonText.ts"
+import { ErrorCode, isDefinite } from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { left, type Operation, type OperationCause } from "./History.ts"
 
@@ -23,8 +24,10 @@ export const reasonOfError = ({ code, text }: RawBody): string => {
   return code === undefined ? "no code and no text" : `code ${print(code)}`
 }
 
-/** What a saved history says of a failed operation beyond its `reason`: its error's code, or a malformed reply. */
-export type RecordedError = number | "malformed-reply"
+const definiteCodes: ReadonlySet<unknown> = new Set(Object.values(ErrorCode).filter((code) => isDefinite[code]))
+
+/** Whether an error with this code says that its request had no effect. */
+export const isDefiniteCode = (code: unknown): boolean => definiteCodes.has(code)
 
 /** The code in a `reason` that {@link reasonOfError} has made for an error without a text. */
 export const codeInReason = (reason: string): number | undefined =>

@@ -3,7 +3,6 @@
  */
 import type * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import type { RecordedError } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import type { Invalid, Location } from "./Invalid.ts"
@@ -14,8 +13,8 @@ export interface Recorded {
   readonly at: Location
   /** Where its completion is, if that is recorded separately. */
   readonly completedAt?: Location
-  /** The error that it got, if the file says which. */
-  readonly error?: RecordedError | undefined
+  /** The code of the error that it got, if the file has the code. */
+  readonly error?: number | undefined
   /** Converts the operation to a request and a reply of this workload, or fails with the reason why it does not fit. */
   readonly toSaved: (workload: Workloads.Name) => Result.Result<Saved, string>
 }

@@ -9,7 +9,6 @@ import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../node/protocol/Issue.ts"
 import type { Ending } from "../history/History.ts"
-import type { RecordedError } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -56,8 +55,8 @@ interface Pair extends JepsenValues.Values {
   completed: number
   ending: Ending
   result: unknown
-  reason: string | undefined
-  error: RecordedError | undefined
+  /** Undefined if it succeeded. */
+  failure: JepsenErrors.Failure | undefined
 }
 
 const nsPerMs = 1e6
@@ -97,15 +96,16 @@ const toRecorded = (pairs: ReadonlyArray<Pair>): ReadonlyArray<Recorded> => {
   const finalReadsStart = findFinalReadsStart(pairs)
   const toSaved = (pair: Pair, workload: Workloads.Name) =>
     Result.map(JepsenValues.toBodies(workload, pair, isKeyed), ({ reply, request }): Saved => {
-      const { client, completed, ending, f, invoked, node, reason } = pair
+      const { client, completed, ending, f, failure, invoked, node } = pair
       // Maelstrom does not mark the final reads of `g-set`, so they are recognized by their time.
       const final = pair.final || (workload === "g-set" && invoked >= finalReadsStart)
-      return { client, node, final, invoked, completed, request: { type: f, ...request }, ending, reply, reason }
+      const { cause, reason } = failure ?? {}
+      return { client, node, final, invoked, completed, request: { type: f, ...request }, ending, reply, reason, cause }
     })
   return pairs.map((pair) => ({
     at: pair.at,
     completedAt: pair.completedAt,
-    error: pair.error,
+    error: pair.failure?.code,
     toSaved: (workload) => toSaved(pair, workload)
   }))
 }
@@ -170,8 +170,7 @@ class Pairing {
       completed: invoked,
       ending: "info",
       result: undefined,
-      reason: "it never completed",
-      error: undefined
+      failure: { reason: "it never completed", cause: "error" }
     }
     this.#pairs.push(pair)
     this.#pending.set(client, pair)
@@ -198,9 +197,7 @@ class Pairing {
     pair.completed = this.#nowNs / nsPerMs
     pair.ending = ending
     pair.result = ending === "ok" ? (event.value ?? null) : undefined
-    const error = JepsenErrors.unwrap(event.error)
-    pair.reason = ending === "ok" ? undefined : JepsenErrors.format(error)
-    pair.error = JepsenErrors.classify(error)
+    pair.failure = ending === "ok" ? undefined : JepsenErrors.parse(event.error)
     return undefined
   }
 }

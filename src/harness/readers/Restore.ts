@@ -6,7 +6,6 @@ import * as Result from "effect/Result"
 import type { Policy } from "../checker/ExpectedErrors.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { History, Operation } from "../history/History.ts"
-import type { RecordedError } from "../history/OperationCause.ts"
 import { isPending } from "../history/Pending.ts"
 import type { Saved, Workload } from "../workload/Workload.ts"
 import * as Workloads from "../workload/Workloads.ts"
@@ -22,8 +21,8 @@ export interface Restored extends Policy {
   readonly operations: ReadonlyArray<Operation>
   /** The requests that were open when the run was aborted. */
   readonly pending: ReadonlyArray<Operation>
-  /** The error of each operation for which the file says which error it got. */
-  readonly errors: ReadonlyMap<Operation, RecordedError>
+  /** The code of each operation's error, as far as the file has the codes. */
+  readonly errors: ReadonlyMap<Operation, number>
   /** Whether the workload's runs end with a read of every node. */
   readonly hasFinalRead: boolean
   readonly check: (options: Workloads.Options, rest: Omit<History, "operations" | "pending">) => Judgement
@@ -60,7 +59,7 @@ const decodeAll = <Op extends Operation>(
   workload: Pick<Workload<Op>, "restore">
 ): Result.Result<Decoded<Op>, Mismatch> => {
   const decoded: Array<Op> = []
-  const errors = new Map<Operation, RecordedError>()
+  const errors = new Map<Operation, number>()
   let sumBound = 0
   for (const [index, recorded] of operations.entries()) {
     const mismatch = (reason: string) => Result.fail({ workload: name, index, recorded, reason })

@@ -11,12 +11,15 @@ import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../node/protocol/Issue.ts"
+import { quote } from "../../node/text/Shell.ts"
 import type { Defect, Failure } from "../history/History.ts"
 import { failureCauses } from "../history/FailureCause.ts"
 import * as Workloads from "../workload/Workloads.ts"
 import * as Edn from "./Edn.ts"
 import type { Cluster } from "./Jepsen.ts"
 import * as JepsenCrash from "./JepsenCrash.ts"
+import * as JepsenLog from "./JepsenLog.ts"
+import * as Store from "./Store.ts"
 
 /** A folder holds no run that can be read. The message begins with the path. */
 export class FolderError extends Data.TaggedError("FolderError")<{ readonly message: string }> {}
@@ -133,14 +136,14 @@ const toFraction = (availability: unknown): number => {
 }
 
 /**
- * Finds the options in `jepsen.log`; undefined if it has none. The map of options holds objects that are not EDN, so
- * only single entries are parsed. A top-level entry is recognized by being at the start of a line.
+ * Finds the options in `jepsen.log`; undefined if it has neither options nor a crash. The map of options holds objects
+ * that are not EDN, so only single entries are parsed. A top-level entry is recognized by being at the start of a line.
  */
-const parseLog = (log: string): Run | undefined => {
-  const start = log.indexOf("Running test:")
-  if (start === -1) return undefined
+const parseLog = (head: string, crash: JepsenCrash.Crash | undefined): Run | undefined => {
+  const [, options] = head.split("Running test:", 2)
+  if (options === undefined && crash === undefined) return undefined
   const option = (key: string): unknown => {
-    const [, rest] = log.slice(start).split(new RegExp(`^[{ ]:${key}\\s`, "m"), 2)
+    const [, rest] = (options ?? "").split(new RegExp(`^[{ ]:${key}\\s`, "m"), 2)
     return rest === undefined ? undefined : Result.getOrUndefined(Edn.parse(rest))
   }
   const [models, nodes, concurrency] = ["consistency-models", "nodes", "concurrency"].map(option)
@@ -151,43 +154,54 @@ const parseLog = (log: string): Run | undefined => {
     cluster: isNames(nodes) && isCount(concurrency) ? { nodes, concurrency } : undefined,
     failures: [],
     isAbortedEarly: false,
-    crash: undefined,
+    crash,
     isUnsupported: false,
     defectCount: 0,
     defects: []
   }
 }
 
-/** The text at the beginning of a file; none if it cannot be read. */
-const readHead = (file: string, bytesToRead?: number) =>
-  FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
+/** The text of a file; none if it cannot be read. */
+const readText = (file: string) => FileSystem.FileSystem.use((fs) => Effect.option(fs.readFileString(file)))
 
-/** Reads the options of a run of Maelstrom and the crash of a node from its log; undefined if it has no options. */
-const readLog = Effect.fnUntraced(function* (file: string) {
-  const run = Option.getOrUndefined(Option.map(yield* readHead(file, logHeadBytes), parseLog))
-  if (run === undefined) return undefined
-  const crash = yield* Effect.mapError(
-    JepsenCrash.find(file),
-    ({ message }) => new FolderError({ message: `${file}: ${message}` })
-  )
-  return { ...run, crash }
-})
+const refuse = (file: string, reason: string, historyFile: string): FolderError =>
+  new FolderError({ message: `${file}: ${reason}; to judge the history alone, use judge - < ${quote(historyFile)}` })
 
-/** Reads a run's settings from the `results.json` or `jepsen.log` next to its history; undefined if there are none. */
-export const readRun = Effect.fnUntraced(function* (historyFile: string) {
+/** Reads the options of a run of Maelstrom, and the crash of a node, from the log next to its history. */
+const readLog = Effect.fnUntraced(function* (historyFile: string) {
   const path = yield* Path.Path
   const folder = path.dirname(historyFile)
-  if (!path.basename(historyFile).startsWith("operations.")) return yield* readLog(path.join(folder, "jepsen.log"))
-  const file = path.join(folder, "results.json")
-  const text = yield* readHead(file)
-  if (Option.isNone(text)) return undefined
-  const run = yield* Effect.mapError(
-    Effect.fromResult(parseResults(text.value)),
-    (reason) => new FolderError({ message: `${file}: ${reason}; to judge the history alone, name ${historyFile}` })
+  if (!(yield* Store.list(folder)).includes(JepsenLog.fileName)) return undefined
+  const file = path.join(folder, JepsenLog.fileName)
+  const [head, message = ""] = yield* Effect.mapError(
+    Effect.all([Stream.mkString(JepsenLog.read(file, logHeadBytes)), JepsenCrash.findMessage(file)]),
+    (error) => refuse(file, error.message, historyFile)
   )
+  return parseLog(head, JepsenCrash.parse(message))
+})
+
+/**
+ * Reads a run's settings from the `results.json` or `jepsen.log` next to its history; undefined if there are none.
+ *
+ * A `results.json` that is not the result of a run is an error, because the run may have failed. But if the user has
+ * named the history (`isFileNamed`), and `--out` has left no other trace, that file belongs to some other program.
+ */
+export const readRun = Effect.fnUntraced(function* (historyFile: string, isFileNamed: boolean) {
+  const path = yield* Path.Path
+  const folder = path.dirname(historyFile)
+  if (!path.basename(historyFile).startsWith("operations.")) return yield* readLog(historyFile)
+  const file = path.join(folder, "results.json")
+  const text = yield* readText(file)
+  if (Option.isNone(text)) return undefined
+  const parsed = parseResults(text.value)
+  if (Result.isFailure(parsed)) {
+    const isOfRun = text.value === "" || (yield* Store.list(folder)).some((name) => name.startsWith("messages.jsonl"))
+    return isFileNamed && !isOfRun ? undefined : yield* refuse(file, parsed.failure, historyFile)
+  }
+  const run = parsed.success
   const { consistencyModels, workload } = run
   if (consistencyModels !== undefined || workload?.startsWith("txn-") !== true) return run
-  const page = yield* readHead(path.join(folder, "index.html"))
+  const page = yield* readText(path.join(folder, "index.html"))
   return {
     ...run,
     consistencyModels: modelsInPage(
@@ -197,20 +211,10 @@ export const readRun = Effect.fnUntraced(function* (historyFile: string) {
   }
 })
 
-const jsonLogWarning =
-  "jepsen.log is in JSON, so judge has read neither the run's options nor whether a node crashed; " +
-  "run Maelstrom without --logging-json"
-
-/** A warning if a folder's `jepsen.log` is in JSON, or else none. An ordinary log begins with a date. */
-export const jsonLogWarnings = Effect.fnUntraced(function* (folder: string) {
-  const head = yield* readHead((yield* Path.Path).join(folder, "jepsen.log"), logHeadBytes)
-  return Option.exists(head, (text) => /^\s*\{/.test(text)) ? [jsonLogWarning] : []
-})
-
 /** The workload in the path of a folder of Maelstrom's: `store/<workload>/<time>`. */
 export const workloadInPath = Effect.fnUntraced(function* (historyFile: string) {
   const path = yield* Path.Path
   const real = yield* FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.realPath(historyFile), () => ""))
   const [workload, time = ""] = real.split(path.sep).slice(-3)
-  return /^\d{8}T\d{6}/.test(time) ? toWorkload(workload) : undefined
+  return Option.isSome(Store.startOf(time)) ? toWorkload(workload) : undefined
 })

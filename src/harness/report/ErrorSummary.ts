@@ -9,7 +9,7 @@ import { list, plural } from "../../node/text/Words.ts"
 import * as Calls from "../history/Calls.ts"
 import * as ErrorReplies from "../history/ErrorReplies.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../history/History.ts"
-import { causeOf, codeInReason, type RecordedError } from "../history/OperationCause.ts"
+import { causeOf, codeInReason } from "../history/OperationCause.ts"
 import { bodyOf } from "../history/Transmissions.ts"
 import * as Terminal from "./Terminal.ts"
 import * as MessageType from "../history/MessageType.ts"
@@ -17,7 +17,7 @@ import * as MessageType from "../history/MessageType.ts"
 /** One error, or one malformed reply. Occurrences with the same `group` and `error` are of one kind. */
 interface Occurrence {
   readonly group: "to clients" | "between nodes" | "malformed"
-  readonly error: RecordedError
+  readonly error: number | "malformed-reply"
   /** The message that got the error, as in "pass_on from n1 to n0". */
   readonly message: string
   readonly text: unknown
@@ -55,7 +55,7 @@ const findInMessages = (history: History): ReadonlyArray<Occurrence> => {
 /** The malformed replies among the operations of a history, and the errors whose codes are in `recorded`. */
 const findInOperations = (
   { operations }: History,
-  recorded: ReadonlyMap<Operation, RecordedError>
+  recorded: ReadonlyMap<Operation, number>
 ): ReadonlyArray<Occurrence> =>
   operations.flatMap((operation): ReadonlyArray<Occurrence> => {
     if (operation.ending === "ok") return []
@@ -94,7 +94,7 @@ const maxSentences = 3
  */
 export const summarize = (
   history: History,
-  recorded: ReadonlyMap<Operation, RecordedError> = new Map()
+  recorded: ReadonlyMap<Operation, number> = new Map()
 ): ReadonlyArray<string> => {
   const all = [...findInMessages(history), ...findInOperations(history, recorded)]
   const kinds = Object.values(Arr.groupBy(all, ({ error, group }): string => `${group} ${error}`))
@@ -105,5 +105,5 @@ export const summarize = (
 }
 
 /** Formats the sentences of {@link summarize} as entries among the figures of a text report. */
-export const format = (history: History, recorded?: ReadonlyMap<Operation, RecordedError>): ReadonlyArray<string> =>
+export const format = (history: History, recorded?: ReadonlyMap<Operation, number>): ReadonlyArray<string> =>
   summarize(history, recorded).flatMap((sentence) => Terminal.entry("errors        ", sentence))

@@ -31,7 +31,7 @@ import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { recordSchema } from "../history/JsonBodies.ts"
 import * as MessageType from "../history/MessageType.ts"
-import { reasonOfError, timedOut } from "../history/OperationCause.ts"
+import { isDefiniteCode, reasonOfError, timedOut } from "../history/OperationCause.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
@@ -170,10 +170,6 @@ export interface Learning<State, Op extends Operation> {
   readonly replay?: (state: State, turn: Turn, request: Op["request"]) => Op["request"]
 }
 
-const definiteCodes: ReadonlySet<unknown> = new Set(
-  Object.values(Message.ErrorCode).filter((code) => Message.isDefinite[code])
-)
-
 /** How {@link update}, {@link attempt} and {@link query} differ in classifying errors. */
 interface Kind {
   readonly isQuery: boolean
@@ -183,7 +179,7 @@ interface Kind {
    */
   readonly isDefiniteFailure: (code: unknown) => boolean
 }
-const updating: Kind = { isQuery: false, isDefiniteFailure: (code) => definiteCodes.has(code) }
+const updating: Kind = { isQuery: false, isDefiniteFailure: isDefiniteCode }
 const attempting: Kind = { isQuery: false, isDefiniteFailure: constFalse }
 const querying: Kind = { isQuery: true, isDefiniteFailure: constTrue }
 

@@ -11,157 +11,146 @@ import { folderWith, judge } from "./Judging.ts"
 const entry = (text: string) => `2025-01-20 12:08:02,053{GMT}\tWARN\t[jepsen test runner] jepsen.core: ${text}\n`
 const options = 'Running test:\n{:args []\n :workload :lin-kv\n :nodes ["n0" "n1"]}'
 const nodeCrash = "clojure.lang.ExceptionInfo: Node n1 crashed with exit status 7. Before crashing, it wrote to STDOUT:"
-const logs = {
-  plain: entry(options),
-  crashed: entry(options) + entry(`Test crashed!\n${nodeCrash}`),
-  otherException: entry(options) + entry("Test crashed!\njava.io.IOException: Cannot run program")
-}
+const crashedLog = (exception: string) => entry(options) + entry(`Test crashed!\n${exception}\n\tat a.Frame(a.clj:1)`)
 const history = ok(0, "write", "[0 1]")
 
 describe("a run without a history", () => {
-  it.live("judge names the node that crashed, and its exit status", () =>
+  it.live.each([
+    { exception: nodeCrash, facts: ["n1", "7", "jepsen.log"] },
+    {
+      exception:
+        "clojure.lang.ExceptionInfo: Expected node n1 to respond to an init message, but node did not respond. ",
+      facts: ["n1", "init", "node-logs/n1.log"]
+    },
+    {
+      exception:
+        'java.io.IOException: Cannot run program "/opt/my node" (in directory "/tmp"): error=13, Permission denied',
+      facts: ["/opt/my node", "Permission denied", "--bin"]
+    },
+    { exception: "clojure.lang.ExceptionInfo: Client read timeout", facts: ["Client read timeout", "jepsen.log"] }
+  ])("judge names the cause of $exception", ({ exception, facts }) =>
     live(
       Effect.gen(function* () {
-        const result = yield* run(["judge", yield* folderWith({ "jepsen.log": logs.crashed })])
-        assertRefused(result)
-        assertMentions(result.stderr, "n1", "7", "jepsen.log")
+        const result = yield* run(["judge", yield* folderWith({ "jepsen.log": crashedLog(exception) })])
+        assertRefused(result, ...facts)
+        assert.notMatch(result.stderr, /Exception|Frame/)
       })
     )
   )
 
-  it.live.each([
-    { what: "Ctrl-C", log: logs.plain },
-    { what: "another exception", log: logs.otherException }
-  ])("after $what, judge points to the end of the log, and neither quotes nor promises a reason", ({ log }) =>
+  it.live("after Ctrl-C, judge points to the end of the log, and promises no reason", () =>
     live(
       Effect.gen(function* () {
-        const result = yield* run(["judge", yield* folderWith({ "jepsen.log": log })])
-        assertRefused(result)
-        assertMentions(result.stderr, "end", "jepsen.log")
-        assert.notMatch(result.stderr, /why|crashed|Cannot run|Exception/)
+        const result = yield* run(["judge", yield* folderWith({ "jepsen.log": entry(options) })])
+        assertRefused(result, "end", "jepsen.log")
+        assert.notMatch(result.stderr, /why|crashed/)
       })
     )
   )
 })
 
-describe("a store with an older run and a latest run", () => {
-  const [older, latest] = ["20250120T100000.000Z", "20250120T110000.000Z"]
-  const storeWith = Effect.fnUntraced(function* (name: string, text: string) {
+describe("a store with several runs", () => {
+  const [oldest, older] = ["lin-kv/20250120T090000.000Z", "lin-kv/20250120T100000.000Z"]
+  const wrong = ok(0, "read", "[0 nil]", "[0 9]")
+  const storeWith = Effect.fnUntraced(function* (files: Record<string, string>, hasLinks = true) {
     const fs = yield* FileSystem.FileSystem
-    const store = yield* folderWith({ [`lin-kv/${older}/history.edn`]: history, [`lin-kv/${latest}/${name}`]: text })
-    yield* fs.symlink(latest, `${store}/lin-kv/latest`)
-    yield* fs.symlink(`lin-kv/${latest}`, `${store}/latest`)
+    const store = yield* folderWith({ [`${oldest}/history.edn`]: wrong, [`${older}/history.edn`]: history, ...files })
+    if (!hasLinks) return store
+    yield* fs.symlink(`${store}/${older}`, `${store}/lin-kv/latest`)
+    yield* fs.symlink(older, `${store}/latest`)
     return store
   })
+  const exitCodes = (store: string, ...folders: ReadonlyArray<string>) =>
+    Effect.forEach(folders, (folder) => Effect.map(run(["judge", `${store}/${folder}`]), ({ exitCode }) => exitCode))
 
   it.live.each([
-    { what: "a crash", name: "jepsen.log", text: logs.crashed },
-    { what: "a log without a crash", name: "jepsen.log", text: logs.plain },
-    { what: "no log either", name: "test.jepsen", text: "" }
-  ])("if the latest run has no history, but $what, the store's folders get that run's message", ({ name, text }) =>
+    { what: "a crash", name: "jepsen.log", text: crashedLog(nodeCrash), facts: ["n1"], hasLinks: true },
+    { what: "a log without a crash", name: "jepsen.log", text: entry(options), facts: [], hasLinks: true },
+    { what: "no log either", name: "test.jepsen", text: "", facts: [], hasLinks: false }
+  ])("if the newest run has no history, but $what, judge refuses the store, and names both runs", (one) =>
     live(
       Effect.gen(function* () {
-        const store = yield* storeWith(name, text)
-        const own = `${store}/lin-kv/${latest}`
-        const { stderr } = yield* run(["judge", own])
+        const newest = "lin-kv/20250120T110000.000Z"
+        const store = yield* storeWith({ [`${newest}/${one.name}`]: one.text }, one.hasLinks)
         for (const folder of [store, `${store}/lin-kv`]) {
-          assertRefused(yield* run(["judge", folder]), stderr.replace(own, `${folder}/latest`))
+          assertRefused(yield* run(["judge", folder]), newest, ...one.facts, older)
         }
+        assert.deepStrictEqual(yield* exitCodes(store, older), [0])
+      })
+    )
+  )
+
+  it.live("a newer run without a history does not concern another workload, or the run that a link names", () =>
+    live(
+      Effect.gen(function* () {
+        const store = yield* storeWith({ "echo/20250120T110000.000Z/jepsen.log": "" })
+        assert.deepStrictEqual(yield* exitCodes(store, "", "echo", "lin-kv", "latest"), [2, 2, 0, 0])
       })
     )
   )
 
   it.live.each([
-    { newest: "lin-kv", name: "jepsen.log", warns: [true, true, false] },
-    { newest: "echo", name: "jepsen.log", warns: [true, false, false] },
-    { newest: "lin-kv", name: "history.edn", warns: [false, false, false] }
-  ])("if only the link current leads to a run of $newest with $name, judge takes latest, and warns $warns", (one) =>
+    { what: "an earlier run without a history", file: "20250120T093000.000Z/jepsen.log", exitCode: 0 },
+    {
+      what: "a run whose local time is later, but which began earlier",
+      file: "20250120T150000.000+0530/a",
+      exitCode: 0
+    },
+    { what: "a failed run whose local time is earlier", file: "20250120T070000.000-0400/history.edn", exitCode: 1 }
+  ])("a store without links stands for its newest run, also with $what", ({ exitCode, file }) =>
     live(
       Effect.gen(function* () {
-        const [fs, store] = [yield* FileSystem.FileSystem, yield* storeWith("history.edn", history)]
-        const current = `${one.newest}/20250120T120000.000Z`
-        yield* fs.makeDirectory(`${store}/${current}`, { recursive: true })
-        yield* fs.writeFileString(`${store}/${current}/${one.name}`, "")
-        yield* fs.symlink(current, `${store}/current`)
-        const results = yield* Effect.forEach(["", "/lin-kv", "/latest"], (folder) => run(["judge", store + folder]))
-        assert.deepStrictEqual(
-          results.map(({ exitCode, stderr }) => [exitCode, stderr.includes(current)]),
-          one.warns.map((warns) => [0, warns])
-        )
-      })
-    )
-  )
-
-  it.live.each([
-    { current: latest, isNamed: false },
-    { current: "20250120T120000.000Z", isNamed: true }
-  ])("if the latest run has crashed, and current is $current, the refusal names it: $isNamed", ({ current, isNamed }) =>
-    live(
-      Effect.gen(function* () {
-        const [fs, store] = [yield* FileSystem.FileSystem, yield* storeWith("jepsen.log", logs.crashed)]
-        yield* fs.makeDirectory(`${store}/lin-kv/${current}`, { recursive: true })
-        yield* fs.writeFileString(`${store}/lin-kv/${current}/jepsen.log`, "", { flag: "a" })
-        yield* fs.symlink(`lin-kv/${current}`, `${store}/current`)
-        for (const folder of [store, `${store}/lin-kv`]) {
-          const result = yield* run(["judge", folder])
-          assertRefused(result, "n1")
-          assert.strictEqual(result.stderr.includes(current), isNamed)
-        }
-      })
-    )
-  )
-
-  it.live("if the latest run was deleted, judge advises the older run", () =>
-    live(
-      Effect.gen(function* () {
-        const [fs, store] = [yield* FileSystem.FileSystem, yield* storeWith("jepsen.log", logs.crashed)]
-        yield* fs.remove(`${store}/lin-kv/${latest}`, { recursive: true })
-        assertRefused(yield* run(["judge", `${store}/lin-kv`]), older)
+        const store = yield* storeWith({ [`lin-kv/${file}`]: wrong }, false)
+        assert.deepStrictEqual(yield* exitCodes(store, "", "lin-kv"), [exitCode, exitCode])
       })
     )
   )
 })
 
 describe("a log in JSON", () => {
-  const jsonLog = [{ message: options }, { message: "Test crashed!", stack_trace: nodeCrash }]
-    .map((fields) => `${JSON.stringify({ "@timestamp": "2025-01-20T12:08:02.053Z", ...fields })}\n`)
-    .join("")
+  const jsonLog = (...entries: ReadonlyArray<object>) =>
+    entries.map((fields) => `${JSON.stringify({ logger_name: "jepsen.core", level: "INFO", ...fields })}\n`).join("")
+  const crash = { message: "Test crashed!", stack_trace: `${nodeCrash}\n\nboom` }
 
-  it.live("judge warns that it has read neither the options nor a crash, but not if it is given the file", () =>
+  it.live("a crash fails the run, even if the log ends in the middle of a line", () =>
     live(
       Effect.gen(function* () {
-        const folder = yield* folderWith({ "history.edn": history, "jepsen.log": jsonLog })
-        const { exitCode, stderr, stdout } = yield* run(["judge", "--json", folder])
-        assertMentions(stderr, "warning", "jepsen.log", "options", "crashed", "--logging-json")
-        assert.deepStrictEqual([exitCode, JSON.parse(stdout).valid], [0, true])
-        assert.include(yield* run(["judge", `${folder}/history.edn`]), { exitCode: 0, stderr: "" })
+        const log = `${jsonLog({ message: options }, crash)}{"message": "cut o`
+        const result = yield* run(["judge", yield* folderWith({ "history.edn": history, "jepsen.log": log })])
+        assertMentions(result.stdout, "n1", "7", "jepsen.log", "NOT VALID")
+        assert.include(result, { exitCode: 1, stderr: "" })
       })
     )
   )
 
-  it.live("without a history, the refusal says that the log was not read", () =>
+  it.live("without a history, the refusal names the crash", () =>
     live(
       Effect.gen(function* () {
-        assertRefused(yield* run(["judge", yield* folderWith({ "jepsen.log": jsonLog })]), "--logging-json")
+        assertRefused(yield* run(["judge", yield* folderWith({ "jepsen.log": jsonLog(crash) })]), "n1", "7")
       })
     )
   )
 
-  it.live("the rules for a folder still apply, so the run fails if no write succeeded", () =>
+  it.live("the run's options apply, and a node's line that quotes a crash changes nothing", () =>
     live(
       Effect.gen(function* () {
-        const failed = event(0, "invoke", "write", "[0 1]") + event(0, "fail", "write", "[0 1]")
-        const folder = yield* folderWith({ "history.edn": failed, "jepsen.log": jsonLog })
-        assert.strictEqual((yield* run(["judge", folder])).exitCode, 1)
+        const log = jsonLog(
+          { message: "Running test:\n{:args []\n :workload :txn-rw-register\n :consistency-models [:read-committed]}" },
+          ...[crash.message, nodeCrash].map((message) => ({ logger_name: "maelstrom.process", message }))
+        )
+        const folder = yield* folderWith({ "history.edn": ok(0, "txn", "[[:w 1 1]]"), "jepsen.log": log })
+        const { stderr, stdout } = yield* run(["judge", "--json", folder])
+        assert.deepInclude(JSON.parse(stdout), { valid: true, consistency_models: ["read-committed"] })
+        assert.isEmpty(stderr)
       })
     )
   )
 
   it.live.each([
-    { what: "an ordinary log that quotes JSON", files: { "jepsen.log": logs.plain + jsonLog } },
+    { what: "an ordinary log that quotes JSON", files: { "jepsen.log": entry(options) + jsonLog(crash) } },
     { what: "an empty log", files: { "jepsen.log": "" } },
     { what: "no log", files: {} }
-  ])("a folder with $what gets no warning", ({ files }) =>
+  ])("a folder with $what is valid, and gets no warning", ({ files }) =>
     live(
       Effect.gen(function* () {
         const folder = yield* folderWith({ "history.edn": history, ...files })
