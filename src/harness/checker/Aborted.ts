@@ -32,6 +32,8 @@ const isPremature = (kind: string, category: Finding["category"]): boolean =>
   unconvergedMapKinds.has(kind) ||
   (category === "convergence" && kind !== "lost-write")
 
+const undecided = { valid: "unknown", unknown_reason: "the run was aborted before it had enough results" } as const
+
 /** The problems that belong to these findings: the checker's sentences for an anomaly, or else the findings' texts. */
 const problemsOf = (findings: ReadonlyArray<Finding>, { problems }: Judgement): ReadonlyArray<string> =>
   Object.values(Arr.groupBy(findings, ({ kind }) => kind)).flatMap((same) => {
@@ -55,7 +57,7 @@ const withoutPremature = <Judged extends Judgement>(judgement: Judged): Judged =
   const isInconclusive = all.some(({ category }) => category === "inconclusive")
   return {
     ...judgement,
-    ...(valid === false && !hasWrongAnswer && { valid: isInconclusive ? "unknown" : true }),
+    ...(valid === false && !hasWrongAnswer && (isInconclusive ? undecided : { valid: true })),
     findings,
     problems: problemsOf(findings, judgement),
     ...(kept && { anomalies: kept }),
@@ -77,7 +79,7 @@ const withoutLostValues = <Judged extends SetJudgement>(judgement: Judged): Judg
   const others = findings.filter(({ kind }) => kind !== "duplicated" && kind !== "unexpected")
   return {
     ...judgement,
-    ...(judgement.valid === true && set.stable_count === 0 && { valid: "unknown" }),
+    ...(judgement.valid === true && set.stable_count === 0 && undecided),
     set,
     figures: { ...figures, lost: 0 },
     problems: formatProblems(set, problemsOf(others, judgement))

@@ -73,18 +73,26 @@ const formatMs = (ms: number): string => Words.number(ms, Number.isInteger(ms) ?
 export const formatContent = (operation: Operation): string => formatFields(JsonBodies.fieldsOf(operation))
 
 /** Formats an operation as one line, with its reply or the reason why it did not succeed. */
-const formatOperation = (operation: Operation, content: string): string => {
-  const { client, completed, ending, f, invoked, node, reason } = operation
-  const failure = ending === "ok" ? "" : ` ${ending === "fail" ? "failed" : "is in doubt"}: ${reason}`
+const formatOperation = (operation: Operation, content: string, sentence: string): string => {
+  const { client, completed, ending, f, invoked, node, reason = "" } = operation
+  const why = sentence.includes(`: ${reason}`) ? "" : `: ${reason}`
+  const failure = ending === "ok" ? "" : ` ${ending === "fail" ? "failed" : "is in doubt"}${why}`
   // Histories recorded by other tools may omit the node.
   return `${node === "" ? client : node}, ${formatMs(invoked)}–${formatMs(completed)} ms: ${f} ${content}${failure}`
 }
 
-/** Formats operations, one line each, numbered from #1. `contentOf` formats their fields. */
-export const formatOperations = (all: ReadonlyArray<Operation>, contentOf = formatContent): ReadonlyArray<string> => [
+/**
+ * Formats operations, one line each, numbered from #1. `contentOf` formats their fields. If the lines follow a
+ * `sentence` that quotes the error of an operation, they do not repeat that error.
+ */
+export const formatOperations = (
+  all: ReadonlyArray<Operation>,
+  contentOf = formatContent,
+  sentence = ""
+): ReadonlyArray<string> => [
   ...all
     .slice(0, maxOperations)
-    .map((request, index) => `#${index + 1} ${formatOperation(request, contentOf(request))}`),
+    .map((request, index) => `#${index + 1} ${formatOperation(request, contentOf(request), sentence)}`),
   ...(all.length > maxOperations ? [`and ${Words.number(all.length - maxOperations)} more`] : [])
 ]
 

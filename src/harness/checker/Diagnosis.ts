@@ -8,10 +8,12 @@ import * as Failures from "./Failures.ts"
 import * as Finding from "./Finding.ts"
 import * as NodeFailures from "./NodeFailures.ts"
 import * as StormWarning from "./storm/StormWarning.ts"
+import * as Unknown from "./Unknown.ts"
 
 /** The part of a checker's result that the findings depend on. */
 interface Result {
   readonly valid: boolean | "unknown"
+  readonly unknown_reason?: string | undefined
   readonly complete: boolean
   readonly problems: ReadonlyArray<string>
   readonly anomalies?: ReadonlyArray<Anomaly.Anomaly>
@@ -32,13 +34,13 @@ const fromSentences = ({ nodes }: History, { complete, problems, valid }: Result
   })).slice(0, maxSentenceFindings)
 }
 
-/** The finding of a checker that rejects a history without saying why. */
-const unexplained = ({ valid }: Result): ReadonlyArray<Finding.Finding> => {
+/** The finding of a checker that does not accept a history, but has neither a finding nor a problem to show for it. */
+const unexplained = ({ unknown_reason = Unknown.tooFewResults, valid }: Result): ReadonlyArray<Finding.Finding> => {
   const [kind, text] =
     valid === false
       ? ["invalid", "the checker rejects the history"]
       : valid === "unknown"
-        ? ["unknown", "too few requests succeeded to decide whether the run is valid"]
+        ? ["unknown", unknown_reason]
         : ["incomplete", "the checker finds the run incomplete"]
   return Finding.report(kind, [text], () => ({ text, ...(valid === "unknown" && { category: "inconclusive" }) }))
 }

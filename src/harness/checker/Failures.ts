@@ -59,12 +59,12 @@ const mistakeClause = (history: Exchanges, operation: Operation): string => {
   return instead === undefined ? "" : `; ${operation.node} ${instead}`
 }
 
+const formatNeverSucceeded = ({ f, node, reason }: Operation): string =>
+  `no request ${f} succeeded; the first, to ${node}: ${reason}`
+
 /** For each request type that never succeeded, explains the outcome of its first operation. */
 export const explainNeverSucceeded = (history: History): ReadonlyArray<string> =>
-  neverSucceeded(history).map(
-    ([first]) =>
-      `no request ${first.f} succeeded; the first, to ${first.node}: ${first.reason}${mistakeClause(history, first)}`
-  )
+  neverSucceeded(history).map(([first]) => `${formatNeverSucceeded(first)}${mistakeClause(history, first)}`)
 
 /** Finds the request types that never succeeded. */
 export const findNeverSucceeded = (history: History): ReadonlyArray<Finding.Finding> =>
@@ -217,6 +217,16 @@ export const findFailedFinalReads = (
             operations: [read]
           }
   )
+}
+
+/**
+ * Whether a problem only says in other words what a finding of this module says. `operation` is the finding's #1. A
+ * problem about the final reads of several nodes says more than a finding, which is about one node.
+ */
+export const restates = (problem: string, finding: Finding.Finding, operation: Operation): boolean => {
+  const name = Finding.nameOf(finding)
+  if (name === "never-succeeded") return problem.startsWith(formatNeverSucceeded(operation))
+  return name === finalReadFailed && explainFailedFinalReads([operation.node], [operation]).includes(problem)
 }
 
 /** The nodes whose final read did not succeed, so that their contents are unknown. */

@@ -4,6 +4,7 @@
  */
 import { signatureOf } from "./Diagnosis.ts"
 import { asWarning, type Finding } from "./Finding.ts"
+import * as Unknown from "./Unknown.ts"
 import type { Judgement, Verdict } from "./Verdict.ts"
 
 const isInconclusive = ({ category }: Finding): boolean => category === "inconclusive"
@@ -15,5 +16,10 @@ export const allow = <Judged extends Judgement>(verdict: Verdict<Judged>): Verdi
   const excused = strict.map((finding) => (isInconclusive(finding) ? asWarning(finding) : finding))
   const findings = excused.toSorted((a, b) => Number(b.fails) - Number(a.fails))
   const signature = signatureOf(findings)
-  return { ...verdict, findings, signature, ...(signature.length === 0 && { valid: true, problems: [] }) }
+  return Unknown.withReason({
+    ...verdict,
+    findings,
+    signature,
+    ...(signature.length === 0 && { valid: true, problems: [] })
+  })
 }

@@ -16,6 +16,13 @@ export interface Judgement {
   /** Whether the history satisfies the workload's rules; `"unknown"` if it has too few results to decide. */
   readonly valid: boolean | "unknown"
   /**
+   * Why `valid` is `"unknown"`, as a sentence. A verdict has this field whenever it is `"unknown"`, and then lists the
+   * sentence among its `problems` too. Default: the first of the `problems`.
+   *
+   * @since 0.9.0
+   */
+  readonly unknown_reason?: string | undefined
+  /**
    * Whether the nodes have converged: the final request to every node succeeded, and no reply lacks an update. True if
    * the workload has no final requests.
    */

@@ -16,6 +16,7 @@ import type { Checker, Judgement } from "./Judgement.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { quietTimeOf } from "./QuietTime.ts"
+import * as Unknown from "./Unknown.ts"
 import { expectedErrorsClause, explainNeverSucceeded, explainStuck } from "./Failures.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import {
@@ -267,8 +268,9 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
   const findings = Diagnosis.ofRun(withPolicy, judgement, availability >= demanded ? undefined : demanded)
-  return {
+  return Unknown.withReason<Verdict<Judged>>({
     ...judgement,
+    ...(isUnsupported && { unknown_reason: Unknown.unsupported }),
     valid: isUnsupported
       ? "unknown"
       : defects.length + failures.length + unsuccessful.length > 0
@@ -296,5 +298,5 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
       server_messages: servers.filter(({ sent }) => quiet !== undefined && sent >= quiet.from && sent < quiet.to).length
     },
     by_type: Object.fromEntries(byType)
-  }
+  })
 }

@@ -45,7 +45,7 @@ const checkMessages = (
   return unknown && `nodes sent ${describe(unknown.value)} that no client broadcast; ${advice}`
 }
 
-/** Whether a node answered a message with this value with an error. For the trace, such a message delivers nothing. */
+/** Whether a node has refused a message with this value. For the trace, such a message delivers nothing. */
 const hasRefused = (history: History, node: string, id: string): boolean =>
   history.transmissions.some(({ src, type }) => src === node && type === "error") &&
   carriages(history).some(
@@ -65,8 +65,8 @@ const checkReads = (report: Report.BroadcastReport): string | undefined => {
     if (undelivered === undefined) continue
     const [id, { value }] = undelivered
     return hasRefused(history, node, id)
-      ? `${node} has ${describe(value)}, although it answered the message with an error; ` +
-          "to trace values, keep only those that the node accepts"
+      ? `${node} has ${describe(value)}, although it answered the message with a definite error; ` +
+          "to trace values, keep only those that the node accepts, or answer with error 13"
       : `${node} has ${describe(value)}, which was in neither "message" nor "messages" of any message ` +
           `that reached it (case matters: "Messages" is another field); ${advice}`
   }

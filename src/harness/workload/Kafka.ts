@@ -13,8 +13,10 @@ import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import type * as Random from "effect/Random"
 import * as Record from "effect/Record"
+import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as KafkaChecker from "../checker/kafka/Kafka.ts"
+import { highestOffsets } from "../checker/kafka/LogOrder.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value } from "../../node/protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
@@ -145,14 +147,6 @@ const finalPollTimeoutMs = 10_000
 /** The share of requests that assign other keys to a client. */
 const assignShare = 1 / 64
 
-/** The highest offset of each key in the reply to a poll. */
-const highestOffsets = ({ msgs }: typeof PollOk.Type): Offsets =>
-  Object.fromEntries(
-    Object.entries(msgs).flatMap(([key, messages]) =>
-      messages.length === 0 ? [] : [[key, messages.reduce((most, [offset]) => Math.max(most, offset), 0)]]
-    )
-  )
-
 const commit = Workload.update(CommitOffsets, CommitOffsetsOk)
 
 const AcceptedPollOk = Message.body("poll_ok", { msgs: Schema.Record(Schema.String, nullAsEmpty(Messages)) })
@@ -161,6 +155,25 @@ const poll = Workload.update(Poll, AcceptedPollOk, (reply) => {
   const offsets = highestOffsets(reply)
   return Object.keys(offsets).length === 0 ? undefined : commit.ask({ type: "commit_offsets", offsets })
 })
+
+type PollOperation = Operation<typeof Poll.Type, typeof PollOk.Type>
+
+/** Whether a poll has shown a message at or after the offset that it asked for. */
+const hasNewMessages = ({ reply, request }: PollOperation): boolean =>
+  reply !== undefined &&
+  Object.entries(highestOffsets(reply)).some(([key, offset]) => offset >= (request.offsets[key] ?? 0))
+
+/**
+ * A client whose final poll has brought new messages polls again at once. Otherwise a node that returns a few messages
+ * per poll could not show a long log before the clients give up.
+ */
+const eagerPoll: Workload.Call<PollOperation> = {
+  ...poll,
+  ask: (body) => {
+    const asked = poll.ask(body)
+    return asked && { ...asked, skipsInterval: hasNewMessages }
+  }
+}
 
 /**
  * Converts an operation from a Jepsen history. Jepsen records `assign` where a client fetches committed offsets (or, at
@@ -176,7 +189,11 @@ const fromJepsen = (saved: Workload.Saved): Workload.Saved => {
 /** Extends a call so that it also restores operations from Jepsen histories. */
 const withJepsenRestore = <Op extends Operation>(call: Workload.Call<Op>): Workload.Call<Op> => ({
   ...call,
-  restore: (saved) => call.restore?.(fromJepsen(saved))
+  restore: (saved) => {
+    const restored = call.restore?.(fromJepsen(saved))
+    if (restored === undefined || saved.request["type"] !== "assign") return restored
+    return Result.map(restored, (operation) => Object.assign(operation, { lacksOffsets: true }))
+  }
 })
 
 const positionsOf = ({ positions }: State, client: Message.NodeId): Offsets =>
@@ -278,7 +295,7 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
     name: "kafka",
     calls: [
       Workload.update(Send, SendOk),
-      withJepsenRestore(poll),
+      withJepsenRestore(eagerPoll),
       withJepsenRestore(withLateReplies(Workload.query(ListCommittedOffsets, ListCommittedOffsetsOk))),
       Workload.leave(Crash)
     ],

@@ -47,7 +47,12 @@ const makeStore = (workload: string) => {
     poll: ({ offsets }) => ({
       msgs: Object.fromEntries(Object.keys(offsets).map((key) => [key, logs.get(key)?.slice(offsets[key]) ?? []]))
     }),
-    list_committed_offsets: () => ({ offsets: {} })
+    commit_offsets: ({ offsets }) => {
+      for (const key of Object.keys(offsets)) write(key, Math.max(offsets[key], registers.get(key) ?? 0))
+    },
+    list_committed_offsets: ({ keys }) => ({
+      offsets: Object.fromEntries([...registers].filter(([key]) => keys.includes(key)))
+    })
   }
   return (body: Body): Body => ({ type: `${body.type}_ok`, ...handlers[body.type]?.(body) })
 }
@@ -60,7 +65,8 @@ export interface Options {
   readonly scenario?: Partial<Scenario.Scenario>
 }
 
-const runWith = Effect.fnUntraced(function* <Op extends Operation>(workload: Workload<Op>, options: Options) {
+/** Runs a workload on the cluster, and returns its history. */
+export const runWith = Effect.fnUntraced(function* <Op extends Operation>(workload: Workload<Op>, options: Options) {
   const { bug = (reply) => reply, fails = () => false } = options
   const nodes = ["n0", "n1", "n2"]
   const scenario = { ...Scenario.defaults, node_count: 3, rate: 60, time_limit: 1000, latency: 20, ...options.scenario }

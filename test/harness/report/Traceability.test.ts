@@ -87,6 +87,25 @@ it.each<[string, Run]>([
   assertStableLatency(reportOf(run))
 })
 
+it.each([0, 13, 1000])("a node that keeps a value and answers with the indefinite error %d has learned it", (code) => {
+  const report = reportOf({
+    fields: { messages: [7, 8] },
+    shown: [7, 8],
+    play: (script) => script.ask("n0", eight, { type: "error", code }, [20, 21])
+  })
+  assertTraced(report, true)
+  assert.deepStrictEqual([report.spread.coverage, report.courses.byKey.get("8")?.start], [1, 20])
+})
+
+it("a node that answers with error 13, and never shows the value, has not learned it", () => {
+  const report = reportOf({
+    fields: { message: 7 },
+    play: (script) => script.ask("n0", eight, { type: "error", code: 13 }, [20, 21])
+  })
+  assertTraced(report, true)
+  assert.deepStrictEqual([report.spread.coverage, report.courses.byKey.get("8")?.lessons.size], [1, 0])
+})
+
 it.each<[string, Run, Array<string>]>([
   ["send a field of their own", { fields: { value: 7 } }, ["n1", "7", '"message"', '"messages"']],
   ["send a list in `message`", { fields: { message: [7] } }, ["list", '"message"', '"messages"']],
@@ -106,7 +125,7 @@ it.each<[string, Run, Array<string>]>([
     {
       fields: { messages: [7, 8] },
       shown: [7, 8],
-      play: (script) => script.ask("n0", eight, { type: "error", code: 0 }, [20, 21])
+      play: (script) => script.ask("n0", eight, { type: "error", code: 11 }, [20, 21])
     },
     ["n0", "8", "error"]
   ]

@@ -144,14 +144,20 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
   const expected = `the acknowledged additions make ${Words.number(sum)}${inDoubt}`
   return {
     valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
+    ...(isUnknown && {
+      unknown_reason:
+        first === undefined
+          ? "no final read succeeded, so there was no sum to check"
+          : `${Words.number(indeterminate.length)} additions are in doubt, which allows too many sums to check`
+    }),
     complete: unread.length === 0 && others.length === 0,
     problems: [
       ...Words.truncateLines(
-        wrong.map(({ read: { name, value } }) => `${name} shows ${Words.number(value)}, but ${expected}`),
+        [...new Set(wrong.map(({ read: { name, value } }) => `${name} shows ${Words.number(value)}, but ${expected}`))],
         "last reads that are wrong"
       ),
       ...Words.truncateLines(
-        first === undefined ? [] : others.map((read) => formatDifference(read, first)),
+        first === undefined ? [] : [...new Set(others.map((read) => formatDifference(read, first)))],
         "last reads that differ"
       ),
       ...Failures.explainFailedFinalReads(unread, operations)

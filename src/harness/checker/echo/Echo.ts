@@ -24,6 +24,9 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
   )
   return {
     valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
+    ...(wrong.length + answered.length === 0 && {
+      unknown_reason: "no echo was answered, so there was nothing to check"
+    }),
     complete: true,
     problems: Words.truncateLines(wrong.map(formatWrong), "wrong answers"),
     findings: Finding.reportByKind(

@@ -60,6 +60,7 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
   const [first] = generated
   return {
     valid: duplicated.length > 0 ? false : generated.length === 0 ? "unknown" : true,
+    ...(generated.length === 0 && { unknown_reason: "no id was generated, so there was nothing to check" }),
     complete: true,
     problems: Words.truncateLines(
       duplicated.map(

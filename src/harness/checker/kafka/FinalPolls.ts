@@ -47,14 +47,33 @@ export const toUnseen = ({ send, what }: Unreached): Anomaly => ({
   requests: [send]
 })
 
+/**
+ * Whether a client has spent more time between its final polls than in them. Maelstrom's clients poll only five times a
+ * second, however fast the node answers.
+ */
+const hasMostlyWaited = (polls: ReadonlyArray<Operation>): boolean => {
+  const spanMs = (polls.at(-1)?.completed ?? 0) - (polls[0]?.invoked ?? 0)
+  return polls.reduce((busyMs, one) => busyMs + durationMs(one), 0) < spanMs / 2
+}
+
+/** How the final polls fell short, as a predicate, and what shows that. */
+const explain = (poll: Poll, operations: ReadonlyArray<LogOperation>): readonly [what: string, why: string] => {
+  if (poll.ending !== "ok") return ["failed", Failures.describe(poll)]
+  const own = operations.filter(({ client, f, final }) => final && f === "poll" && client === poll.client)
+  const shown = `showed at most ${plural(progressOf(poll), "message", "messages")} of a key`
+  return hasMostlyWaited(own)
+    ? ["were too few", `${poll.client} made ${number(own.length)} of them, and #1 at ${poll.node} ${shown}`]
+    : ["were too slow", `#1, the slowest, took ${number(durationMs(poll))} ms at ${poll.node}, and ${shown}`]
+}
+
 /** Reports the final polls, if they have left messages unread. The finding counts the messages. */
-export const report = (poll: Poll, unreached: ReadonlyArray<Unreached>): ReadonlyArray<Finding.Finding> => {
+export const report = (
+  poll: Poll,
+  unreached: ReadonlyArray<Unreached>,
+  operations: ReadonlyArray<LogOperation>
+): ReadonlyArray<Finding.Finding> => {
   const cause = poll.ending === "ok" ? "timeout" : causeOf(poll)
-  const why =
-    poll.ending === "ok"
-      ? `#1, the slowest, took ${number(durationMs(poll))} ms at ${poll.node}, ` +
-        `and showed at most ${plural(progressOf(poll), "message", "messages")} of a key`
-      : Failures.describe(poll)
+  const [shortfall, why] = explain(poll, operations)
   return Finding.report(
     `${Failures.finalReadFailed}: ${cause}`,
     unreached,
@@ -62,7 +81,7 @@ export const report = (poll: Poll, unreached: ReadonlyArray<Unreached>): Readonl
       // These polls cannot be repeated. With this category, a search replays the run with a longer quiet period, in
       // case the nodes only had a backlog.
       category: "convergence",
-      text: `the final polls ${poll.ending === "ok" ? "were too slow" : "failed"} to reach ${what}: ${why}`,
+      text: `the final polls ${shortfall} to reach ${what}: ${why}`,
       operations: [poll]
     }),
     1

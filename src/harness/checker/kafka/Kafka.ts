@@ -6,8 +6,9 @@ import { key as canonical } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
+import * as Commits from "./Commits.ts"
 import * as FinalPolls from "./FinalPolls.ts"
-import { type Log, type LogOperation, type Message, formatMessage, inferLog } from "./LogOrder.ts"
+import { type Log, type LogOperation, type Message, type Poll, formatMessage, inferLog } from "./LogOrder.ts"
 import type { Judgement } from "../Verdict.ts"
 
 /** The first operation that reported an offset for a message. */
@@ -43,9 +44,10 @@ const furthestPolled = ({ messages }: Log): Message | undefined => {
 
 /**
  * Finds anomalies of single messages: duplicates, unseen and lost writes, aborted reads (G1a), and polls that precede
- * the send. `isCutShort` says that the final polls may not have come to the end of the log.
+ * the send. `isCutShort` says that the final polls may not have come to the end of the log. `lastPoll` is the last
+ * successful poll that asked for this log.
  */
-const findMessageAnomalies = (log: Log, isCutShort: boolean) => {
+const findMessageAnomalies = (log: Log, isCutShort: boolean, lastPoll: Poll | undefined) => {
   const anomalies: Array<Anomaly.Anomaly> = []
   const unreached: Array<FinalPolls.Unreached> = []
   const furthest = furthestPolled(log)
@@ -69,11 +71,12 @@ const findMessageAnomalies = (log: Log, isCutShort: boolean) => {
     } else if (poll === undefined && acknowledged !== undefined) {
       // A later poll may still show it.
       const category = "convergence"
+      const misses = lastPoll !== undefined && lastPoll.invoked > acknowledged.completed ? [lastPoll] : []
       anomalies.push({
         name: "unseen",
         category,
-        text: `#1 sent ${what()}, but no poll ever showed it`,
-        requests: [acknowledged]
+        text: `#1 sent ${what()}, but no poll ever showed it${misses.length === 0 ? "" : ", up to the last, #2"}`,
+        requests: [acknowledged, ...misses]
       })
       if (passing?.poll !== undefined) {
         const other = formatMessage(passing)
@@ -201,10 +204,25 @@ const groupByLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string
   return logs
 }
 
+/** For each key, the last successful poll that asked for it. A Jepsen history does not record what polls ask for. */
+const findLastPolls = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string, Poll> => {
+  const lastPolls = new Map<string, Poll>()
+  for (const one of operations) {
+    if (one.f !== "poll" || one.ending !== "ok") continue
+    for (const key of Object.keys(one.request.offsets ?? {})) lastPolls.set(key, one)
+  }
+  return lastPolls
+}
+
 /** Checks one log and counts its messages. */
-const checkLog = (key: string, requests: ReadonlyArray<LogOperation>, isCutShort: boolean) => {
+const checkLog = (
+  key: string,
+  requests: ReadonlyArray<LogOperation>,
+  isCutShort: boolean,
+  lastPoll: Poll | undefined
+) => {
   const log = inferLog(key, requests)
-  const { anomalies, unreached } = findMessageAnomalies(log, isCutShort)
+  const { anomalies, unreached } = findMessageAnomalies(log, isCutShort, lastPoll)
   const messages = [...log.messages.values()]
   return {
     messages: messages.length,
@@ -271,7 +289,10 @@ const findEmptyGraph = (
 export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
   const logs = groupByLog(operations)
   const obstacle = FinalPolls.findObstacle(operations)
-  const found = Array.from(logs, ([key, requests]) => checkLog(key, requests, obstacle !== undefined))
+  const lastPolls = findLastPolls(operations)
+  const found = Array.from(logs, ([key, requests]) =>
+    checkLog(key, requests, obstacle !== undefined, lastPolls.get(key))
+  )
   const answered = operations.filter(isOkSendOrPoll)
   const proven = [
     ...found.flatMap((one) => one.anomalies),
@@ -281,11 +302,14 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
   const unreached = found.flatMap((one) => one.unreached)
   const anomalies = [...proven, ...unreached.map(FinalPolls.toUnseen)]
   const { findings, problems } = Anomaly.summarize(proven, "safety")
-  const ofFinalPolls = obstacle === undefined ? [] : FinalPolls.report(obstacle, unreached)
+  const ofFinalPolls = obstacle === undefined ? [] : FinalPolls.report(obstacle, unreached, operations)
   const has = (name: string) => anomalies.some((anomaly) => anomaly.name === name)
   const sum = (figure: "messages" | "acknowledged" | "polled") => found.reduce((all, one) => all + one[figure], 0)
   return {
     valid: has("no-writer-of-value") ? "unknown" : anomalies.length === 0,
+    ...(has("no-writer-of-value") && {
+      unknown_reason: "a poll shows a message that nobody sent, and Jepsen's checker gives up on such a history"
+    }),
     complete: !has("unseen"),
     figures: {
       messages: sum("messages"),
@@ -294,7 +318,7 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
       anomalies: anomalies.length
     },
     anomalies: Anomaly.summarize(anomalies).anomalies,
-    findings: [...findings, ...ofFinalPolls],
+    findings: [...findings, ...ofFinalPolls, ...Commits.check(operations)],
     problems: [...problems, ...ofFinalPolls.map(({ text }) => text)]
   }
 }

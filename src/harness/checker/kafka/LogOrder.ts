@@ -24,7 +24,21 @@ export type Poll = Operation<
 >
 
 /** An operation that replaces the set of keys assigned to a client. */
-export type Assign = Operation<{ readonly type: "list_committed_offsets"; readonly keys: ReadonlyArray<string> }>
+export type Assign = Operation<
+  { readonly type: "list_committed_offsets"; readonly keys: ReadonlyArray<string> },
+  { readonly type: "list_committed_offsets_ok"; readonly offsets: Readonly<Record<string, number>> }
+> & {
+  /** True if the `offsets` of its reply are not what the node has sent, because a Jepsen history does not record them. */
+  readonly lacksOffsets?: boolean
+}
+
+/** The highest offset of each key in the reply to a poll. A client commits these offsets. */
+export const highestOffsets = ({ msgs }: NonNullable<Poll["reply"]>): Readonly<Record<string, number>> =>
+  Object.fromEntries(
+    Object.entries(msgs).flatMap(([key, messages]) =>
+      messages.length === 0 ? [] : [[key, messages.reduce((most, [offset]) => Math.max(most, offset), 0)]]
+    )
+  )
 
 /** Any operation of the Kafka workload. A crash discards the client's position in every key. */
 export type LogOperation = Send | Poll | Assign | Operation<{ readonly type: "crash" }, Tagged>

@@ -181,6 +181,7 @@ export const check = (operations: ReadonlyArray<RegisterOperation>): Judgement =
   const summary = Anomaly.summarize(anomalies, "safety")
   return {
     valid: anomalies.length > 0 ? false : unknown.length > 0 ? "unknown" : true,
+    ...(anomalies.length === 0 && unknown.length > 0 && { unknown_reason: gaveUp[0] }),
     complete: true,
     figures: { keys: keys.length, anomalies: anomalies.length },
     ...summary,

@@ -10,10 +10,12 @@
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
+import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, key, type Value } from "../../../node/protocol/Value.ts"
 import * as Calls from "../../history/Calls.ts"
 import type { History, Transmission } from "../../history/History.ts"
+import { isDefiniteCode } from "../../history/OperationCause.ts"
 import { bodyOf, readAt } from "../../history/Transmissions.ts"
 import { trace } from "./Trace.ts"
 
@@ -94,9 +96,19 @@ export const valuesOf = (transmission: Transmission): ReadonlyArray<Value> => {
   return areValues(all) ? all : []
 }
 
+/** The keys of the values that a node is known to have had: it sent them to another node, or its last read shows them. */
+const findKeptValues = ({ nodes, operations, transmissions }: History, node: NodeId): ReadonlySet<string> => {
+  const isNode = new Set(nodes)
+  const sent = transmissions.filter(({ dest, src, type }) => src === node && isNode.has(dest) && type !== "error")
+  const { reply } = operations.findLast((one) => one.node === node && one.f === "read" && one.ending === "ok") ?? {}
+  const shown = Predicate.hasProperty(reply, "messages") && Array.isArray(reply.messages) ? reply.messages : []
+  return new Set([...sent.flatMap(valuesOf), ...shown].map(key))
+}
+
 /**
- * Finds the messages that were answered with an error, for example by a node before its `init`. They delivered no
- * values.
+ * Finds the messages that delivered no values, because they were answered with an error, for example by a node before
+ * its `init`. A definite error says so. After any other error, such as 0 or 13, the node may have kept the values, so
+ * such a message counts as refused only if nothing shows that the node had any of them.
  *
  * Only an error that refers to a message's id counts. Do not use `ErrorReplies.find`, which also guesses the message
  * for an error without an id: Forgotten.ts depends on this result, and a guessed pairing must not reach a verdict.
@@ -105,7 +117,20 @@ const findRefused = (history: History): ReadonlySet<Transmission> => {
   const errors = history.transmissions.filter(({ type }) => type === "error")
   if (errors.length === 0) return new Set()
   const { requestOf } = Calls.find(history)
-  return new Set(errors.flatMap((error) => requestOf(error) ?? []))
+  const keptValues = new Map<NodeId, ReadonlySet<string>>()
+  const hasKept = (node: NodeId, value: Value): boolean => {
+    const kept = keptValues.get(node) ?? findKeptValues(history, node)
+    keptValues.set(node, kept)
+    return kept.has(key(value))
+  }
+  return new Set(
+    errors.flatMap((error) => {
+      const request = requestOf(error)
+      if (request === undefined) return []
+      if (isDefiniteCode(bodyOf(error)["code"])) return [request]
+      return valuesOf(request).some((value) => hasKept(request.dest, value)) ? [] : [request]
+    })
+  )
 }
 
 /**

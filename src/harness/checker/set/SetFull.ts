@@ -267,6 +267,14 @@ const absentFrom = (finalReads: Scan["finalReads"], added: ReadonlyArray<Element
   })
 }
 
+/** Why no value is stable or lost. */
+const explainUnknown = (added: ReadonlyArray<Element>): string => {
+  if (added.length === 0) return "no value was added, so there was nothing to check"
+  return added.every(({ known }) => known === Infinity)
+    ? "no value was acknowledged or read, so there was nothing to check"
+    : "no read that succeeded began after a value had been acknowledged, so there was nothing to check"
+}
+
 const valueOf = ({ value }: Element): Value => value
 
 /**
@@ -316,6 +324,7 @@ export const check = <Op extends Operation>(
   const proven = SetFindings.proven({ nodes, operations }, { lost, incomplete })
   return {
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
+    ...(lost.length + stable.length === 0 && { unknown_reason: explainUnknown(added) }),
     complete: incomplete.length === 0 && unread.length === 0,
     problems: SetFindings.formatProblems(
       { ...figures, ...proven, lost: proven.lost.map(valueOf) },

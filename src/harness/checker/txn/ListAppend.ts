@@ -134,14 +134,11 @@ const findElementAnomalies = (key: Value, { list, transaction }: Read, writes: W
   return anomalies
 }
 
-/** Finds an element of the longest list that no transaction appended. */
-const findUnexpectedElement = (
-  { key, longest: { list, transaction } }: Reads,
-  writes: WriteIndex
-): ReadonlyArray<Anomaly> => {
+/** Finds an element of a list that no transaction appended. */
+const findUnexpectedElement = (key: Value, { list, transaction }: Read, writes: WriteIndex): ReadonlyArray<Anomaly> => {
   const element = list.find((one) => writes.find(key, one) === undefined)
   if (element === undefined) return []
-  const text = `#1 read ${canonical(element)} in key ${canonical(key)}, which nobody appended, so the order is unknown`
+  const text = `#1 read ${canonical(element)} in key ${canonical(key)}, which nobody appended`
   return [{ name: "unexpected-element", text, requests: [transaction] }]
 }
 
@@ -220,10 +217,10 @@ export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
     one.ending === "ok" ? findReadAnomalies(one, writes) : []
   )
   const unknown = [...writes.repeated]
-  for (const reads of nonEmptyReads(transactions)) {
-    const { all, key, longest } = reads
+  for (const { all, key, longest } of nonEmptyReads(transactions)) {
     orders.set(canonical(key), distinct(longest.list))
-    unknown.push(...findUnexpectedElement(reads, writes))
+    // Only the longest list gives the order, so an unexpected element in any other list leaves the order known.
+    unknown.push(...findUnexpectedElement(key, longest, writes))
     anomalies.push(...findElementAnomalies(key, longest, writes))
     // A prefix of the longest list has no elements that were not checked already.
     const others = all.filter(({ list }) => !isPrefix(list, longest.list))
@@ -233,6 +230,7 @@ export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
     anomalies.push({ name: "incompatible-order", text, requests: [other.transaction, longest.transaction] })
     for (const one of others) {
       anomalies.push(...findElementAnomalies(key, one, writes).filter(({ name }) => name !== "dirty-update"))
+      anomalies.push(...findUnexpectedElement(key, one, writes))
     }
   }
   return {

@@ -13,6 +13,7 @@ import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
+import * as Finding from "../Finding.ts"
 import * as Cycles from "./Cycles.ts"
 import * as Models from "./Models.ts"
 import type { Judgement } from "../Verdict.ts"
@@ -273,6 +274,21 @@ const findWrongSteps = (transactions: ReadonlyArray<Transaction>): ReadonlyArray
     return [{ name: "wrong-steps", text, requests: [transaction] }]
   })
 
+/** Keeps each anomaly once, although several models have found it. */
+const distinct = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<Anomaly.Anomaly> => {
+  const keyOf = ({ name, requests, text }: Anomaly.Anomaly): string =>
+    `${name} ${text} ${requests.map(({ client, invoked }) => `${client} ${invoked}`).join()}`
+  return [...new Map(anomalies.map((anomaly) => [keyOf(anomaly), anomaly])).values()]
+}
+
+const garbageReadNames: ReadonlySet<string> = new Set(["no-writer-of-value", "unexpected-element"])
+
+const isGarbageRead = ({ name }: Anomaly.Anomaly): boolean => garbageReadNames.has(name)
+
+/** Whether a transaction has read a value that nobody wrote, even if the checked models let that pass. */
+export const hasGarbageRead = ({ findings = [] }: Judgement): boolean =>
+  findings.some(({ kind }) => garbageReadNames.has(kind))
+
 /**
  * Checks transactions against consistency models: valid if none is violated, unknown if the version order cannot be
  * inferred; complete if some transaction committed.
@@ -289,13 +305,21 @@ export const check = (
     return [...others.filter((anomaly) => model.forbids.includes(anomaly.name)), ...findGraphAnomalies(analysis, model)]
   })
   const wrongSteps = findWrongSteps(transactions)
-  const violations = [...wrongSteps, ...modelViolations]
-  const anomalies = [...(unknown === undefined ? [] : [unknown]), ...new Set(violations)]
+  const violations = distinct([...wrongSteps, ...modelViolations])
+  const anomalies = [...(unknown === undefined ? [] : [unknown]), ...violations]
+  const isUnknown = unknown !== undefined && wrongSteps.length === 0
+  const summary = Anomaly.summarize(anomalies, "safety")
+  // Elle ignores such a read under the weaker models, so the verdict must too. But no database may make up a value.
+  // If replies have wrong steps, the write of the value may only be missing from its reply.
+  const warns = wrongSteps.length === 0 && !anomalies.some(isGarbageRead)
+  const warnings = Anomaly.toFindings(warns ? others.filter(isGarbageRead) : []).map(Finding.asWarning)
   return {
-    valid: unknown === undefined || wrongSteps.length > 0 ? violations.length === 0 : "unknown",
+    valid: isUnknown ? "unknown" : violations.length === 0,
+    ...(isUnknown && { unknown_reason: "the order of the versions of a key cannot be inferred from the reads" }),
     complete: succeeded > 0,
     consistency_models: models,
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
-    ...Anomaly.summarize(anomalies, "safety")
+    ...summary,
+    findings: [...summary.findings, ...warnings]
   }
 }

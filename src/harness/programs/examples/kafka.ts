@@ -54,7 +54,10 @@ const CommitOffsets = Handler.layer({
   sends: [Message.body("commit_offsets_ok", {})],
   handle: Effect.fnUntraced(function* ({ offsets }, { reply }) {
     const store = yield* committed
-    const writes = Record.map(offsets, (offset, key) => store.write(`committed ${key}`, offset))
+    // A client that lags must not move a committed offset back.
+    const writes = Record.map(offsets, (offset, key) =>
+      store.update(`committed ${key}`, (before) => Math.max(before, offset), { initial: offset })
+    )
     yield* Effect.all(writes, concurrently)
     return [reply({ type: "commit_offsets_ok" })]
   })

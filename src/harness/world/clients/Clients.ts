@@ -258,15 +258,20 @@ export class Clients<Op extends Operation> {
     const waiting = new Set([...this.#slots.keys()].filter((slot) => isAsked.has(this.#nodeAt(slot))))
     let remaining = waiting.size
     if (remaining === 0) return done()
-    const askFinal = (slot: number) => {
+    // Requests without an interval take almost no virtual time. `skipsLeft` keeps a node from being asked for ever.
+    const askFinal = (slot: number, skipsLeft = this.issued.length) => {
       const startedAt = this.#time.now
       const asked = last({ ...this.#turnOf(slot), survivors: nodes })
       if (asked === undefined) {
         if (--remaining === 0) done()
         return
       }
-      const nextAt = startedAt + (asked.intervalMs ?? finalIntervalMs)
-      this.#performAt(slot, "final", asked, () => this.#time.at(nextAt, () => askFinal(slot)))
+      this.#performAt(slot, "final", asked, (operation) => {
+        const skips = skipsLeft > 0 && asked.skipsInterval?.(operation) === true
+        // Virtual time still advances, because the tester takes many steps in one instant for a livelock.
+        const intervalMs = skips ? finalStaggerMs : (asked.intervalMs ?? finalIntervalMs)
+        this.#time.at(startedAt + intervalMs, () => askFinal(slot, skipsLeft - Number(skips)))
+      })
     }
     const begin = (slot: number) => {
       if (waiting.delete(slot)) this.#time.after(slot * finalStaggerMs, () => askFinal(slot))
@@ -333,15 +338,15 @@ export class Clients<Op extends Operation> {
   /**
    * Performs an operation with the client in `slot`. Passing `onFinalEnd` marks it as one of the run's final requests.
    */
-  #performAt(slot: number, cause: Cause, asked: Asked<Op>, onFinalEnd?: () => void): void {
+  #performAt(slot: number, cause: Cause, asked: Asked<Op>, onFinalEnd?: (operation: Op) => void): void {
     const client = this.#clientAt(slot)
     client.cause = cause
-    this.#perform(client, asked, onFinalEnd !== undefined, ({ ending }) => {
-      if (ending === "info" || client.isRetired) {
+    this.#perform(client, asked, onFinalEnd !== undefined, (operation) => {
+      if (operation.ending === "info" || client.isRetired) {
         this.#retire(client)
         this.#slots[slot] = this.#createClient(client.node)
       }
-      onFinalEnd?.()
+      onFinalEnd?.(operation)
       const waiting = this.#backlogs.get(slot)?.shift()
       if (waiting === undefined) this.#onIdle(slot)
       else this.#issue(waiting)

@@ -46,6 +46,14 @@ export interface Asked<Op extends Operation> {
    * @since 0.5.0
    */
   readonly intervalMs?: number
+  /**
+   * For a final request: whether, after this operation, the client sends its next request at once. A client does so at
+   * most once for each request of the workload. Default: never.
+   *
+   * @since 0.9.0
+   */
+  // A method, so that an `Asked` of one operation is still an `Asked` of a union of operations.
+  skipsInterval?(operation: Op): boolean
 }
 
 /**

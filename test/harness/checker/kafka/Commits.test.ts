@@ -1,0 +1,49 @@
+/** The warning of a listed offset below an acknowledged commit. */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { kafka } from "../../../../src/harness/workload/Kafka.ts"
+import { assertMentions } from "../../../Mentions.ts"
+import { Script } from "../../report/evidence/Script.ts"
+import { run } from "../../workload/KafkaRuns.ts"
+
+const kind = "stale-committed-offset"
+
+/** A poll from 30 to 40 ms commits this offset. */
+const verdictOf = (committed: number, offsets: Record<string, number>, listedAt = 50) =>
+  new Script()
+    .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: committed }, [10, 20])
+    .ask("n0", { type: "poll", offsets: { k: 0 } }, { type: "poll_ok", msgs: { k: [[committed, 1]] } }, [30, 40])
+    .ask("n1", { type: "list_committed_offsets", keys: ["k"] }, { type: "list_committed_offsets_ok", offsets }, [
+      listedAt,
+      60
+    ])
+    .report(kafka()).verdict
+
+it.each([
+  { offsets: { k: 4 }, fact: "offset 4" },
+  { offsets: {}, fact: "no offset" }
+])("a node that lists $fact after the commit of offset 5 gets a warning, and stays valid", ({ fact, offsets }) => {
+  const { findings = [], problems, valid } = verdictOf(5, offsets)
+  assert.deepStrictEqual([valid, problems, findings.map((one) => [one.kind, one.fails])], [true, [], [[kind, false]]])
+  assertMentions(findings[0]?.text, fact, '"k"', "offset 5")
+})
+
+it.each([
+  { what: "the committed offset", verdict: verdictOf(5, { k: 5 }) },
+  { what: "the next offset", verdict: verdictOf(5, { k: 6 }) },
+  { what: "nothing after the commit of offset 0", verdict: verdictOf(0, {}) },
+  { what: "less while the commit is in progress", verdict: verdictOf(5, {}, 35) },
+  { what: "less at the instant of the acknowledgement", verdict: verdictOf(5, {}, 40) }
+])("a node that lists $what gets no warning", ({ verdict }) => {
+  assert.isEmpty(verdict.findings)
+})
+
+it.effect("the example node gets no warning under faults", () =>
+  Effect.gen(function* () {
+    const nemesis = ["partition", "crash", "pause"] as const
+    const scenario = { rate: 200, time_limit: 3000, latency: 20, latency_dist: "exponential", nemesis } as const
+    const { history, verdict } = yield* run({ ...scenario, nemesis_interval: 300 }, undefined, kafka({ keyCount: 1 }))
+    assert.isTrue(history.operations.some(({ ending, f }) => f === "list_committed_offsets" && ending === "ok"))
+    assert.notInclude(verdict.findings?.map((one) => one.kind) ?? [], kind)
+  })
+)
