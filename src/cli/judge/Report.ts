@@ -6,9 +6,12 @@ import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import type * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
 import { isAbortedEarly } from "../../harness/checker/Failures.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
+import { hasGarbageRead } from "../../harness/checker/txn/Transactions.ts"
 import * as NodeFailures from "../../harness/checker/NodeFailures.ts"
+import * as Unknown from "../../harness/checker/Unknown.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
 import * as ErrorSummary from "../../harness/report/ErrorSummary.ts"
+import * as EvidenceText from "../../harness/report/EvidenceText.ts"
 import * as Figures from "../../harness/report/Figures.ts"
 import * as ProblemText from "../../harness/report/ProblemText.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
@@ -108,9 +111,17 @@ const check = (loaded: Operations.Loaded, history: History, consistencyModels: R
   return { ...judgement, complete: false, problems: [...judgement.problems, problem] }
 }
 
+/** The problem and the kind of finding for an abort that only the open requests in a history show. */
+const abort = {
+  kind: "aborted",
+  problem: "the history has requests that were open when its run was aborted, and such a run is never valid"
+}
+
+const showsOnlyAbort = ({ failures = [], pending = [] }: History): boolean =>
+  pending.length > 0 && failures.length === 0
+
 /** What makes a run invalid whatever its checker says, such as a request type that never succeeded. */
-const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<string> => {
-  const { availability = 0, crash, defectCount = 0 } = run ?? {}
+const findTroubles = (history: History, { availability, crash, defectCount }: Run): ReadonlyArray<string> => {
   const defects = `the run had ${Words.plural(defectCount, "defect", "defects")}, which results.json lists`
   return [
     ...(crash === undefined ? [] : [`${JepsenCrash.describe(crash)}, as jepsen.log says`]),
@@ -123,13 +134,30 @@ const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<str
  * The kinds of the findings that fail the history. For a run folder, they include the run's recorded defects, node
  * failures and availability.
  */
-const signatureOf = (history: History, judgement: Verdict.Judgement, run: Run | undefined): ReadonlyArray<string> => {
+const findKinds = (history: History, judgement: Verdict.Judgement, run: Run | undefined): ReadonlyArray<string> => {
   if (run === undefined) return Diagnosis.signatureOf(Diagnosis.ofChecker(history, judgement))
   const withDefects = { ...history, defects: run.defects }
   const { signature = [] } = Verdict.judge({ name: "saved", check: () => judgement }, withDefects, run.availability)
   if (run.crash === undefined) return signature
   // The kind is that of an exit under `test`, also for a status such as 139, which may or may not mean a signal.
-  return [...signature, NodeFailures.kindOf(`exited with code ${run.crash.status}`, [])].toSorted()
+  return [...signature, NodeFailures.kindOf(`exited with code ${run.crash.status}`, [])]
+}
+
+/** Adds the rules of the run, if it is known, to the result of the checker. */
+const decide = (
+  history: History,
+  judgement: Verdict.Judgement,
+  run: Run | undefined
+): Verdict.Judgement & Pick<Verdict.General, "signature"> => {
+  const aborts = showsOnlyAbort(history) ? [abort] : []
+  const troubles = [...aborts.map(({ problem }) => problem), ...(run === undefined ? [] : findTroubles(history, run))]
+  return Unknown.withReason({
+    ...judgement,
+    valid: troubles.length > 0 ? false : judgement.valid,
+    ...(run?.isUnsupported === true && { valid: "unknown", unknown_reason: Unknown.unsupported }),
+    problems: [...troubles, ...judgement.problems],
+    signature: [...aborts.map(({ kind }) => kind), ...findKinds(history, judgement, run)].toSorted()
+  })
 }
 
 const verdicts = new Map<Verdict.Judgement["valid"], string>([
@@ -138,21 +166,23 @@ const verdicts = new Map<Verdict.Judgement["valid"], string>([
   ["unknown", "validity unknown"]
 ])
 
-const formatProblems = (problems: ReadonlyArray<string>): ReadonlyArray<string> =>
-  problems.flatMap((problem) => ["", ...Terminal.paragraph(problem)])
-
-/** The text report: statistics, problems, and the operations that prove the first of them. */
+/** The text report: statistics, problems, the operations that prove the first of them, and the verdict. */
 const formatReport = (
   history: History,
-  judgement: Verdict.Judgement,
+  verdict: Verdict.Judgement,
   { errors }: Operations.Loaded
-): ReadonlyArray<string> => [
-  ...Figures.formatLines(judgement),
-  ...ProblemText.formatNotChecked(judgement),
-  ...ErrorSummary.format(history, errors),
-  ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),
-  ...ProblemText.evidence(history, judgement)
-]
+): ReadonlyArray<string> => {
+  const shown = ProblemText.selectEvidence(history, verdict)
+  return [
+    ...Figures.formatLines(verdict),
+    ...ProblemText.formatNotChecked(verdict),
+    ...ErrorSummary.format(history, errors),
+    ...ProblemText.format(ProblemText.select(ProblemText.withoutAnomalies(verdict), history, verdict, shown)),
+    ...EvidenceText.format(shown),
+    "",
+    ...Terminal.entry("verdict       ", `${verdicts.get(verdict.valid)}${ProblemText.whyUnknown(verdict, shown)}`)
+  ]
+}
 
 /** Names the compared models that a history satisfies. */
 const formatSatisfied = (satisfies: (model: Models.Name) => boolean): ReadonlyArray<string> => {
@@ -170,35 +200,25 @@ export const make = Effect.fnUntraced(function* (
   const { models, modelWarnings = [] } = yield* chooseModels(consistencyModels, loaded)
   const history = toHistory(loaded)
   const judgement = check(loaded, history, models)
-  // These problems make only a run folder invalid. For a bare history they are warnings, because it may be an
-  // excerpt, or written by hand.
-  const found = findTroubles(history, run)
-  const troubles = run === undefined ? [] : found
-  const notes = run === undefined ? found.map((trouble) => `this would fail a run: ${trouble}`) : []
+  const verdict = decide(history, judgement, run)
+  // For a history without its run these problems are only warnings, because it may be an excerpt, or written by hand.
+  const notes = run === undefined ? Verdict.troubles(history, 0).map((one) => `this would fail a run: ${one}`) : []
   const satisfies = (model: Models.Name): boolean =>
     (models.join() === model ? judgement : check(loaded, history, [model])).valid === true
-  const valid = run?.isUnsupported === true ? "unknown" : troubles.length > 0 ? false : judgement.valid
+  // The weaker models let a made-up value pass only because Elle does not look for one.
+  const comparesModels = isTransactional(workload) && judgement.valid !== "unknown" && !hasGarbageRead(judgement)
   const output = json
-    ? JSON.stringify({
-        workload,
-        ...judgement,
-        valid,
-        problems: [...troubles, ...judgement.problems],
-        signature: signatureOf(history, judgement, run)
-      })
+    ? JSON.stringify({ workload, ...verdict })
     : [
         ...Terminal.entry(
           "workload      ",
           isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
         ),
-        ...formatReport(history, judgement, loaded),
-        ...formatProblems(troubles),
-        "",
-        ...Terminal.entry("verdict       ", verdicts.get(valid) ?? ""),
-        ...(isTransactional(workload) ? formatSatisfied(satisfies) : [])
+        ...formatReport(history, verdict, loaded),
+        ...(comparesModels ? formatSatisfied(satisfies) : [])
       ].join("\n")
   const report: Report = {
-    isValid: valid === true,
+    isValid: verdict.valid === true,
     output: Numbers.unseal(output),
     warnings: [...modelWarnings, ...warnings, ...notes].map(Numbers.unseal)
   }

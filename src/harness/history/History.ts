@@ -376,6 +376,12 @@ export interface History<Op extends Operation = Operation> {
    */
   readonly crashes?: Readonly<Record<NodeId, string>>
   /**
+   * When each of the `crashes` was logged. Default: at the start of the run.
+   *
+   * @since 0.9.0
+   */
+  readonly crashTimes?: Readonly<Record<NodeId, number>>
+  /**
    * The faults, requests and per-message faults (`fates`) that replay the run. Absent if the workload never began, or
    * if no driver recorded them.
    *

@@ -33,18 +33,20 @@ const isHarmfulSpoof = (message: Transmission, request: Transmission, silences: 
 
 /**
  * What the node did instead of replying properly, phrased to follow its name; undefined if the history shows no such
- * mistake.
+ * mistake. What the node wrote after `until`, when the client gave up, is no reason for the timeout.
  */
 export const explainRequest = (
   { silences = [], transmissions, unended = {} }: Traffic,
-  request: Transmission
+  request: Transmission,
+  until = Infinity
 ): string | undefined => {
   const { dest: node, id, src: client } = request
   const { msg_id: asked } = exactBodyOf(request)
   const isReply = (one: Transmission) => one.id > id && one.dest === client && exactBodyOf(one)["in_reply_to"] === asked
   // Any node may reply, under any known name. For example, a leader may answer a request that a follower has forwarded.
   if (transmissions.some((one) => isReply(one) && !isRejected(one))) return undefined
-  const later = transmissions.filter((one) => one.id > id && (one.by ?? one.src) === node)
+  const written = transmissions.filter((one) => one.id > id && (one.by ?? one.src) === node)
+  const later = written.filter(({ sent }) => sent <= until)
   const spoofed = later.find((one) => one.by !== undefined && isHarmfulSpoof(one, request, silences))
   if (spoofed !== undefined) {
     const what = MessageType.describe(spoofed.type)
@@ -57,7 +59,8 @@ export const explainRequest = (
     const has = replied === undefined ? "without in_reply_to" : `with in_reply_to ${print(replied)}`
     return `wrote ${MessageType.describe(answer.type)} ${has}, which must be ${print(asked)}, the msg_id of the request`
   }
-  const line = unended[node]
+  // The unended line is the last that the node wrote, so it began after all of the node's messages.
+  const line = later.length === written.length ? unended[node] : undefined
   return line === undefined ? undefined : `printed ${line} without a line feed at its end`
 }
 
@@ -69,7 +72,7 @@ export const explainOperation = (
   const request = history.transmissions.find(
     ({ sent, src, type }) => src === client && type === f && sent >= invoked && sent <= completed
   )
-  return request === undefined ? undefined : explainRequest(history, request)
+  return request === undefined ? undefined : explainRequest(history, request, completed)
 }
 
 /** The first reply that was sent after its client had timed out, and the matching request. */

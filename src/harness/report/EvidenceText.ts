@@ -27,24 +27,30 @@ const formatSteps = (steps: ReadonlyArray<EvidenceStep>): ReadonlyArray<string> 
   })
 }
 
+const formatFinding = (evidence: Evidence, isFirstOfKind: boolean, isBrief: boolean): ReadonlyArray<string> => {
+  const { finding, notes, omitted, requests, steps } = evidence
+  const { count, fails, text } = finding
+  const title = `${fails ? "" : "warning, "}${nameOf(finding)}${isFirstOfKind && count > 1 ? ` (first of ${number(count)})` : ""}`
+  const heading = ["", ...Terminal.paragraph(`${title}: ${text}`)]
+  const requestLines = requests.flatMap((request) => Terminal.paragraph(request, "  "))
+  const noteLines = notes.flatMap((note) => Terminal.paragraph(`- ${note}`, "  "))
+  if (isBrief) return [...heading, ...noteLines, ...requestLines]
+  return [
+    ...heading,
+    ...requestLines,
+    ...noteLines,
+    ...(steps.length === 0 ? [] : ["  messages, by time of arrival:", ...formatSteps(steps)]),
+    ...(omitted === 0 ? [] : [`  and ${plural(omitted, "related message", "related messages")}`])
+  ]
+}
+
 /**
  * Formats the evidence for some findings as lines, with an empty line before each. The brief form has no messages, and
  * has the notes right after their finding.
  */
-export const format = (all: ReadonlyArray<Evidence>, { isBrief = false } = {}): ReadonlyArray<string> =>
-  all.flatMap(({ finding, notes, omitted, requests, steps }, index) => {
-    const { count, fails, kind, text } = finding
-    const isFirst = all[index - 1]?.finding.kind !== kind
-    const title = `${fails ? "" : "warning, "}${nameOf(finding)}${isFirst && count > 1 ? ` (first of ${number(count)})` : ""}`
-    const heading = ["", ...Terminal.paragraph(`${title}: ${text}`)]
-    const requestLines = requests.flatMap((request) => Terminal.paragraph(request, "  "))
-    const noteLines = notes.flatMap((note) => Terminal.paragraph(`- ${note}`, "  "))
-    if (isBrief) return [...heading, ...noteLines, ...requestLines]
-    return [
-      ...heading,
-      ...requestLines,
-      ...noteLines,
-      ...(steps.length === 0 ? [] : ["  messages, by time of arrival:", ...formatSteps(steps)]),
-      ...(omitted === 0 ? [] : [`  and ${plural(omitted, "related message", "related messages")}`])
-    ]
-  })
+export const format = (all: ReadonlyArray<Evidence>, { isBrief = false } = {}): ReadonlyArray<string> => [
+  ...all.flatMap((one, index) => formatFinding(one, all[index - 1]?.finding.kind !== one.finding.kind, isBrief)),
+  ...all
+    .flatMap(({ laterCrashes }) => laterCrashes)
+    .flatMap((crash) => ["", ...Terminal.paragraph(`warning: ${crash}`)])
+]

@@ -3,13 +3,14 @@
  */
 import * as Arr from "effect/Array"
 import { number, plural, shortList } from "../../node/text/Words.ts"
+import * as Defects from "../checker/Defects.ts"
+import * as Failures from "../checker/Failures.ts"
 import type { Report } from "../checker/Report.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import type { Finding, Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import { isTimedOut } from "../history/OperationCause.ts"
 import * as Evidence from "./evidence/Evidence.ts"
-import * as EvidenceText from "./EvidenceText.ts"
 import { logTail, shortenSentence } from "./PlainText.ts"
 import * as Terminal from "./Terminal.ts"
 
@@ -17,6 +18,27 @@ const maxProblems = 25
 
 /** How many failures get evidence, unless there are more kinds than that. */
 const maxEvidence = 3
+
+/** Whether the evidence for a finding says all that a problem says. */
+const isToldBy = (problem: string, { finding, operations: [first] }: Evidence.Evidence): boolean =>
+  shortenSentence(problem) === finding.text || (first !== undefined && Failures.restates(problem, finding, first))
+
+const isUntold = (problem: string, shown: ReadonlyArray<Evidence.Evidence>): boolean =>
+  !shown.some((one) => isToldBy(problem, one))
+
+/**
+ * The problems that a report has to list, each once. A problem is left out if the report has it elsewhere: in the
+ * evidence that is `shown`, among the defects, or as the reason of the verdict "unknown".
+ */
+export const select = (
+  problems: ReadonlyArray<string>,
+  { defects }: History,
+  { unknown_reason }: Judgement,
+  shown: ReadonlyArray<Evidence.Evidence>
+): ReadonlyArray<string> => {
+  const elsewhere = new Set([unknown_reason, ...Defects.explain(defects)])
+  return [...new Set(problems)].filter((problem) => !elsewhere.has(problem) && isUntold(problem, shown))
+}
 
 /** Formats the first problems, and a count of the rest. A user's checker may report one for every request. */
 export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> => {
@@ -107,6 +129,13 @@ export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): Reado
   return problems.filter((problem) => !prefixes.some((prefix) => problem.startsWith(prefix)))
 }
 
+/** The clause that follows the verdict "unknown" with its reason. Empty if the evidence has given that reason. */
+export const whyUnknown = (verdict: Judgement, shown: ReadonlyArray<Evidence.Evidence>): string => {
+  const reasons = withoutAnomalies({ ...verdict, problems: Arr.fromNullishOr(verdict.unknown_reason) })
+  const reason = reasons.find((one) => isUntold(one, shown))
+  return reason === undefined ? "" : `: ${shortenSentence(reason)}`
+}
+
 /** Whether a finding is one of the checker's anomalies. */
 export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boolean =>
   anomalies.some(({ name }) => name === kind)
@@ -115,8 +144,6 @@ export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boo
 export const isWorthShowing = (judgement: Judgement, { finding, notes, requests, steps }: Evidence.Evidence): boolean =>
   isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
 
-/** Formats the evidence for the first findings. */
-export const evidence = (history: History, judgement: Judgement): ReadonlyArray<string> =>
-  EvidenceText.format(
-    Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter((one) => isWorthShowing(judgement, one))
-  )
+/** The evidence that a text report shows: that for the first findings. */
+export const selectEvidence = (history: History, judgement: Judgement): ReadonlyArray<Evidence.Evidence> =>
+  Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter((one) => isWorthShowing(judgement, one))

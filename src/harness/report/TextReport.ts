@@ -21,6 +21,8 @@ import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
 import { shortenSentence } from "./PlainText.ts"
 import * as ErrorSummary from "./ErrorSummary.ts"
+import type { Evidence } from "./evidence/Evidence.ts"
+import * as EvidenceText from "./EvidenceText.ts"
 import * as Figures from "./Figures.ts"
 import * as LastReads from "./LastReads.ts"
 import { descriptorOf } from "../faults/Fault.ts"
@@ -204,14 +206,14 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
  * The evidence for the first failures. Without the option, it has no messages, and only anomalies and the wrong answers
  * of an aborted run get any.
  */
-const evidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<string> => {
+const selectEvidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<Evidence> => {
   // The report has begun with a storm that aborted the run, so that finding is not repeated.
   const isAborted = isAbortedByStorm(history)
   const all = (verdict.findings ?? []).filter(({ category }) => !isAborted || category !== "message-limit")
-  if (options.evidence === true) return ProblemText.evidence(history, { ...verdict, findings: all })
+  if (options.evidence === true) return ProblemText.selectEvidence(history, { ...verdict, findings: all })
   // An aborted run has no list of problems, so its wrong answers would otherwise appear nowhere.
   const findings = all.filter((finding) => isAborted || ProblemText.isAnomaly(verdict, finding))
-  return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
+  return ProblemText.selectEvidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }
 
 /** How long the requests that succeeded took. */
@@ -274,28 +276,33 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options, wordin
           "unexpected    ",
           `${plural(set.unexpected.length, "value was", "values were")} read that no client broadcast: ${formatValues(set.unexpected)}`
         )),
-    ...unacknowledged(report),
-    ...(verdict.failures === undefined
-      ? Failures.explainFailedFinalReads(
-          Failures.nodesWithoutFinalRead(report.history),
-          report.history.operations
-        ).flatMap((one) => entry("", one))
-      : []),
-    ...ProblemText.format(Verdict.troubles(report.history, report.scenario.availability))
+    ...unacknowledged(report)
   ]
 }
 
-/** The checker's figures and problems, for workloads other than broadcast. Anomalies are shown with their evidence. */
-const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
-  ...Figures.formatLines(verdict, { withMeanings: true }),
-  ...ProblemText.format(ProblemText.withoutAnomalies(verdict))
+/** The problems of a broadcast run that its own lines do not cover. */
+const broadcastProblems = ({ history, scenario, verdict }: Report.BroadcastReport): ReadonlyArray<string> => [
+  ...(verdict.failures === undefined
+    ? Failures.explainFailedFinalReads(Failures.nodesWithoutFinalRead(history), history.operations)
+    : []),
+  ...Verdict.troubles(history, scenario.availability)
 ]
 
-/** How a run with a message storm ended. If the storm aborted it, what the checker found in half a run says nothing. */
-const stormOutcome = ({ history, verdict }: Report.Report): ReadonlyArray<string> =>
-  isAbortedByStorm(history)
-    ? ["aborted       by the message storm"]
-    : [...ErrorSummary.format(history), ...ProblemText.format(ProblemText.withoutAnomalies(verdict))]
+/** The figures of the workload, and the problems to list below them. Anomalies are shown with their evidence. */
+const outcomeOf = (
+  report: Report.Report,
+  options: Options,
+  wording: Wording
+): readonly [figures: ReadonlyArray<string>, problems: ReadonlyArray<string>] => {
+  const { history, verdict } = report
+  // If a storm has aborted the run, what the checker found in half a run says nothing.
+  if (isAbortedByStorm(history)) return [["aborted       by the message storm"], []]
+  const [errors, problems] = [ErrorSummary.format(history), ProblemText.withoutAnomalies(verdict)]
+  if (history.storm !== undefined) return [errors, problems]
+  return Report.isBroadcast(report)
+    ? [[...errors, ...broadcastLines(report, options, wording)], broadcastProblems(report)]
+    : [[...errors, ...Figures.formatLines(verdict, { withMeanings: true })], problems]
+}
 
 /** How many requests of each kind clients made. */
 const requests = (report: Report.Report): string => {
@@ -343,11 +350,14 @@ export const verdictOf = (valid: boolean | "unknown", complete: boolean): string
   `${valid === true ? "valid" : valid === false ? "NOT VALID" : "validity unknown"}, ` +
   (complete ? "complete" : "NOT COMPLETE")
 
-/** Why the validity of a run is unknown. */
-const whyUnknown = ({ history, scenario }: Report.Report): string => {
-  const isIdle = history.failures?.[0] === undefined && ScenarioText.countWorkloadRequests(history) === 0
-  if (isIdle && scenario.time_limit === 0) return "clients had no time"
-  return isIdle && scenario.rate === 0 ? "the workload was empty" : "no answer shows it"
+/** The clause that says why the validity of a run is unknown; empty if it is known. */
+const whyUnknown = ({ history, scenario, verdict }: Report.Report, shown: ReadonlyArray<Evidence>): string => {
+  const isIdle =
+    verdict.valid === "unknown" &&
+    history.failures?.[0] === undefined &&
+    ScenarioText.countWorkloadRequests(history) === 0
+  if (isIdle && scenario.time_limit === 0) return ": clients had no time"
+  return isIdle && scenario.rate === 0 ? ": the workload was empty" : ProblemText.whyUnknown(verdict, shown)
 }
 
 const heading = ({ history, scenario }: Report.Report): string =>
@@ -374,6 +384,8 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { storm } = history
   const tracedReport = storm === undefined ? Traceability.ifTraceable(report) : undefined
   const wording = chooseWording(tracedReport)
+  const shown = selectEvidence(report, options)
+  const [outcome, problems] = outcomeOf(report, options, wording)
   const figures = [
     ...requestLines(report),
     ...latencyLines(verdict),
@@ -385,12 +397,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
           ? ""
           : `, ${number(verdict.quiet.server_messages)} of them in the quiet time at the end`)
     ),
-    ...(storm === undefined
-      ? [
-          ...ErrorSummary.format(history),
-          ...(isBroadcast ? broadcastLines(report, options, wording) : checkerLines(report))
-        ]
-      : stormOutcome(report))
+    ...outcome
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined
   const lines = [
@@ -399,10 +406,11 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(storm === undefined ? [] : [...entry("message storm ", storm), ""]),
     ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options, wording)),
     ...faults(report),
-    ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
+    ...(hasBegun ? figures : []),
+    ...ProblemText.format(ProblemText.select(hasBegun ? problems : verdict.problems, history, verdict, shown)),
     ...(hasBegun || (history.pending ?? []).length > 0 ? ProblemText.formatNotChecked(verdict) : []),
     ...defects(report, options),
-    ...evidence(report, options),
+    ...EvidenceText.format(shown),
     ...ProblemText.logs(report, {
       hint: options.flags === true ? " (--json lists them all)" : "",
       showsTimeouts: true
@@ -410,10 +418,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     "",
     ...ProblemText.stormWarning(report).flatMap((text) => entry("warning       ", text)),
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),
-    ...entry(
-      "verdict       ",
-      verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")
-    )
+    ...entry("verdict       ", verdictOf(verdict.valid, verdict.complete) + whyUnknown(report, shown))
   ]
   return lines.map(Terminal.line)
 }

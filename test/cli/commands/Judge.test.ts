@@ -197,6 +197,7 @@ describe("judge on Maelstrom's histories", () => {
         const models = model === "-" ? [] : ["--consistency-models", model]
         const { exitCode, stdout } = yield* run(["judge", "--json", ...models, path])
         assert.deepInclude(JSON.parse(stdout), { workload, valid })
+        assert.notInclude(stdout, "stale-committed-offset")
         assert.strictEqual(exitCode, valid ? 0 : 1)
       })
     )
@@ -207,6 +208,33 @@ describe("judge on Maelstrom's histories", () => {
       Effect.map(judge("-w g-set", maelstromHistory("g-counter-26")), (result) =>
         assertRefused(result, "FILE: line ", "-w g-counter")
       )
+    )
+  )
+
+  it.live("a broadcast without an addition is unknown, and both the text and the JSON say why", () =>
+    live(
+      Effect.gen(function* () {
+        const history = ok(0, "read", "nil", "[]", ":final? true")
+        assertMentions((yield* judge("-w broadcast", history)).stdout, "validity unknown", "no value was added")
+        assertMentions(JSON.parse((yield* judge("-w broadcast --json", history)).stdout).problems[0], "no value")
+      })
+    )
+  )
+
+  it.live.each([
+    { read: "0", model: "read-committed", exitCode: 0, namesModels: false },
+    { read: "0", model: "serializable", exitCode: 1, namesModels: false },
+    { read: "nil", model: "read-committed", exitCode: 0, namesModels: true }
+  ])("if a register that nobody wrote is read as $read under $model, judge names models: $namesModels", (one) =>
+    live(
+      Effect.gen(function* () {
+        const history = ok(0, "txn", "[[:r 6 nil]]", `[[:r 6 ${one.read}]]`)
+        const { exitCode, stdout } = yield* judge(`-w txn-rw-register --consistency-models ${one.model}`, history)
+        assert.deepStrictEqual(
+          [exitCode, stdout.includes("satisfies"), stdout.includes("no-writer-of-value")],
+          [one.exitCode, one.namesModels, !one.namesModels]
+        )
+      })
     )
   )
 
@@ -276,14 +304,15 @@ describe("judge on folders", () => {
           })
           const { problems, ...verdict } = JSON.parse((yield* run(["judge", "--json", folder])).stdout)
           assert.deepStrictEqual([verdict.valid, problems.length], [valid, valid ? 0 : 1])
-          const alone = yield* run(["judge", `${folder}/history.edn`])
+          assert.strictEqual((yield* run(["judge", `${folder}/history.edn`])).exitCode, valid ? 0 : 1)
+          const alone = yield* judge("", history)
           assert.deepStrictEqual([alone.exitCode, alone.stderr.includes("warning")], [0, history === neverWritten])
         })
       )
   )
 
   it.live(
-    "judge reports the run's whole failure signature for a folder, and only the checker's findings for a file",
+    "judge reports the run's whole failure signature in its folder, and only the checker's findings for a copy",
     () =>
       live(
         Effect.gen(function* () {
@@ -293,7 +322,10 @@ describe("judge on folders", () => {
           const signatureOf = ({ stdout }: { readonly stdout: string }) => JSON.parse(stdout).signature
           assert.isNotEmpty(signature)
           assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", out])), signature)
-          assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", `${out}/operations.jsonl`])), [])
+          assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", `${out}/operations.jsonl`])), signature)
+          const fs = yield* FileSystem.FileSystem
+          yield* fs.copyFile(`${out}/operations.jsonl`, `${out}/operations.copy.jsonl`)
+          assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", `${out}/operations.copy.jsonl`])), [])
           assert.include(signatureOf(yield* judge("--json", saved("txn-list-append", "lost-update"))), "lost-update")
         })
       )
@@ -306,6 +338,42 @@ describe("judge on folders", () => {
         const results = JSON.stringify({ workload: "echo", failures })
         const folder = yield* folderWith({ "operations.jsonl": right, "results.json": results })
         assert.strictEqual(JSON.parse((yield* run(["judge", "--json", folder])).stdout).valid, "unknown")
+        assertMentions((yield* run(["judge", folder])).stdout, "validity unknown", "virtual time")
+      })
+    )
+  )
+
+  it.live("the history file of a run is judged by that run's consistency models, unless a flag names others", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* folderWith({
+          "operations.jsonl": saved("txn-list-append", "lost-update"),
+          "results.json": '{"workload": "txn-list-append", "consistency_models": ["read-committed"]}'
+        })
+        const file = `${folder}/./operations.jsonl`
+        assert.strictEqual((yield* run(["judge", file])).exitCode, 0)
+        assert.strictEqual((yield* run(["judge", "--consistency-models", "serializable", file])).exitCode, 1)
+      })
+    )
+  )
+
+  it.live.each([
+    { what: "empty", files: { "results.json": "" } },
+    { what: "cut off", files: { "results.json": '{"workload": "ec', "messages.jsonl": "" } }
+  ])("if a run's results.json is $what, its history file is refused, with the advice to pipe it in", ({ files }) =>
+    live(
+      Effect.gen(function* () {
+        const file = `${yield* folderWith({ "operations.jsonl": right, ...files })}/operations.jsonl`
+        assertRefused(yield* run(["judge", file]), "results.json", `judge - < ${file}`)
+      })
+    )
+  )
+
+  it.live("a history file next to the results.json of another program is judged alone", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* folderWith({ "operations.jsonl": right, "results.json": '{"passed": 3}' })
+        assert.include(yield* run(["judge", `${folder}/operations.jsonl`]), { exitCode: 0, stderr: "" })
       })
     )
   )

@@ -30,9 +30,13 @@ describe("the folder of an aborted run", () => {
           [valid, signature, problems, convergence_checked],
           [false, [Proxy.exitKind], verdict.problems, verdict.convergence_checked]
         )
-        // The checker of counters judges only final reads.
-        const alone = { problems: [], valid: name.endsWith("counter") ? "unknown" : true }
-        assert.deepInclude(yield* judge(`${folder}/operations.jsonl`), alone)
+        assert.deepStrictEqual(yield* judge(`${folder}/operations.jsonl`), yield* judge(folder))
+        // A copy shows the abort only by its open requests.
+        const copy = `${yield* emptyFolder}/operations.jsonl`
+        yield* (yield* FileSystem.FileSystem).copyFile(`${folder}/operations.jsonl`, copy)
+        const alone = yield* judge(copy)
+        assert.deepStrictEqual([alone.valid, alone.problems.length], [false, 1])
+        assert.include(alone.signature, "aborted")
       })
     )
   )
@@ -98,7 +102,15 @@ describe("the folder of a run of Maelstrom", () => {
         assertMentions(stdout, "n1", `${status}`, "NOT VALID")
         assert.notMatch(stdout, /\d ms/)
         assert.deepStrictEqual([exitCode, (yield* judge(folder)).signature], [1, [Proxy.exitKind]])
-        assert.isTrue((yield* judge(`${folder}/history.edn`)).valid)
+        assert.isFalse((yield* judge(`${folder}/history.edn`)).valid)
+      })
+    )
+  )
+
+  it.live("a crash fails the run even if the log has lost its beginning, with the options", () =>
+    live(
+      Effect.gen(function* () {
+        assert.isFalse((yield* judge(yield* folderWith(crashed + exited(1)))).valid)
       })
     )
   )

@@ -10,9 +10,9 @@ const chatter = "got a message\n".repeat(10_000)
 const read = (log: string, after = "") => {
   const tails = LogTail.make(["n0"])
   const bytes = Buffer.from(log)
-  tails.add("n0", Buffer.from(chatter))
-  for (let at = 0; at < bytes.length; at += 7) tails.add("n0", bytes.subarray(at, at + 7))
-  tails.add("n0", Buffer.from(after))
+  tails.add("n0", Buffer.from(chatter), 0)
+  for (let at = 0; at < bytes.length; at += 7) tails.add("n0", bytes.subarray(at, at + 7), 0)
+  tails.add("n0", Buffer.from(after), 0)
   return tails
 }
 
@@ -113,8 +113,8 @@ describe("a crash in a log", () => {
 
   it("a log without an error reports no crash, and begins with an ellipsis only if it was truncated", () => {
     const tails = LogTail.make(["n0", "n1"])
-    tails.add("n0", Buffer.from("Errors so far: 0\n"))
-    tails.add("n1", Buffer.from(`${chatter}bye\n`))
+    tails.add("n0", Buffer.from("Errors so far: 0\n"), 0)
+    tails.add("n1", Buffer.from(`${chatter}bye\n`), 0)
     assert.isEmpty(tails.crashes(["n0", "n1"]))
     const { n0, n1 = [] } = tails.all()
     assert.deepStrictEqual([n0, n1[0], n1.at(-1)], [["Errors so far: 0"], "…", "bye"])

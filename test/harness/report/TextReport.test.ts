@@ -140,9 +140,9 @@ describe("the text report", () => {
 
   it("the text report says why validity is unknown", () => {
     const last = (time_limit: number) =>
-      TextReport.account(assess(history([], { nodes }), { ...Scenario.defaults, time_limit })).at(-1)
+      TextReport.account(assess(history([], { nodes }), { ...Scenario.defaults, time_limit })).join("\n")
     assertMentions(last(0), "verdict", "unknown", "NOT COMPLETE", "no time")
-    assertMentions(last(1), "verdict", "unknown", "NOT COMPLETE", "no answer")
+    assertMentions(last(1), "verdict", "unknown", "NOT COMPLETE", "no value was added")
   })
 
   it("the text report shows the stable latency and defines it", () => {

@@ -54,7 +54,9 @@ const attach = (child: Children.Child, hasShim: boolean, options: Options): Step
   const endStep = (outcome: Outcome) => {
     const resume = current
     current = undefined
-    resume?.(Effect.succeed(outcome))
+    // What the step has logged is in another pipe. Let Node.js read that pipe too, before virtual time goes on.
+    // oxlint-disable-next-line no-restricted-globals -- this is real time, beside a run in virtual time
+    setImmediate(() => resume?.(Effect.succeed(outcome)))
   }
   const readOutput = (): void => {
     const { marker, output, rest } = splitAtMarker(unread)

@@ -75,11 +75,12 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
   const history = yield* Script.play(started, scenario)
   // The logs are complete only when the processes have ended.
   yield* Effect.uninterruptible(killAll)
-  const { crashes = {}, logs = {} } = yield* started.history
+  const { crashes = {}, crashTimes = {}, logs = {} } = yield* started.history
   const result: Result<Op> = {
     ...history,
     logs,
     crashes,
+    crashTimes,
     ...(unsupported && { unsupported })
   }
   return result

@@ -40,7 +40,7 @@ export interface Diagnostics {
   readonly cannotRun: (node: NodeId, text: string) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void
   readonly log: (node: NodeId, bytes: Uint8Array) => void
-  readonly collected: () => Pick<History, "failures" | "logs" | "crashes">
+  readonly collected: () => Pick<History, "failures" | "logs" | "crashes" | "crashTimes">
 }
 
 /** Makes the diagnostics of a run. */
@@ -69,10 +69,10 @@ export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Co
           one.reply === undefined ? "timeout" : "protocol"
         )
       }),
-    log: tails.add,
+    log: (node, bytes) => tails.add(node, bytes, time.now),
     collected: () => {
       const ended = failures.flatMap(({ cause, node }) => (cause === "exit" || cause === "signal" ? [node] : []))
-      return { failures, logs: tails.all(), crashes: tails.crashes(ended) }
+      return { failures, logs: tails.all(), crashes: tails.crashes(ended), crashTimes: tails.crashTimes() }
     }
   }
 }

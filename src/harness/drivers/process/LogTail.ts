@@ -18,10 +18,13 @@ class Log {
   #tail = ""
   /** The log from its first uncaught error on. */
   #uncaught: string | undefined
+  /** When its first uncaught error was logged. Until there is one, when anything was last logged. */
+  crashedAt = 0
 
-  add(bytes: Uint8Array): void {
+  add(bytes: Uint8Array, now: number): void {
     const text = this.#decoder.decode(bytes, { stream: true })
     if (this.#uncaught === undefined) {
+      this.crashedAt = now
       const recent = this.#tail.slice(-overlapChars) + text
       const start = recent.search(Crashes.uncaught)
       if (start !== -1) this.#uncaught = recent.slice(start)
@@ -54,7 +57,7 @@ class Log {
 export const make = (nodes: ReadonlyArray<NodeId>) => {
   const logs = new Map(nodes.map((node) => [node, new Log()]))
   return {
-    add: (node: NodeId, bytes: Uint8Array): void => logs.get(node)?.add(bytes),
+    add: (node: NodeId, bytes: Uint8Array, now: number): void => logs.get(node)?.add(bytes, now),
     all: (): Readonly<Record<NodeId, ReadonlyArray<string>>> =>
       Object.fromEntries([...logs].map(([node, log]) => [node, log.lastLines()])),
     /**
@@ -66,6 +69,9 @@ export const make = (nodes: ReadonlyArray<NodeId>) => {
           const crash = log.findCrash(ended.includes(node))
           return crash === undefined ? [] : [[node, crash]]
         })
-      )
+      ),
+    /** When the crash of each node was logged, if it has one. */
+    crashTimes: (): Readonly<Record<NodeId, number>> =>
+      Object.fromEntries([...logs].map(([node, { crashedAt }]) => [node, crashedAt]))
   }
 }

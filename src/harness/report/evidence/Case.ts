@@ -2,10 +2,11 @@
  * The working set for the evidence of one finding. Each analysis adds the operations, messages and faults that it found
  * relevant, and says in a note what they show.
  */
+import * as Arr from "effect/Array"
 import * as Finding from "../../checker/Finding.ts"
 import * as Calls from "../../history/Calls.ts"
 import * as ErrorReplies from "../../history/ErrorReplies.ts"
-import type { FaultPeriod, History, Operation, Transmission } from "../../history/History.ts"
+import type { FaultPeriod, History, Operation, Silence, Transmission } from "../../history/History.ts"
 import { type Attribution, attribute } from "./Attribution.ts"
 import * as Stores from "./Stores.ts"
 
@@ -45,11 +46,18 @@ export class Case {
   readonly highlights = new Map<Transmission, string>()
   readonly faults = new Set<FaultPeriod>()
   readonly notes: Array<string> = []
+  /**
+   * When the finding's own operations had all ended, or its event had happened; infinite if it has neither. Whatever
+   * happened later cannot have caused the finding, so no note may give it as a reason.
+   */
+  readonly provenAt: number
 
   constructor(run: Run, finding: Finding.Finding) {
     this.run = run
     this.finding = finding
     this.operations = finding.operations.flatMap((ref) => Finding.resolve(run.history.operations, ref) ?? [])
+    const times = [...finding.operations.map(({ completed }) => completed), ...Arr.fromNullishOr(finding.event?.at)]
+    this.provenAt = times.length === 0 ? Infinity : times.reduce((last, at) => Math.max(last, at))
   }
 
   /** Returns the label of an operation, such as `#2`, and adds it to the evidence if it is new. */
@@ -67,6 +75,11 @@ export class Case {
   highlight(message: Transmission, remark = ""): void {
     this.messages.add(message)
     this.highlights.set(message, remark)
+  }
+
+  /** The first node whose output the network had begun to ignore by {@link provenAt}. */
+  ignoredNode(): Silence | undefined {
+    return this.run.history.silences?.find(({ at }) => at <= this.provenAt)
   }
 
   /** Whether a message between servers answers another. */
@@ -94,8 +107,10 @@ export class Case {
     return this.messagesOf(operation).filter(({ dest, src }) => src === operation.client || dest === operation.client)
   }
 
-  /** The reads and writes that an operation made at the key-value services. */
+  /** The reads and writes that an operation had made at the key-value services by {@link provenAt}. */
   accessesOf(operation: Operation): ReadonlyArray<Stores.Access> {
-    return this.messagesOf(operation).flatMap((message) => this.run.accesses().get(message) ?? [])
+    return this.messagesOf(operation)
+      .flatMap((message) => this.run.accesses().get(message) ?? [])
+      .filter(({ reply }) => reply.sent <= this.provenAt)
   }
 }

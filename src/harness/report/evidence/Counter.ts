@@ -174,7 +174,7 @@ const noteMessages = (
 const noteCrash = (found: Case, additions: ReadonlyArray<Addition>): void => {
   const [closest] = additions
     .flatMap(({ delta, operation }) => {
-      const crash = firstCrash(found.run.history, operation.node, operation.completed)
+      const crash = firstCrash(found, operation.node, operation.completed)
       const isCounted = delta !== 0 && operation.ending === "ok"
       return isCounted && crash !== undefined ? [{ operation, crash, gapMs: crash.from - operation.completed }] : []
     })

@@ -33,6 +33,8 @@ export interface Evidence {
   /** The operations, one line each. */
   readonly requests: ReadonlyArray<string>
   readonly notes: ReadonlyArray<string>
+  /** The crashes that nodes logged after the finding, one sentence each. They are shown apart from it. */
+  readonly laterCrashes: ReadonlyArray<string>
   readonly steps: ReadonlyArray<Steps.EvidenceStep>
   /** How many related messages the steps omit. */
   readonly omitted: number
@@ -80,14 +82,15 @@ const analyze = (found: Case): void => {
   Network.noteLocalReplies(found)
 }
 
-const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence => {
+/** `told` has the notes of the earlier findings, which are not repeated. This finding's notes are added to it. */
+const gather = (run: Run, finding: Finding.Finding, isFirst: boolean, told: Set<string>): Evidence => {
   const found = new Case(run, finding)
-  if (isFirst && finding.fails) {
-    Logs.noteCrashes(found)
-    Network.noteIgnoredNode(found)
-  }
+  const laterCrashes = isFirst && finding.fails ? Logs.noteCrashes(found) : []
+  if (finding.fails) Network.noteIgnoredNode(found)
   analyze(found)
-  const { notes, operations } = found
+  const { operations } = found
+  const notes = [...new Set(found.notes)].filter((note) => !told.has(note))
+  for (const note of notes) told.add(note)
   const text = shortenSentence(finding.text)
   const focus = Excerpt.focusOf(text)
   const formatContent = (operation: Operation) =>
@@ -95,8 +98,9 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence 
   return {
     finding: { ...finding, text },
     operations,
-    requests: Anomaly.formatOperations(operations, formatContent).map(shortenSentence),
+    requests: Anomaly.formatOperations(operations, formatContent, text).map(shortenSentence),
     notes: notes.map(shortenSentence),
+    laterCrashes: laterCrashes.map(shortenSentence),
     ...Steps.of(found, focus)
   }
 }
@@ -105,13 +109,14 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence 
 const maxKinds = 8
 
 /**
- * Drops the findings that repeat an earlier one: a lost value is also missing, and reads with a wrong sum often also
- * differ from each other.
+ * Drops the findings that repeat an earlier one: they have the same sentence, a lost value is also missing, and reads
+ * with a wrong sum often also differ from each other.
  */
 const withoutRepeats = (findings: ReadonlyArray<Finding.Finding>): ReadonlyArray<Finding.Finding> => {
   const lost = new Set(findings.flatMap(({ kind, value }) => (kind === "lost" ? [JSON.stringify(value)] : [])))
   const hasWrongSum = findings.some(({ kind }) => kind === "wrong-sum")
-  return findings.filter(({ kind, value }) =>
+  const distinct = Object.values(Arr.groupBy(findings, ({ kind, text }) => `${kind}: ${text}`)).map(([first]) => first)
+  return distinct.filter(({ kind, value }) =>
     kind === "missing" ? !lost.has(JSON.stringify(value)) : !(kind === "diverged" && hasWrongSum)
   )
 }
@@ -134,7 +139,8 @@ export const collect = (
   )
   const failingKinds = kinds.filter(([{ fails }]) => fails).length
   const perKind = Math.max(1, Math.floor(maxCount / failingKinds))
+  const told = new Set<string>()
   return kinds
     .flatMap((same) => same.slice(0, same[0].fails ? perKind : 1))
-    .map((finding, position) => gather(run, finding, position === 0))
+    .map((finding, position) => gather(run, finding, position === 0, told))
 }

@@ -6,7 +6,6 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { list } from "../../../node/text/Words.ts"
 import { causeOf } from "../../history/OperationCause.ts"
-import { formatSilence } from "../../checker/NodeFailures.ts"
 import { betweenServers, type Operation, type Transmission } from "../../history/History.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
@@ -29,7 +28,7 @@ export interface Repeat {
 export const repeatsOf = (found: Case, operation: Operation): ReadonlyArray<Repeat> =>
   groupCopies(operation.isQuery ? [] : found.serverMessagesOf(operation)).flatMap((copies) => {
     const [first, ...others] = copies
-      .filter((one) => readAt(one) !== undefined)
+      .filter((one) => readAt(one) !== undefined && endedAt(one) <= found.provenAt)
       .toSorted((a, b) => endedAt(a) - endedAt(b))
     if (first === undefined || others.length === 0) return []
     return first.type === "read" || found.isReply(first) ? [] : others.map((again) => ({ first, again }))
@@ -51,7 +50,7 @@ export const describeRepeat = (found: Case, { again, first }: Repeat, label: str
 /** The first dropped message of an operation for each link and type, if no retry of that type got through. */
 export const dropsOf = (found: Case, operation: Operation): ReadonlyArray<Transmission> =>
   Object.values(Arr.groupBy(found.messagesOf(operation), ({ dest, src, type }) => `${src} ${dest} ${type}`)).flatMap(
-    (same) => (same.every(({ fate }) => fate._tag === "Dropped") ? [same[0]] : [])
+    (same) => (endedAt(same[0]) <= found.provenAt && same.every(({ fate }) => fate._tag === "Dropped") ? [same[0]] : [])
   )
 
 /** Highlights a dropped message, and describes it. */
@@ -89,10 +88,17 @@ export const noteDrops = (found: Case): void => {
 const wasIgnored = ({ run }: Case, node: NodeId, at: number): boolean =>
   (run.history.silences ?? []).some((silence) => silence.node === node && silence.at <= at)
 
-/** Notes the first node whose output was ignored because it used an unknown name. That likely caused later failures. */
-export const noteIgnoredNode = ({ notes, run: { history } }: Case): void => {
-  const [first] = history.silences ?? []
-  if (first !== undefined) notes.push(formatSilence(history.operations, first))
+/**
+ * Notes the first node whose output was ignored because it used an unknown name. That likely caused later failures. The
+ * warning `misaddressed` has the details.
+ */
+export const noteIgnoredNode = (found: Case): void => {
+  const first = found.ignoredNode()
+  if (first === undefined) return
+  const name = first.src === undefined ? `to ${first.dest}` : `as ${first.src}`
+  found.notes.push(
+    `the network ignored ${first.node} from ${ms(first.at)} on, when it wrote ${name}, a name that was not or no longer in use`
+  )
 }
 
 /** Whether a message is the reply to a server's call, or the first reply to a client's request. */
@@ -127,8 +133,8 @@ export const noteLocalReplies = (found: Case): void => {
   const { operations, run } = found
   if (new Set(operations.map(({ node }) => node)).size < 2 || found.messages.size === 0) return
   const messages = run.history.transmissions.filter(betweenServers(run.history))
-  if ((run.history.silences ?? []).length > 0) return
-  if (messages.length === 0) {
+  if (found.ignoredNode() !== undefined) return
+  if (messages.length === 0 && (run.history.silences ?? []).length === 0) {
     found.notes.push(
       "no node sent a message to another node or to a service in this run: each knows only its own requests"
     )

@@ -5,7 +5,7 @@
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { offsetAfter } from "../../faults/Clock.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
-import type { FaultPeriod, History, Operation } from "../../history/History.ts"
+import type { FaultPeriod, Operation } from "../../history/History.ts"
 import { readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
 import { ms } from "./Messages.ts"
@@ -21,24 +21,18 @@ export const describeCrash = ({ fault }: FaultPeriod): string | undefined => {
   return fault.disks === true ? "was killed" : "crashed and lost all its state"
 }
 
-/** The first crash of a node that began within a time range. */
-export const firstCrash = (
-  { faults }: History,
-  node: NodeId,
-  since: number,
-  until = Infinity
-): FaultPeriod | undefined =>
-  faults
+/** The first crash of a node that began between `since` and the end of the finding's operations. */
+export const firstCrash = ({ provenAt, run }: Case, node: NodeId, since: number): FaultPeriod | undefined =>
+  run.history.faults
     .filter((period) => describeCrash(period) !== undefined && descriptorOf(period.fault).nodes.includes(node))
-    .filter(({ from }) => since <= from && from <= until)
+    .filter(({ from }) => since <= from && from <= provenAt)
     .toSorted((a, b) => a.from - b.from)[0]
 
 /** Notes the first node that took part in an operation of the finding, and crashed before the last operation ended. */
 export const noteCrash = (found: Case): void => {
-  const until = Math.max(...found.operations.map(({ completed }) => completed))
   for (const operation of found.operations.toSorted((a, b) => a.invoked - b.invoked)) {
     for (const node of new Set([operation.node, ...found.messagesOf(operation).map(({ dest }) => dest)])) {
-      const crash = firstCrash(found.run.history, node, operation.invoked, until)
+      const crash = firstCrash(found, node, operation.invoked)
       if (crash === undefined) continue
       const when = crash.from < operation.completed ? "during" : `${ms(crash.from - operation.completed)} after`
       found.faults.add(crash)

@@ -60,7 +60,8 @@ export const noteOverwrites = (found: Case): void => {
 export const noteReorderedWrites = (found: Case): void => {
   const writers = new Map(found.operations.flatMap((one) => found.accessesOf(one).map((access) => [access, one])))
   if (writers.size === 0) return
-  for (const { location, previous, request } of found.run.accesses().values()) {
+  for (const { location, previous, reply, request } of found.run.accesses().values()) {
+    if (reply.sent > found.provenAt) return
     if (request.type !== "write" || previous?.request.src !== request.src) continue
     const operation = writers.get(previous)
     if (operation === undefined || previous.request.sent <= request.sent) continue

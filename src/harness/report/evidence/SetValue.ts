@@ -205,7 +205,7 @@ const noteUnreached = (
   if (attempts.length > maxNodes)
     found.notes.push(`likewise ${plural(attempts.length - maxNodes, "more node", "more nodes")}`)
   // The messages do not show what a node wrote after the network began to ignore its output.
-  if ((found.run.history.silences ?? []).length > 0) return
+  if (found.ignoredNode() !== undefined) return
   const ignored = nodes.filter((node) => !byNode.has(node))
   if (ignored.length === 0) return
   const isRecognized = deliveries.size + drops.length > 0
@@ -224,7 +224,7 @@ const noteUnreached = (
 
 /** Notes a node that had the value since a given time and lacks it in the end, and whether it crashed in between. */
 const noteHolder = (found: Case, id: string, addition: Operation, node: NodeId, since: number): void => {
-  const crash = firstCrash(found.run.history, node, since)
+  const crash = firstCrash(found, node, since)
   if (crash !== undefined) found.faults.add(crash)
   const acknowledged =
     node === addition.node && addition.ending === "ok" && addition.completed <= (crash?.from ?? Infinity)
@@ -254,7 +254,7 @@ const noteReceiver = (found: Case, id: string, addition: Operation, [node, first
   found.highlight(first)
   found.highlight(error)
   // An error such as 13 leaves open whether the node stored the value, so a later crash may still be the cause.
-  const crash = firstCrash(found.run.history, node, at)
+  const crash = firstCrash(found, node, at)
   if (crash !== undefined) found.faults.add(crash)
   found.notes.push(
     `${node} got ${id} in ${describe(first)}, and answered with ${formatErrorReply(bodyOf(error))}` +

@@ -150,14 +150,10 @@ const valueCharts = ({ isCoverageContradicted = false }: Charts): string =>
     )
   ].join("\n")
 
-const problems = ({ troubles, values, verdict }: PageData): string => {
+const problemTables = ({ problems, values, verdict }: PageData): string => {
+  const rows = problems.map((problem) => [problem])
   if (values === undefined) {
-    return table(
-      "Problems",
-      ["what"],
-      verdict.problems.map((problem) => [problem]),
-      "None."
-    )
+    return table("Problems", ["what"], rows, verdict.problems.length === 0 ? "None." : "None besides those above.")
   }
   return [
     table(
@@ -176,16 +172,7 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
             ""
           )
         ]),
-    ...(troubles.length === 0
-      ? []
-      : [
-          table(
-            "Nodes and requests",
-            ["what"],
-            troubles.map((trouble) => [trouble]),
-            ""
-          )
-        ])
+    ...(rows.length === 0 ? [] : [table("Nodes and requests", ["what"], rows, "")])
   ].join("\n")
 }
 
@@ -267,7 +254,7 @@ ${table(
   ]),
   "None."
 )}
-${problems(data)}
+${problemTables(data)}
 ${logs(data)}`
 }
 
@@ -280,7 +267,7 @@ export const page = (data: PageData): string => {
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
 <p class="headline">${sentence(headline)}</p>
 <p>${sentence(data.description)} · seed ${scenario.seed}</p>
-${data.caveats.map((text) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
+${data.whyUnknown === "" ? "" : `<p>The validity is unknown${escape(data.whyUnknown)}.</p>`}${data.caveats.map((text) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
 ${terms(data)}${data.verdict.convergence_checked === false ? `<p>Convergence was ${notChecked}.</p>` : ""}
 </header>
 ${Findings.failures(data)}

@@ -20,7 +20,7 @@ import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
 import * as LastReads from "../LastReads.ts"
-import { describeTimeouts, stormAndCaveats } from "../ProblemText.ts"
+import * as ProblemText from "../ProblemText.ts"
 import { appliedFates, describeScenario } from "../ScenarioText.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
@@ -127,8 +127,10 @@ export interface PageData {
   readonly evidence: ReadonlyArray<Evidence.Evidence>
   /** The names of the nodes, and then those of the services. */
   readonly servers: ReadonlyArray<string>
-  /** The workload-independent problems. */
-  readonly troubles: ReadonlyArray<string>
+  /** The clause with the reason of the verdict "unknown"; empty if the page needs none. */
+  readonly whyUnknown: string
+  /** The problems that no other part of the page tells. Those of a broadcast run's values are in `values`. */
+  readonly problems: ReadonlyArray<string>
   /** The logs of the nodes that failed or did not reply; undefined if the run has not captured stderr. */
   readonly logs: ReadonlyArray<NodeLog> | undefined
   /** The viewer's data; undefined if it is too large for a page. */
@@ -267,7 +269,11 @@ const problems = (report: Report.BroadcastReport, set: SetFigures): ReadonlyArra
 
 const nodeLogs = ({ history, verdict: { logs } }: Report.Report<Told>): ReadonlyArray<NodeLog> | undefined =>
   logs &&
-  Object.entries(logs).map(([node, lines]) => ({ node, timeouts: describeTimeouts(history, node) ?? "", lines }))
+  Object.entries(logs).map(([node, lines]) => ({
+    node,
+    timeouts: ProblemText.describeTimeouts(history, node) ?? "",
+    lines
+  }))
 
 /** The limit on messages plus carried values in a page: about 20 MB before compression. */
 const maxEntries = 5_000_000
@@ -296,11 +302,17 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     verdict,
     requests: Figures.countRequests(history),
     errorSummary: ErrorSummary.summarize(history),
-    caveats: stormAndCaveats(report),
+    caveats: [...ProblemText.stormAndCaveats(report), ...evidence.flatMap(({ laterCrashes }) => laterCrashes)],
+    whyUnknown: ProblemText.whyUnknown(verdict, evidence),
     headline: headline(report, recording),
     evidence,
     servers: [...history.nodes, ...history.services],
-    troubles: troubles(history, scenario.availability),
+    problems: ProblemText.select(
+      Report.isBroadcast(report) ? troubles(history, scenario.availability) : verdict.problems,
+      history,
+      verdict,
+      evidence
+    ),
     logs: nodeLogs(report),
     diagrams: diagrams(recording, history),
     types: typeCounts(history)

@@ -240,6 +240,7 @@ describe("the evidence for other workloads", () => {
         .send("lin-kv", "n0", { ...writeOk, in_reply_to: 9 }, 50)
         .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: 0 }, [20, 30])
         .call("n0", "lin-kv", { type: "write", key: "k", value: [1] }, writeOk, 21)
+        .ask("n0", { type: "poll", offsets: { k: 0 } }, { type: "poll_ok", msgs: {} }, [900, 901])
       return evidenceOf(script.report(kafka()), "unseen").notes
     }
     assertEachMentions(notesOf(10), ['"k" in lin-kv', "out of order", "10 ms", "probably", "21 ms"])

@@ -105,7 +105,7 @@ describe("the page", () => {
     )
     assert.include(html, "<h1>A run of g-counter ")
     assert.include(html, "<dt>In doubt</dt><dd>3</dd>")
-    assert.match(html, /<h2>Problems<\/h2>[^]*&lt;\/script&gt;&lt;script&gt;alert/)
+    assert.match(html, /<section id="failure">[^]*&lt;\/script&gt;&lt;script&gt;alert/)
     assert.notInclude(html, "<script>alert")
     for (const absent of ["Coverage", "RMR", "Values with problems", 'id="everywhere"'])
       assert.notInclude(html, `>${absent}`)
