@@ -233,7 +233,7 @@ describe("the commands at a node's HTTP port", () => {
         const good = jsonLines(
           { key: "a", value, ttl_ms: 3_600_000 },
           { key: "web", value: 1, node: "n" },
-          { key: "z", value: 1, ttl_ms: 0 }
+          { key: "z", value: 1, version: "v", ttl_ms: 0 }
         )
         const refused = yield* ask(url, ["import", "-"], {
           input: `${good}{"key":"b","value":1,"ttl":5}\n{"key":"c","val`

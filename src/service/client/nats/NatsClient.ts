@@ -27,15 +27,24 @@ const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): 
 const toLookup = ({ conflicts, entry, omitted = 0, too_large = [] }: typeof GetOk.Type): Lookup =>
   entry === null ? { entries: [], omitted: too_large.length } : { entries: [entry, ...conflicts], omitted }
 
-/** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */
-const list = (requests: Requests.Requests, given: string | undefined, prefix: string) => {
+/** `get` and `list` share their node, so that a key of a listing is looked up where it was listed. */
+const makeReads = (requests: Requests.Requests, given: string | undefined): Pick<Client, "get" | "list"> => {
   const read = Nodes.reader(requests, given)
-  return Stream.paginate<string | undefined, Page, Nodes.Failure>(undefined, (after) =>
-    Effect.map(
-      read((node, isFollowUp) => Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)),
-      ({ entries, next, too_large = [] }) => [[{ entries, tooLarge: too_large }], Option.fromUndefinedOr(next)]
-    )
-  )
+  return {
+    get: (key) =>
+      Effect.map(
+        read((node, isFollowUp) => Nodes.get(requests, node, { key }, isFollowUp)),
+        toLookup
+      ),
+    // Keys are sorted the same way on all nodes, so paging can fail over to any of them.
+    list: (prefix) =>
+      Stream.paginate<string | undefined, Page, Nodes.Failure>(undefined, (after) =>
+        Effect.map(
+          read((node, isFollowUp) => Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)),
+          ({ entries, next, too_large = [] }) => [[{ entries, tooLarge: too_large }], Option.fromUndefinedOr(next)]
+        )
+      )
+  }
 }
 
 /** A client that sends these requests. */
@@ -43,12 +52,7 @@ export const make = (requests: Requests.Requests, given: string | undefined, max
   limit: { bytes: maxBytes, source: "the server's max_payload" },
   survey: survey(requests, given),
   ...Values.make(requests, given),
-  get: (key) =>
-    Effect.map(
-      Nodes.reader(requests, given)((node, isFollowUp) => Nodes.get(requests, node, { key }, isFollowUp)),
-      toLookup
-    ),
-  list: (prefix) => list(requests, given, prefix),
+  ...makeReads(requests, given),
   watch: (prefix) => Watch.changes(requests, given, prefix),
   put: (write) => Write.put(requests, given, write),
   beginPuts: Write.beginPuts(requests, given),
