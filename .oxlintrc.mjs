@@ -19,7 +19,7 @@ const layers = {
   "node/planning": ["gossip"],
   service: ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/nats": ["runtime", "protocol", "text", "collections"],
-  "service/journal": ["runtime", "protocol"],
+  "service/journal": ["runtime", "protocol", "text"],
   "service/map": ["api", "gossip", "runtime", "protocol", "text"],
   "service/http": ["map", "api", "gossip", "runtime", "protocol", "text"],
   "service/metrics": ["http", "map", "api", "gossip", "runtime", "protocol", "text"],

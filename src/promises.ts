@@ -6,6 +6,7 @@
  */
 import * as Cause from "effect/Cause"
 import * as ConfigProvider from "effect/ConfigProvider"
+import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -19,10 +20,9 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as GossipNode from "./node/api/Gossip.ts"
 import { Value } from "./node/protocol/Value.ts"
-import { hasCaughtUp } from "./node/runtime/step/Availability.ts"
 import * as State from "./node/runtime/step/State.ts"
 import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
-import { NatsError } from "./service/nats/NatsError.ts"
+import type { NatsError } from "./service/nats/NatsError.ts"
 import * as SharedMap from "./service/promises/Map.ts"
 import { type JoinOptions, problemOf, type StandaloneOptions, toService } from "./service/promises/Options.ts"
 import * as Service from "./service/Service.ts"
@@ -64,7 +64,7 @@ export interface Gossip {
    * Shuts down gracefully: hands the writes that no other node has yet to a peer, and leaves the cluster.
    *
    * Rejects if no peer could take these writes, because they may then be lost. It does not reject if the node has a
-   * journal, or if the node was connected and was the only member of its cluster.
+   * journal, is standalone, or is the last to leave a cluster in which it has had peers.
    */
   readonly close: () => Promise<void>
   /**
@@ -106,33 +106,17 @@ class HasLeft extends Data.TaggedError("HasLeft") {
 
 const isValue = Schema.is(Value)
 
-/** Standard output belongs to the application. */
-const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
+/** Logs warnings and errors to standard error. Standard output belongs to the application. */
+const logging = Context.make(Logger.CurrentLoggers, new Set([Logger.withConsoleError(Logger.formatLogFmt)])).pipe(
+  Context.add(References.MinimumLogLevel, "Warn")
+)
 
-/** Catching up counts as stalled after this long without a pull response from a peer. */
-const stallTimeoutMs = 30_000
-/** If a node with a journal has had no connection to NATS for this long, `join` stops waiting for one. */
-const offlineTimeoutMs = 300
-
-/**
- * Waits until the node has caught up, and returns its services. If catching up is stuck, a node with a journal starts
- * anyway, and a node without a journal fails.
- */
-const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
-  const found = yield* Startup.awaitCaughtUpOrStuck({
-    "catching-up": stallTimeoutMs,
-    disconnected: isDurable ? offlineTimeoutMs : stallTimeoutMs,
-    "out-of-memory": 0
-  })
-  if (!hasCaughtUp(found)) {
-    const message = `this node has not caught up with its cluster (${found.assessed.reason})`
-    yield* isDurable ? Effect.logWarning(message) : new NatsError({ message })
-  }
-  return yield* Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap])
-})
+/** Waits until the node can answer reads, and returns its services. */
+const start = Effect.andThen(Startup.awaitData, Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap]))
 
 /**
  * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed, unless the node is `standalone`.
+ * The options need either `data` or `inMemory: true`. An unknown option is refused.
  *
  * Resolves when this node has caught up, which means that it has copied the data of its peers, or has concluded that it
  * is the first node of the cluster. A node cannot catch up in these cases:
@@ -141,8 +125,9 @@ const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
  * - The cluster's data takes more than 1.5 times `maxMemoryMb`.
  * - The copying makes no progress for 30 seconds.
  *
- * Without the option `data`, `join` then rejects. With `data`, it logs a warning and resolves. `status` then says why
- * the node is not up to date, and `ready` waits until the node has caught up.
+ * `join` then rejects, unless the folder in `data` has a complete copy of the data from an earlier run. With such a
+ * copy, it logs a warning and resolves. `status` then says why the node is not up to date, and `ready` waits until the
+ * node has caught up.
  *
  * ```ts
  * const gossip = await join({ servers: "nats://m1", cluster: "shop", data: "/var/lib/shop" })
@@ -160,14 +145,12 @@ export const join = async (
   const problem = problemOf(options)
   if (problem !== undefined) throw new TypeError(problem)
   const context = Layer.mergeAll(
-    logger,
-    Layer.succeed(References.MinimumLogLevel, "Warn"),
+    Layer.succeedContext(logging),
     Layer.succeed(State.NodeState, Ref.makeUnsafe(State.initial)),
     // Effect's default provider has a copy of the variables from the start of the process.
     ConfigProvider.layer(ConfigProvider.fromEnv())
   )
   const service = await Effect.runPromise(Effect.provide(toService(options), context))
-  const start = awaitStart(service.journal !== undefined)
   const started = Deferred.makeUnsafe<Effect.Success<typeof start>, NatsError>()
   const starter = Layer.effectDiscard(Effect.forkScoped(Deferred.into(start, started)))
   const node = Effect.runFork(Effect.provide(Service.run(service, starter), context))
@@ -181,7 +164,7 @@ export const join = async (
     // A node's pending operations are interrupted when it stops.
     Effect.catchCauseIf(effect, Cause.hasInterruptsOnly, () => ended).pipe(
       (working) => Effect.raceFirst(ended, working),
-      Effect.runPromise
+      Effect.runPromiseWith(logging)
     )
   const iterate = <A, E>(stream: Stream.Stream<A, E>): AsyncIterable<A> =>
     Stream.toAsyncIterable(Stream.interruptWhen(stream, closed))

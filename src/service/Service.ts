@@ -13,9 +13,11 @@ import { Undelivered } from "../node/runtime/loop/Shutdown.ts"
 import { NodeState } from "../node/runtime/step/State.ts"
 import { OutputClosed } from "../node/runtime/transport/Transport.ts"
 import * as FileJournal from "./journal/FileJournal.ts"
+import { hasJournal } from "./journal/NewFolder.ts"
 import { ReplicatedMap } from "./map/ReplicatedMap.ts"
 import * as NatsTransport from "./nats/NatsTransport.ts"
 import * as StandaloneTransport from "./StandaloneTransport.ts"
+import * as StrayNames from "./StrayNames.ts"
 
 /** What a node of the service is started with. */
 export interface Options {
@@ -74,9 +76,15 @@ export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Laye
       (error) => Effect.fail(NatsTransport.reasonOf(error))
     )
   )
-  if (options.journal === undefined) return yield* Effect.ensuring(node, logLoss)
-  const withJournal = FileJournal.keepIn({ ...options.journal, hasDefaultName: options.node === undefined })
-  yield* Effect.provide(withJournal(node), files)
+  const { journal, nats } = options
+  const names = { cluster: nats?.cluster ?? journal?.cluster, node: options.node, nats }
+  if (journal === undefined) {
+    yield* StrayNames.check<never>({ ...names, hasJournal: undefined })
+    return yield* Effect.ensuring(node, logLoss)
+  }
+  const checkNames = StrayNames.check({ ...names, hasJournal: (name) => hasJournal(journal.folder, name) })
+  const withJournal = FileJournal.keepIn({ ...journal, hasDefaultName: options.node === undefined })
+  yield* Effect.provide(Effect.andThen(checkNames, withJournal(node)), files)
 })
 
 /** For a node that has shut down: fails if it had no journal, and could not hand its writes to a peer. */

@@ -21,6 +21,7 @@ const link: Link = {
   connects: 1,
   isDiscovered: true,
   hasLostPeers: false,
+  isStandalone: true,
   all: undefined,
   maxBytes
 }

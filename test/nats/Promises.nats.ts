@@ -6,7 +6,7 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { type Gossip, join, type Options } from "../../src/promises.ts"
+import { type Gossip, join, type Member, type Options } from "../../src/promises.ts"
 import type { Value } from "../../src/node/protocol/Value.ts"
 import { described } from "../service/nats/ScriptedMember.ts"
 import { client, cluster, server } from "./Servers.ts"
@@ -78,6 +78,7 @@ describe.concurrent("an application that joins a cluster", () => {
 
   it.live("writes that reached no peer still count as unconfirmed after a restart, until a peer has them", () =>
     withServer(async (options, data) => {
+      await (await join(options("a", data))).close()
       await whileDown(async (servers) => {
         const before = await join({ ...options("a", data), servers })
         await Promise.all([before.add("value"), before.map.put("key", 1)])
@@ -94,6 +95,37 @@ describe.concurrent("an application that joins a cluster", () => {
       await vi.waitFor(async () => assert.containSubset(await a.status(), { members: ["b"], unconfirmed: 0 }), 60_000)
       assert.deepStrictEqual([await b.known(), await b.map.get("key")], [["value"], 1])
       await Promise.all([a.close(), b.close()])
+    })
+  )
+
+  it.live("with a new folder, join waits for NATS and for the cluster's keys", () =>
+    live(
+      Effect.gen(function* () {
+        const [{ kill, start, url }, data] = [yield* server(), yield* emptyFolder]
+        const joinAs = (node: string) =>
+          Effect.acquireRelease(
+            Effect.promise(() => join({ servers: url, cluster, node, data })),
+            (member) => Effect.promise(member.close)
+          )
+        const keeper = yield* joinAs("keeper")
+        yield* Effect.promise(() => keeper.map.put("k", 1))
+        yield* kill
+        const read = Effect.flatMap(joinAs("new"), ({ map }) => Effect.promise(() => map.get("k")))
+        const [value] = yield* Effect.all([read, Effect.delay(start, "2 seconds")], { concurrency: 2 })
+        assert.strictEqual(value, 1)
+      })
+    )
+  )
+
+  it.live.each<readonly [string, (member: Member) => Promise<unknown>, boolean]>([
+    ["a put", ({ map }) => map.put("k", 1), true],
+    ["a value", ({ add }) => add(1), true],
+    ["an announcement", ({ map }) => map.announce("k", 1), false]
+  ])("close() of a node in memory that never had a peer rejects only if a write is lost: %s", ([, write, isLost]) =>
+    withServer(async (options) => {
+      const member = await join(options("a"))
+      await write(member)
+      await (isLost ? rejects(member.close(), /1 write may be lost.*standalone/) : member.close())
     })
   )
 

@@ -11,11 +11,13 @@ const client = "@nats-io/transport-node"
 const runIn = (folder: string, file: string, NODE_PATH = "") =>
   run("", { folder, file, cwd: folder, env: { NODE_PATH } })
 
-/** Bundles a program that joins into `app.cjs` in a new folder. With `data`, `join` needs no server to answer. */
+/** Bundles a program that joins into `app.cjs` in a new folder. With a synced journal, `join` needs no server. */
 const bundle = Effect.fnUntraced(function* (options: esbuild.BuildOptions) {
   const folder = yield* emptyFolder
   const contents = `import { join } from "./promises.js"
-    join({ servers: "127.0.0.1:${yield* freePort}", cluster: "c", data: "data" })
+    join({ standalone: true, node: "a", data: "data" })
+      .then((node) => node.add(1).then(node.close))
+      .then(() => join({ servers: "127.0.0.1:${yield* freePort}", cluster: "c", node: "a", data: "data" }))
       .then((node) => node.close())
       .then(() => console.log("joined"), (error) => console.log(error.message))`
   const files = { stdin: { contents, resolveDir: yield* lib }, outfile: `${folder}/app.cjs` }

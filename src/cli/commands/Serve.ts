@@ -92,6 +92,7 @@ const serve = Command.withHandler(
       (running) => (http === undefined ? running : withAcceptPriority(running)),
       Effect.catchTags({
         NatsError: ({ message }) => new Process.Failed({ message }),
+        StrayName: ({ message }) => Process.usage(message),
         JournalError: (error) => Effect.fail(Storage.toProcessError(error)),
         ListenError: ({ message, port, server }) => Process.usage(`--${server}-port ${port}: ${message}`)
       })

@@ -11,6 +11,7 @@ import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type { JournalError } from "./JournalError.ts"
+import * as NewFolder from "./NewFolder.ts"
 import { freeBytes, startThreads } from "./NodePlatform.ts"
 import * as Writer from "./Writer.ts"
 import { bootId, userId } from "./lock/Holder.ts"
@@ -60,8 +61,8 @@ export interface Options {
   readonly cluster?: string | undefined
   /**
    * Set this if the node's name is a default, such as the host name, which may change between starts. Under a new name,
-   * the node would start with an empty journal. So it logs a warning when it creates a journal and `folder` already has
-   * the journal of another name. Default: false.
+   * the node would start with an empty journal. So it refuses to start if it has no subfolder yet, and `folder` has the
+   * journal of another node that is not running. Default: false.
    *
    * @since 0.3.0
    */
@@ -117,5 +118,7 @@ export const keepIn =
       const absolute = path.isAbsolute(folder) ? folder : `${path.resolve()}/${folder}`
       const syncsEachCommit = durability === "disk"
       const platform = { ...nodePlatform, dirname: path.dirname }
-      return Writer.keepIn({ folder: absolute, cluster, hasDefaultName, syncsEachCommit, platform })(node)
+      const checkName = hasDefaultName ? (name: string) => NewFolder.checkDefaultName(absolute, name) : undefined
+      const withJournal = Writer.keepIn({ folder: absolute, checkName, cluster, syncsEachCommit, platform })
+      return Effect.andThen(NewFolder.checkPath(folder), withJournal(node))
     })

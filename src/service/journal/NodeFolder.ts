@@ -21,24 +21,6 @@ export const nameOf = (node: NodeId): string =>
   encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
 
 /**
- * Warns if this node has no journal yet, but a sibling folder has one. Most likely the node wrote that journal under an
- * earlier name.
- */
-export const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) {
-  const fs = yield* FileSystem.FileSystem
-  const hasJournal = (name: string) => Effect.orElseSucceed(fs.exists(`${parent}/${name}/journal`), () => false)
-  if (yield* hasJournal(own)) return
-  const names = yield* Effect.orElseSucceed(fs.readDirectory(parent), () => [])
-  const [first, ...others] = (yield* Effect.filter(names, hasJournal)).toSorted()
-  if (first === undefined) return
-  const found = others.length === 0 ? first : `${first} and ${others.length} more`
-  yield* Effect.logWarning(
-    `this node starts with an empty journal under its default name, ${own}, but ${parent} has that of ${found}: ` +
-      "to go on with earlier data, give the node its earlier name with --node (node)"
-  )
-})
-
-/**
  * Locks a folder. If the disk is too full to create the lock file, it removes any draft of a compaction that a crash
  * has left, and retries. That is safe without the lock: at worst, a compaction of the lock's holder fails.
  */

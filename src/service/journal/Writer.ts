@@ -12,6 +12,7 @@ import type * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import * as ActiveFile from "./ActiveFile.ts"
 import * as Folders from "./Folders.ts"
@@ -53,8 +54,8 @@ export interface Options {
   readonly folder: string
   /** Default: none. */
   readonly cluster?: string | undefined
-  /** Whether the node's name is a default, such as the host name. Default: false. */
-  readonly hasDefaultName?: boolean | undefined
+  /** Runs before the node's folder is made or opened, and may refuse that. Default: no check. */
+  readonly checkName?: ((node: NodeId) => Effect.Effect<void, JournalError, FileSystem.FileSystem>) | undefined
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean
   readonly platform: Platform
@@ -162,7 +163,7 @@ const start = Effect.fnUntraced(function* (
 })
 
 const make = Effect.fnUntraced(function* (options: Options) {
-  const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
+  const { checkName, cluster, folder: parent, platform, syncsEachCommit } = options
   const context = yield* Effect.context<FileSystem.FileSystem | Scope.Scope>()
   const commitQueue: CommitQueue = {
     pending: undefined,
@@ -185,9 +186,9 @@ const make = Effect.fnUntraced(function* (options: Options) {
         bootId: yield* platform.bootId,
         syncsEachCommit
       }
+      if (checkName !== undefined) yield* checkName(node)
       yield* Folders.make(folder, platform.dirname, { mode: Folders.folderMode })
       yield* NodeFolder.lock(platform.lock, target)
-      if (hasDefaultName) yield* NodeFolder.warnIfRenamed(parent, NodeFolder.nameOf(node))
       const executor = yield* FileSystemExecutor.make(watchdog.watch, platform.freeBytes)
       yield* Recovery.prepare(target, executor, platform.dirname)
       const threads = yield* platform.startThreads?.(target.path, watchdog.watch) ?? Effect.undefined

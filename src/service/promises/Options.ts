@@ -10,7 +10,6 @@ import * as Parts from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Range from "../../node/text/Range.ts"
-import * as Stray from "../../node/text/Stray.ts"
 import * as FileJournal from "../journal/FileJournal.ts"
 import * as FailureTimeout from "../nats/FailureTimeout.ts"
 import type * as NatsTransport from "../nats/NatsTransport.ts"
@@ -187,10 +186,6 @@ export const problemOf = (options: unknown): string | undefined => {
 
 /** The node that these options describe. */
 export const toService = Effect.fnUntraced(function* (options: JoinOptions | StandaloneOptions) {
-  for (const name of ["cluster", "node", "data"] as const) {
-    const warning = Stray.warningOf(`options.${name}`, options[name])
-    if (warning !== undefined) yield* Effect.logWarning(warning)
-  }
   const { cluster, data, durability, maxMemoryMb, node } = options
   const { profile, refuseConfigure, settings = {} }: Partial<Omit<OnNats, "cluster" | "standalone">> = options
   return {

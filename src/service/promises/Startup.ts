@@ -7,29 +7,38 @@ import * as Stream from "effect/Stream"
 import { mapIn, setIn } from "../../node/api/Replicas.ts"
 import * as RunningTime from "../../node/runtime/environment/RunningTime.ts"
 import { changesOf, Self } from "../../node/runtime/loop/Self.ts"
-import { Journal } from "../../node/runtime/persistence/Journal.ts"
+import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import { type Availability, hasCaughtUp } from "../../node/runtime/step/Availability.ts"
 import { availability, NodeState, type State } from "../../node/runtime/step/State.ts"
-import type { Readiness } from "../../node/runtime/transport/Readiness.ts"
+import { NatsError } from "../nats/NatsError.ts"
 
-/**
- * For each state of readiness: after how many ms of running time in that state, without a pull response from a peer, a
- * node counts as stuck. Default: never.
- */
-export type Timeouts = Partial<Readonly<Record<Readiness["state"], number>>>
+/** Catching up counts as stuck after this long without a pull response from a peer. */
+const stallTimeoutMs = 30_000
+/** A node whose journal has a complete copy of the data waits only this long for a connection to NATS. */
+const offlineTimeoutMs = 300
+
+/** After how many ms of running time in this state, without a pull response from a peer, a node counts as stuck. */
+const timeoutMsOf = ({ assessed }: Availability, hasCopy: boolean): number => {
+  if (assessed.state === "disconnected") return hasCopy ? offlineTimeoutMs : stallTimeoutMs
+  if (assessed.state === "catching-up") return stallTimeoutMs
+  return assessed.state === "out-of-memory" ? 0 : Infinity
+}
 
 /** Only pull responses count as progress. The replica also changes when keys expire or peers publish writes. */
 const progressOf = (node: State): string => {
   const pages = [setIn(node), mapIn(node)].map((state) => state?.pulls.active?.transfer.pages ?? 0)
-  return [availability(node).assessed.state, ...pages].join()
+  const { assessed, isInitialSyncDone } = availability(node)
+  return [assessed.state, isInitialSyncDone, ...pages].join()
 }
 
-/** Waits until the node has caught up or is stuck, and returns the node's availability at that moment. */
-export const awaitCaughtUpOrStuck = Effect.fnUntraced(function* (
-  timeouts: Timeouts
-): Effect.fn.Return<Availability, never, NodeState | Self> {
-  const getNode = Ref.get(yield* NodeState)
+/**
+ * Waits until the node has caught up or is stuck. A node that is stuck fails, unless its journal has finished the
+ * initial sync: its data may then be stale, but it answers "not found" for no key that it has yet to copy.
+ */
+export const awaitData: Effect.Effect<void, NatsError, NodeState | Self> = Effect.gen(function* () {
+  const [getNode, journal] = [Ref.get(yield* NodeState), yield* Journal.Journal]
   const getAvailability = Effect.map(getNode, availability)
+  const hasCopy = ({ isInitialSyncDone }: Availability): boolean => journal !== Journal.none && isInitialSyncDone
   const settled = yield* changesOf(yield* Self).pipe(
     Stream.mapEffect(() => getNode),
     Stream.changesWith((before, after) => progressOf(before) === progressOf(after)),
@@ -37,12 +46,13 @@ export const awaitCaughtUpOrStuck = Effect.fnUntraced(function* (
     Stream.switchMap((found) =>
       hasCaughtUp(found)
         ? Stream.succeed(found)
-        : Stream.fromEffect(
-            Effect.andThen(RunningTime.sleep(timeouts[found.assessed.state] ?? Infinity), getAvailability)
-          )
+        : Stream.fromEffect(Effect.andThen(RunningTime.sleep(timeoutMsOf(found, hasCopy(found))), getAvailability))
     ),
     Stream.runHead
   )
-  yield* (yield* Journal).synced
-  return settled._tag === "Some" ? settled.value : yield* getAvailability
+  yield* journal.synced
+  const found = settled._tag === "Some" ? settled.value : yield* getAvailability
+  if (hasCaughtUp(found)) return
+  const message = `this node has not caught up with its cluster (${found.assessed.reason})`
+  yield* hasCopy(found) ? Effect.logWarning(message) : new NatsError({ message })
 })

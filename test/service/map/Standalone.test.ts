@@ -1,7 +1,7 @@
 /**
  * The map of a cluster of one, as programs use it: with promises, and as a service with a schema.
  */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { assert, describe, expect, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -79,23 +79,6 @@ describe("the options of a node", () => {
     await expect(join({ standalone: true, data: "unused", inMemory: true })).rejects.toThrow(choice)
     // @ts-expect-error -- a durability without a folder
     await expect(join({ standalone: true, inMemory: true, durability: "disk" })).rejects.toThrow(/durability/)
-  })
-
-  it("a name with a line end is warned of", async () => {
-    assert.match(await logOf({ cluster: "shop\n" }), /options\.cluster.*shop\\+n/)
-  })
-
-  it("an unnamed node is called standalone, and warns once if its folder has another node's journal", async () => {
-    const data = mkdtempSync(`${tmpdir()}/map-`)
-    try {
-      assert.strictEqual(await logOf({ data, node: "old" }), "")
-      assert.strictEqual(await logOf({ data, node: "other" }), "")
-      assert.match(await logOf({ data }), /old.*--node/)
-      assert.strictEqual(await logOf({ data }), "")
-      assert.sameMembers(readdirSync(data), ["old", "other", "standalone"])
-    } finally {
-      rmSync(data, { recursive: true })
-    }
   })
 })
 

@@ -111,6 +111,20 @@ const endDrain = (state: State): State => {
     : updateDelivery(state, { drain: { ...drain, deadlineMs: undefined }, retryMs: undefined })
 }
 
+/**
+ * Whether the node is shutting down without a disk, and has never had a peer, although it is meant to have some. Its
+ * cluster may only be down, and would then never get its writes.
+ */
+const leavesWithoutFirstPeer = ({ delivery: { drain, hasHadPeers }, link }: State): boolean =>
+  drain?.isDurable === false && !hasHadPeers && link?.isStandalone !== true
+
+/**
+ * Ends the drain of a node that is alone, and so has nobody to deliver to. The last node of a cluster that is being
+ * stopped is meant to drop its writes, so they do not count as undelivered.
+ */
+const endDrainAlone = (state: State): State =>
+  endDrain(leavesWithoutFirstPeer(state) ? state : updateDelivery(state, { unacknowledged: Unacknowledged.none }))
+
 const copiesAt = ({ delivery }: State, holder: NodeId): number =>
   Option.getOrElse(HashMap.get(delivery.volatileCopies, holder), () => 0)
 
@@ -292,9 +306,7 @@ const rescheduleRetry = (before: State, env: Env): State => {
     retries: 0,
     retryMs: isSettled(unacknowledged) ? undefined : env.now
   })
-  // A node that is the last to leave has nobody to deliver to.
-  if (drain === undefined || !alone || LastCopy.mustHandOver(state)) return state
-  return endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
+  return drain === undefined || !alone || LastCopy.mustHandOver(state) ? state : endDrainAlone(state)
 }
 
 /** Whether this node has caught up and none of its peers has, so that it may have the only complete copy. */
@@ -316,11 +328,13 @@ export const beginDrain = (before: State, isDurable: boolean, env: Env): Step =>
   const canHandOff = !isDurable && hasPeers && store.digest.count > 0
   const isOnlyCopy = canHandOff && holdsOnlyCopy(before)
   const handsOff = canHandOff || (!isDurable && LastCopy.isNeededByJoiner(before))
-  const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
+  const draining = updateDelivery(before, { drain: { isDurable, deadlineMs: undefined } })
+  if (isAlone(before, env) && !handsOff) return [endDrainAlone(draining), []]
+  const own = delivery.unacknowledged
   const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
   const pending = isOnlyCopy ? Unacknowledged.addToOverflow(own, others) : own
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
-  const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: undefined } })
+  const state = updateDelivery(draining, { unacknowledged })
   return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(resetDeadline(state, isDurable, env), env)
 }
 
@@ -343,9 +357,9 @@ export const onLink = (before: State, link: Link, env: Env): State => {
 const undeliveredCount = (state: State): number =>
   Math.max(Unacknowledged.size(state.delivery.unacknowledged), LastCopy.mustHandOver(state) ? state.store.size : 0)
 
-/** How many writes wait for a peer's acknowledgement. At a node that has always been alone, this is 0. */
+/** How many writes wait for a peer's acknowledgement. While a node that has always been alone runs, this is 0. */
 export const pendingCount = (state: State): number =>
-  state.delivery.expectsPeersSinceMs === undefined ? 0 : undeliveredCount(state)
+  state.delivery.expectsPeersSinceMs === undefined && !leavesWithoutFirstPeer(state) ? 0 : undeliveredCount(state)
 
 /**
  * For a node without a disk that has ended without a drain: how many writes may be lost. These are the writes that a

@@ -17,7 +17,10 @@ import type { Stepper } from "./Stepper.ts"
 export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly count: number }> {
   override get message(): string {
     const writes = this.count === 1 ? "1 write" : `${this.count} writes`
-    return `${writes} may be lost: no other node acknowledged a copy before this one left, and it has no data folder`
+    return (
+      `${writes} may be lost: no other node acknowledged a copy before this one left, and it has no data folder; ` +
+      "give it a data folder, or make it standalone if it is meant to have no peers"
+    )
   }
 }
 

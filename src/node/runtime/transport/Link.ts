@@ -27,6 +27,13 @@ export interface Link {
    */
   readonly hasLostPeers: boolean
   /**
+   * Whether the node is meant to have no peers. Otherwise a node without a disk that has never had a peer counts its
+   * writes as undelivered when it shuts down. Default: false.
+   *
+   * @since 0.9.0
+   */
+  readonly isStandalone?: boolean
+  /**
    * Whether some peer reports that it is ready, that is, that it should be sent requests. Such a peer need not be up to
    * date. Default: unknown.
    *

@@ -75,6 +75,15 @@ const acquire: (
   }
 )
 
+/** Whether a process is known to hold a folder. The folder's lock file stays as it is. */
+export const isHeld = Effect.fnUntraced(function* (folder: string) {
+  const holder = Holder.parse((yield* read(`${folder}/lock`)) ?? "")
+  if (holder === undefined) return false
+  if ((yield* Holder.liveness(folder, holder, yield* Holder.self(folder, ""))) === "alive") return true
+  // Of a holder in another container, only its flock tells.
+  return holder.guard === "flock" && (yield* Effect.scoped(Flock.tryLock(`${folder}/lock.flock`))) === "busy"
+})
+
 /** Holds a folder until the scope closes. */
 export const hold = Effect.fnUntraced(function* (folder: string) {
   const fs = yield* FileSystem.FileSystem

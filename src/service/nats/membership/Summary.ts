@@ -10,7 +10,9 @@ import * as Members from "./Members.ts"
 import type { State } from "./State.ts"
 
 /** The members, and the fields of the link that describe them. */
-export interface Summary extends Required<Omit<Link, "all" | "connects" | "isConnected" | "maxBytes">> {
+export interface Summary extends Required<
+  Omit<Link, "all" | "connects" | "isConnected" | "isStandalone" | "maxBytes">
+> {
   /** All nodes, in an order that is the same everywhere. */
   readonly nodes: ReadonlyArray<NodeId>
 }

@@ -116,14 +116,33 @@ describe("replayed data", () => {
 })
 
 describe("delivery", () => {
-  it.effect("a node that has always been alone has no lag, and leaves at once", () =>
+  it.effect.each([
+    { node: "in memory", isDurable: false, isStandalone: false, undelivered: 2 },
+    { node: "with a disk", isDurable: true, isStandalone: false, undelivered: 0 },
+    { node: "that is standalone", isDurable: false, isStandalone: true, undelivered: 0 }
+  ])(
+    "a node $node that has always been alone has no lag, and leaves at once with $undelivered writes undelivered",
+    ({ isDurable, isStandalone, undelivered }) =>
+      Effect.gen(function* () {
+        const cluster = yield* connected({ count: 1 })
+        cluster.announce("n1", ["n1"], { isStandalone })
+        cluster.broadcast("n1", 1, 2)
+        cluster.advance(10_000)
+        assert.strictEqual(cluster.lagMs("n1"), 0)
+        assert.strictEqual(cluster.health("n1").undelivered, 0)
+        cluster.drain("n1", isDurable)
+        assert.include(cluster.health("n1"), { isDraining: false, undelivered })
+      })
+  )
+
+  it.effect("a node that finds out during its drain that it is alone keeps counting its writes as undelivered", () =>
     Effect.gen(function* () {
       const cluster = yield* connected({ count: 1 })
-      cluster.broadcast("n1", 1, 2)
-      cluster.advance(10_000)
-      assert.strictEqual(cluster.lagMs("n1"), 0)
+      cluster.announce("n1", ["n1"], { isDiscovered: false })
+      cluster.broadcast("n1", 1)
       cluster.drain("n1")
-      assert.include(cluster.health("n1"), { isDraining: false, undelivered: 0 })
+      cluster.announce("n1", ["n1"], { isDiscovered: true })
+      assert.include(cluster.health("n1"), { isDraining: false, undelivered: 1 })
     })
   )
 
