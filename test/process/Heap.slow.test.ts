@@ -166,17 +166,18 @@ const replicaLimitMb = Effect.fnUntraced(function* (flags: ReadonlyArray<string>
 const resourceLimits = { maxOldGenerationSizeMb: 128, maxYoungGenerationSizeMb: 150 }
 
 it.live.each<readonly [string, ReadonlyArray<string>, object | undefined, number]>([
-  ["the last of two flags", ["--max-old-space-size=64", "--max_old_space_size=128"], undefined, 24],
-  ["the sizes of the heap and a semi-space", ["--max-heap-size=320", "--max-semi-space-size=64"], undefined, 24],
-  ["a worker's resource limits", [], { resourceLimits }, 24],
-  ["a flag that overrides a worker's resource limits", ["--max-old-space-size=256"], { resourceLimits }, 56],
+  ["the formula of the manual", ["--max-old-space-size=320"], undefined, 56],
+  ["the last of two flags", ["--max-old-space-size=64", "--max_old_space_size=128"], undefined, 8],
+  ["the sizes of the heap and a semi-space", ["--max-heap-size=320", "--max-semi-space-size=64"], undefined, 8],
+  ["a worker's resource limits", [], { resourceLimits }, 8],
+  ["a flag that overrides a worker's resource limits", ["--max-old-space-size=256"], { resourceLimits }, 40],
   [
     "flags that a worker does not see",
     ["--max-old-space-size=256", "--max-semi-space-size=16"],
     { execArgv: [], resourceLimits },
-    56
+    40
   ],
-  ["a heap size that overrides a worker's resource limits", ["--max-heap-size=176"], { resourceLimits }, 24]
+  ["a heap size that overrides a worker's resource limits", ["--max-heap-size=176"], { resourceLimits }, 8]
 ])("the default memory limit of a replica follows %s", ([, flags, worker, expected]) =>
   live(Effect.map(replicaLimitMb(flags, worker), (limitMb) => assert.strictEqual(limitMb, expected)))
 )

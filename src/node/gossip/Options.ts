@@ -14,11 +14,12 @@ import type { Options } from "./State.ts"
 export const mebibyte = 1024 * 1024
 
 /**
- * Two parts of V8's heap limit are not available for values: the young generation, and the memory that an empty node
- * uses.
+ * Two parts of V8's heap limit are not available for values: the young generation, and the memory that a node needs
+ * however few values it has, mostly for the requests in flight. With a reserve of 32 MB, `npm run bench -- limits` runs
+ * a full node out of heap.
  */
 const youngGenerationBytes = 48 * mebibyte
-const baselineBytes = 32 * mebibyte
+const baselineBytes = 96 * mebibyte
 
 /**
  * The default memory limit of a replica: a quarter of the available heap. A node may have two replicas, the set and the

@@ -7,7 +7,9 @@ import { limits } from "../../../src/service/http/Limits.ts"
 import { live } from "../../process/Executable.ts"
 import { bare, head, serve } from "./Sidecar.ts"
 
-const smallNode = serve(["--standalone"], { env: { NODE_OPTIONS: "--max-old-space-size=128" } })
+const smallNode = serve(["--standalone", "--max-memory-mb", "24"], {
+  env: { NODE_OPTIONS: "--max-old-space-size=128" }
+})
 
 const large = `"${"x".repeat(900_000)}"`
 

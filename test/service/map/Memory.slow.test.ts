@@ -7,7 +7,7 @@ import * as ChildProcess from "effect/process/ChildProcess"
 import { lib, live, text } from "../../process/Executable.ts"
 
 const prelude = `
-const { map, close } = await (await import(process.argv[1])).join({ standalone: true, inMemory: true })
+const { map, close } = await (await import(process.argv[1])).join({ standalone: true, inMemory: true, maxMemoryMb: 24 })
 const large = (round) => ({ round, text: "x".repeat(900_000) })
 /** Watches until the test ends. Each call of the result waits for one more change. */
 const follow = (prefix) => {
