@@ -16,19 +16,21 @@ const variableOf = (flag: string): string => prefix + flag.toUpperCase().replace
  * load the commands. A test compares this list with the help of the commands.
  */
 export const variables: ReadonlyArray<string> = `
-  attendance cluster data durability failure-timeout fanout hosts http-host http-port http-token-file log-format log-level max-memory-mb
-  meeting-ms message-bytes message-values metrics-host metrics-port node peers profile refuse-configure repair-interval-ms rounds standalone
-  trial url`
+  attendance cluster data durability failure-timeout fanout hosts http-host http-port http-token-file in-memory
+  log-format log-level max-memory-mb meeting-ms message-bytes message-values metrics-host metrics-port node peers
+  profile refuse-configure repair-interval-ms rounds standalone trial url`
   .trim()
   .split(/\s+/)
   .map(variableOf)
 
 /**
- * Flags whose values are used verbatim. A stray character causes no error, but selects another cluster, folder or key.
+ * Variables whose values are used verbatim, because data may live under a name with stray characters. A node refuses to
+ * found a cluster or a folder under such a name.
  */
-const verbatimFlags = ["cluster", "data", "node", "out", "prefix"]
+const verbatimVariables = new Set(["cluster", "data", "node"].map(variableOf))
 
-const verbatimVariables = new Set(verbatimFlags.map(variableOf).filter((name) => variables.includes(name)))
+/** The flags of other commands in which a stray character causes no error, but selects another cluster or key. */
+const verbatimFlags = ["cluster", "node", "out", "prefix"]
 
 /** Strips surrounding white space and quotes from the values of our variables, except for `verbatimVariables`. */
 export const stripping = (provider: ConfigProvider.ConfigProvider): ConfigProvider.ConfigProvider =>
@@ -55,17 +57,21 @@ export const warnOfStrays = Effect.fnUntraced(function* (args: ReadonlyArray<str
   const flags = new Map(flagsOf(args))
   for (const flag of verbatimFlags) {
     const variable = variableOf(flag)
-    const warning =
+    const [setting, text] =
       flags.has(flag) || !verbatimVariables.has(variable)
-        ? Stray.warningOf(`--${flag}`, flags.get(flag))
-        : Stray.warningOf(variable, yield* Effect.orElseSucceed(Config.String(variable), () => undefined))
-    if (warning !== undefined) yield* Effect.logWarning(warning)
+        ? [`--${flag}`, flags.get(flag)]
+        : [variable, yield* Effect.orElseSucceed(Config.String(variable), () => undefined)]
+    if (!Stray.isIn(text ?? "")) continue
+    yield* Effect.logWarning(
+      `${setting}: ${JSON.stringify(text)} has ${Stray.description}, which count as a part of it; remove them unless they are meant`
+    )
   }
 })
 
-/** Kubernetes sets these for a Service that is called maelstrom-gossip. */
-const isServiceLink = (name: string, value = ""): boolean =>
-  /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/.test(name) || /^(tcp|udp|sctp):\/\//.test(value)
+/** Kubernetes sets these for a Service whose name begins with maelstrom-gossip. */
+const isServiceLink = (name: string, value: string): boolean =>
+  /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/.test(name) ||
+  (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
 
 /** The known variables that resemble `name`: a word in each of the two names begins with the same three letters. */
 const similarTo = (name: string): ReadonlyArray<string> => {
@@ -77,17 +83,14 @@ const similarTo = (name: string): ReadonlyArray<string> => {
   return variables.filter((known) => stems.some((stem) => known.includes(`_${stem}`, prefix.length - 1)))
 }
 
-/** Warns of variables with our prefix that nothing reads. */
-export const warnOfUnknown = (environment: Readonly<Record<string, string | undefined>>): Effect.Effect<void> =>
-  Effect.forEach(
-    Object.keys(environment).filter(
-      (name) =>
-        name.toUpperCase().startsWith(prefix) && !variables.includes(name) && !isServiceLink(name, environment[name])
-    ),
-    (name) => {
-      const similar = similarTo(name).join(" or ")
-      const advice = similar === "" ? "--help lists the variables" : `did you mean ${similar}?`
-      return Effect.logWarning(`${name}: is unknown, and ignored; ${advice}`)
-    },
-    { discard: true }
-  )
+/**
+ * A message for each variable with our prefix that nothing reads. An empty variable counts as unset. No message shows a
+ * value, which may be a secret.
+ */
+export const describeUnknown = (environment: Readonly<Record<string, string | undefined>>): ReadonlyArray<string> =>
+  Object.entries(environment).flatMap(([name, value = ""]) => {
+    if (!name.toUpperCase().startsWith(prefix) || variables.includes(name)) return []
+    if (value === "" || isServiceLink(name, value)) return []
+    const similar = similarTo(name).join(" or ")
+    return `${name}: is unknown; ${similar === "" ? "--help lists the variables" : `did you mean ${similar}?`}`
+  })

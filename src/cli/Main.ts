@@ -19,7 +19,9 @@ import { simulate } from "./commands/Simulate.ts"
 import { status } from "./commands/Status.ts"
 import { test } from "./commands/Test.ts"
 import { watch } from "./commands/Watch.ts"
+import * as Environment from "./Environment.ts"
 import * as ServeFlags from "./flags/ServeFlags.ts"
+import * as Process from "./Process.ts"
 import * as Threads from "./runs/Threads.ts"
 
 const summarize = Command.withShortDescription
@@ -61,7 +63,10 @@ const commands = Command.withSubcommands(CommandLine.root, [
 ])
 
 /** Runs the command that the arguments name. */
-export const command = CommandLine.run(commands)
+export const command = (args: ReadonlyArray<string>) =>
+  Effect.all([Environment.warnOfStrays(args), Process.warnOfUnknownVariables]).pipe(
+    Effect.andThen(CommandLine.run(commands)(args))
+  )
 
 /** Runs the command line as this process. */
 export const main = (): void => CommandLine.runAsProcess((args) => Effect.provide(command(args), Threads.layer))

@@ -164,8 +164,7 @@ const toUsageError = (error: Config.ConfigError): UsageError => new UsageError({
 export const withStderrLogging = Effect.fnUntraced(
   function* <A, E, R>(program: Effect.Effect<A, E, R>, args: ReadonlyArray<string> = []) {
     const format = yield* Effect.orElseSucceed(Logging.formatOf(args), (): Logging.Format => "logfmt")
-    const checked = Effect.andThen(Environment.warnOfStrays(args), program)
-    const logged = format === "json" ? Effect.andThen(logWarnings, checked) : checked
+    const logged = format === "json" ? Effect.andThen(logWarnings, program) : program
     return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
       Effect.mapError(toUsageError),
       Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
@@ -229,15 +228,23 @@ export const markFailed: Effect.Effect<void> = Effect.sync(() => {
 })
 
 // oxlint-disable-next-line no-restricted-globals -- a Config reads only the variables that it names
-const warnOfUnknownVariables = Effect.suspend(() => Environment.warnOfUnknown(process.env))
+const unknownVariables = Effect.sync(() => Environment.describeUnknown(process.env))
+
+/** Warns of variables with our prefix that nothing reads. */
+export const warnOfUnknownVariables: Effect.Effect<void> = Effect.flatMap(unknownVariables, (messages) =>
+  Effect.forEach(messages, (message) => Effect.logWarning(message), { discard: true })
+)
+
+/** Refuses such variables. At a node of the service, an ignored variable can leave a port open or lose the data. */
+export const refuseUnknownVariables: Effect.Effect<void, UsageError> = Effect.flatMap(unknownVariables, (messages) =>
+  messages.length === 0 ? Effect.void : Effect.fail(usage(messages.join("; ")))
+)
 
 /** Runs a program as this process. */
 export const run = <E>(program: Effect.Effect<void, E, Stdio.Stdio>): void =>
   Effect.all([ignoreStderrErrors, failShortWrites]).pipe(
     Effect.andThen(Stdio.Stdio.use(({ args }) => args)),
-    Effect.flatMap((args) =>
-      withStderrLogging(Effect.andThen(warnOfUnknownVariables, withFlushedOutput(program)), args)
-    ),
+    Effect.flatMap((args) => withStderrLogging(withFlushedOutput(program), args)),
     Effect.ensuring(
       Effect.all([flush("stdout"), flush("stderr")], { concurrency: "unbounded" }).pipe(
         Effect.interruptible,

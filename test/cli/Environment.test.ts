@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
-import { variables } from "../../src/cli/Environment.ts"
+import { describeUnknown, variables } from "../../src/cli/Environment.ts"
 import { withEnvironment } from "../../src/service/nats/Options.ts"
 import { assertMentions } from "../Mentions.ts"
 import { assertRefused, live, run as execute } from "../process/Executable.ts"
@@ -75,19 +75,46 @@ describe("settings as people have them", () => {
     })
   )
 
-  it.live("an unknown variable gets a warning that suggests a similar name, unless Kubernetes has set it", () =>
+  it.live("serve refuses an unknown variable without showing its value, but still prints its help", () =>
     live(
       Effect.gen(function* () {
-        const env = {
-          MAELSTROM_GOSSIP_DATA_DIR: "/data",
-          MAELSTROM_GOSSIP_SERVICE_HOST: "192.0.2.1",
-          MAELSTROM_GOSSIP_PORT: "tcp://192.0.2.1:80"
-        }
-        const { exitCode, stderr } = yield* execute("", { env })
-        const warnings = stderr.split("\n").filter((line) => line.includes("WARN"))
-        assert.deepStrictEqual([exitCode, warnings.length], [0, 1])
-        assertMentions(warnings[0], "MAELSTROM_GOSSIP_DATA_DIR", "MAELSTROM_GOSSIP_DATA?")
+        const env = { MAELSTROM_GOSSIP_HTTP_TOKEN: "secret" }
+        const refused = yield* execute("", { args: ["serve", "--standalone"], env })
+        assertRefused(refused, "MAELSTROM_GOSSIP_HTTP_TOKEN:", "MAELSTROM_GOSSIP_HTTP_TOKEN_FILE")
+        assert.notInclude(refused.stderr, "secret")
+        assert.strictEqual((yield* execute("", { args: ["serve", "--help"], env })).exitCode, 0)
       })
     )
+  )
+
+  it.each([
+    ["SERVICE_PORT_HTTP", "80", false],
+    ["PORT_80_TCP_PROTO", "tcp", false],
+    ["METRICS_SVC_PORT", "tcp://192.0.2.1:80", false],
+    ["URL", "http://127.0.0.1", false],
+    ["DATA_DIR", "", false],
+    ["PORT", "8080", true],
+    ["NATS", "tcp://192.0.2.1:4222", true],
+    ["data", "/data", true]
+  ])("service links, the variables of clients and empty variables are not unknown: %s=%s", (name, value, isUnknown) => {
+    assert.lengthOf(describeUnknown({ [`MAELSTROM_GOSSIP_${name}`]: value }), isUnknown ? 1 : 0)
+  })
+
+  it.live(
+    "at another command, an unknown variable gets a warning that suggests a similar name, unless Kubernetes has set it",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const env = {
+            MAELSTROM_GOSSIP_DATA_DIR: "/data",
+            MAELSTROM_GOSSIP_SERVICE_HOST: "192.0.2.1",
+            MAELSTROM_GOSSIP_PORT: "tcp://192.0.2.1:80"
+          }
+          const { exitCode, stderr } = yield* execute("", { env })
+          const warnings = stderr.split("\n").filter((line) => line.includes("WARN"))
+          assert.deepStrictEqual([exitCode, warnings.length], [0, 1])
+          assertMentions(warnings[0], "MAELSTROM_GOSSIP_DATA_DIR", "MAELSTROM_GOSSIP_DATA?")
+        })
+      )
   )
 })

@@ -62,6 +62,7 @@ const withAcceptPriority = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effec
 const serve = Command.withHandler(
   ServeFlags.command,
   Effect.fnUntraced(function* (flags) {
+    yield* Process.refuseUnknownVariables
     const { cluster, maxMemoryMb, metricsPort, node, refuseConfigure } = flags
     const [nats, failureTimeout] = [yield* natsOptionsOf(flags), yield* failureTimeoutOf(flags.failureTimeout)]
     const metricsHost = yield* Sidecar.addressOf("--metrics-host", flags.metricsHost)

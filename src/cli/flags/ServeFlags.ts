@@ -6,6 +6,7 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Range from "../../node/text/Range.ts"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
+import * as Storage from "../node/Storage.ts"
 import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 import * as NatsFlags from "./NatsFlags.ts"
@@ -77,7 +78,7 @@ export const described = {
   inMemory: Flags.describe(
     "--in-memory",
     "Keeps nothing on disk; a node needs this flag or --data. The data ends with the last node that has it, " +
-      "and a killed node can lose the acknowledged writes of about its last 80 ms",
+      `and a killed node can lose the acknowledged writes of about its last 80 ms (${Storage.inMemoryVariable})`,
     Flag.withDefault(Flags.last(Flag.Boolean("in-memory")), undefined)
   ),
   ...NodeFlags.guards,

@@ -10,7 +10,8 @@ import * as Node from "./Node.ts"
 
 /** Runs a node as this process, its options read from the environment. */
 export const main = (): void =>
-  Effect.flatMap(Config.all(Node.config), Node.serve).pipe(
+  Process.warnOfUnknownVariables.pipe(
+    Effect.andThen(Effect.flatMap(Config.all(Node.config), Node.serve)),
     Effect.catchTag("ConfigError", (error) => new Process.UsageError({ message: Process.formatConfigError(error) })),
     Process.run
   )
@@ -19,5 +20,5 @@ export const main = (): void =>
 export const mainWithFlags = (args: ReadonlyArray<string>, fallBack: () => void): void =>
   Option.match(Effect.runSync(GossipFlags.read(args)), {
     onNone: fallBack,
-    onSome: (options) => Process.run(Node.serve(options))
+    onSome: (options) => Process.run(Effect.andThen(Process.warnOfUnknownVariables, Node.serve(options)))
   })

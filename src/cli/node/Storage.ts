@@ -15,7 +15,7 @@ export interface Flags {
 }
 
 /** The environment variable of `--in-memory`. */
-const inMemoryVariable = "MAELSTROM_GOSSIP_IN_MEMORY"
+export const inMemoryVariable = "MAELSTROM_GOSSIP_IN_MEMORY"
 
 const names: StorageChoice.Names = {
   data: `--data DIR (${Node.dataVariable})`,

@@ -13,12 +13,3 @@ export const isIn = (text: string): boolean => /^[\s"'“”‘’]|[\s"'“”�
 
 /** Names the stray characters in a message. A message must not show them if the value may be a secret. */
 export const description = "quotes or white space around it"
-
-/**
- * The warning for a name or a path with stray characters; undefined if it has none. Such a setting is not stripped,
- * because a cluster may have stored data under that exact name or path.
- */
-export const warningOf = (setting: string, text: string | undefined): string | undefined =>
-  text !== undefined && isIn(text)
-    ? `${setting}: ${JSON.stringify(text)} has ${description}, which count as a part of it; remove them unless they are meant`
-    : undefined

@@ -1,9 +1,10 @@
 /** How `serve` is told where its data lives. */
+import { readdirSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
 import * as Storage from "../../../src/cli/node/Storage.ts"
-import { assertRefused, live, parseStart, run as execute } from "../../process/Executable.ts"
+import { assertRefused, emptyFolder, live, parseStart, run as execute } from "../../process/Executable.ts"
 import { run } from "../CommandLine.ts"
 
 it.live.each([
@@ -38,6 +39,20 @@ it.effect.each([
   Storage.choose({ data: undefined, durability: undefined, inMemory: undefined, ...flags }).pipe(
     Effect.provide(ConfigProvider.layer(ConfigProvider.fromEnv({ env }))),
     Effect.map((journal) => assert.strictEqual(journal?.folder, folder))
+  )
+)
+
+it.live.each([
+  [{ MAELSTROM_GOSSIP_DATA: '"unused"' }, ["serve", "--standalone", "--log-level", "error"]],
+  [{ MAELSTROM_GOSSIP_NODE: '"unused"' }, ["serve", "--standalone", "--log-level", "error"]],
+  [{ MAELSTROM_GOSSIP_DATA: '"unused"' }, []]
+] as const)("a node founds nothing under a name with quotes: %j", ([env, args]) =>
+  live(
+    Effect.gen(function* () {
+      const cwd = yield* emptyFolder
+      assertRefused(yield* execute("", { args, cwd, env }), JSON.stringify('"unused"'), "quotes")
+      assert.isEmpty(readdirSync(cwd))
+    })
   )
 )
 

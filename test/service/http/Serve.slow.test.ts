@@ -39,19 +39,15 @@ describe.concurrent("serve --standalone", () => {
     )
   )
 
-  it.live("without --node, a node is named standalone, and warns if --data has the journal of another name", () =>
+  it.live("without --node, a node refuses to start if --data has only the journal of another name", () =>
     live(
       Effect.gen(function* () {
         const data = yield* emptyFolder
-        const logOf = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
-          const node = yield* standalone("--data", data, ...args)
-          yield* node.put("a", "1")
-          yield* node.signal("SIGTERM")
-          return yield* node.log
-        })
-        assert.notInclude(yield* logOf("--node", "old"), "--node")
-        assert.match(yield* logOf(), /old.*--node/)
-        assert.sameMembers(yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(data)), ["old", "standalone"])
+        const old = yield* standalone("--data", data, "--node", "old")
+        yield* old.put("a", "1")
+        yield* old.kill
+        const args = ["serve", "--standalone", "--data", data, "--log-level", "error"]
+        assertRefused(yield* run("", { args }), "--node old", "--node standalone")
       })
     )
   )
