@@ -22,11 +22,13 @@ import * as OtelConfig from "./OtelConfig.ts"
 import * as Otlp from "./Otlp.ts"
 import * as Readings from "./Readings.ts"
 
-/** The listen address of the metrics endpoint. */
+/** The listen address of the metrics endpoint, and the node's cluster. */
 export interface Options {
   /** Undefined disables the endpoint. */
   readonly port: number | undefined
   readonly host: string
+  /** Undefined for a standalone node. */
+  readonly cluster?: string | undefined
 }
 
 /** The message types between peers, and the requests of clients. */
@@ -77,19 +79,19 @@ const hasCollector = Effect.map(
 const lastExportTimeout = "300 millis"
 
 /** Exports the metrics of a node until the scope closes. */
-const exportMetrics = Effect.fnUntraced(function* (options: Options, node: string) {
+const exportMetrics = Effect.fnUntraced(function* (options: Options) {
   const context = yield* Effect.context<never>()
   yield* Readings.register
   yield* registerMemory
   for (const counter of zeroInitialized) counter.updateUnsafe(0, context)
   Readings.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry
-  const { host, port } = options
+  const { cluster, host, port } = options
   const getAvailability = yield* AvailabilityNow.make
   if (port !== undefined) yield* Endpoint.serve({ host, port, metrics, getAvailability })
   const config = yield* OtelConfig.load
   if (config !== undefined)
-    yield* Scope.provide(Otlp.start(config, metrics, node), yield* boundedScope(lastExportTimeout))
+    yield* Scope.provide(Otlp.start(config, metrics, cluster), yield* boundedScope(lastExportTimeout))
 })
 
 /** Runs a node, and exports its metrics if a port or a collector is configured. `run` gets the layer that does so. */
@@ -100,6 +102,6 @@ export const withMetrics = Effect.fnUntraced(function* <E, R>(
 ) {
   if (options.port === undefined && !(yield* hasCollector)) return yield* run(Layer.empty)
   yield* Effect.flatMap(Effect.context<never>(), (context) =>
-    Effect.provideService(run(Layer.effectDiscard(exportMetrics(options, node))), Observer, Readings.observe(context))
+    Effect.provideService(run(Layer.effectDiscard(exportMetrics(options))), Observer, Readings.observe(context))
   ).pipe(Effect.provideService(Metric.CurrentMetricAttributes, { node }))
 })

@@ -1,31 +1,45 @@
 /**
- * Sends metrics to an OpenTelemetry collector, by OTLP over HTTP.
+ * Sends metrics to an OpenTelemetry collector, by OTLP over HTTP. Effect's exporter collects and encodes the metrics,
+ * and Collector.ts delivers them.
  */
-import { readFile } from "node:fs/promises"
-import * as http from "node:http"
-import * as https from "node:https"
+import { randomUUID } from "node:crypto"
 import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
-import * as Predicate from "effect/Predicate"
-import * as FetchHttpClient from "effect/http/FetchHttpClient"
+import * as References from "effect/References"
+import * as HttpClient from "effect/http/HttpClient"
+import * as HttpClientRequest from "effect/http/HttpClientRequest"
+import * as HttpClientResponse from "effect/http/HttpClientResponse"
 import * as OtlpMetrics from "effect/observability/OtlpMetrics"
 import * as OtlpSerialization from "effect/observability/OtlpSerialization"
 import manifest from "../../../package.json" with { type: "json" }
+import * as Collector from "./Collector.ts"
 import { Renamed, unitOf } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
+type Exported = OtlpMetrics.MetricsData["resourceMetrics"][number]["scopeMetrics"][number]["metrics"][number]
+
 /**
- * Sets each metric's unit, and the instrumentation scope. Effect would take the unit from a label, which would be
- * exported too, and would name the scope after the service.
+ * Corrects what Effect exports for a metric. Effect would take the unit from a label, which would be exported too. And
+ * it gives a histogram without observations the largest float as its minimum.
  */
-const withUnits = ({ resourceMetrics }: OtlpMetrics.MetricsData): OtlpMetrics.MetricsData => ({
+const correct = ({ histogram, ...metric }: Exported): Exported => {
+  const dataPoints = histogram?.dataPoints.map((point) => {
+    const { max: _max, min: _min, ...withoutExtremes } = point
+    return point.count === 0 ? withoutExtremes : point
+  })
+  return { ...metric, unit: unitOf(metric.name), ...(dataPoints && { histogram: { ...histogram, dataPoints } }) }
+}
+
+/** Corrects each metric, and the instrumentation scope, which Effect would name after the service. */
+const correctAll = ({ resourceMetrics }: OtlpMetrics.MetricsData): OtlpMetrics.MetricsData => ({
   resourceMetrics: resourceMetrics.map((resource) => ({
     ...resource,
     scopeMetrics: resource.scopeMetrics.map(({ metrics }) => ({
       scope: { name: manifest.name, version: manifest.version },
-      metrics: metrics.map((metric) => ({ ...metric, unit: unitOf(metric.name) }))
+      metrics: metrics.map(correct)
     }))
   }))
 })
@@ -35,70 +49,54 @@ const serialization = ({ protocol }: OtelConfig) =>
     OtlpSerialization.OtlpSerialization,
     OtlpSerialization.OtlpSerialization.useSync((inner) => ({
       ...inner,
-      metrics: (data: OtlpMetrics.MetricsData) => inner.metrics(withUnits(data))
+      metrics: (data: OtlpMetrics.MetricsData) => inner.metrics(correctAll(data))
     }))
   ).pipe(Layer.provide(protocol === "http/json" ? OtlpSerialization.layerJson : OtlpSerialization.layerProtobuf))
 
 /**
- * Posts one export. It avoids Node's `fetch`, which takes no certificates. The TLS files are read each time, because
- * they may be rotated.
+ * The HTTP client for Effect's exporter. It never fails, because after a failure the exporter would send nothing for
+ * 60 s, not even at a shutdown. An export that the collector has refused for good is reported as a success, and so is
+ * dropped. After any other failure, the fiber of that one export is interrupted. With delta temporality, the next
+ * export then includes its counts.
  */
-const post = async ({ timeoutMs, tls, url }: OtelConfig, init: RequestInit | undefined): Promise<Response> => {
-  const isSecure = url.startsWith("https:")
-  const read = (file: string | undefined) => (isSecure && file !== undefined ? readFile(file) : undefined)
-  const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
-  const body = new Uint8Array(await new Response(init?.body).arrayBuffer())
-  const headers = Object.fromEntries(new Headers(init?.headers))
-  const timeout = timeoutMs === Infinity ? undefined : AbortSignal.timeout(timeoutMs)
-  return new Promise((resolve, reject) => {
-    const options = { method: "POST", headers, ca, cert, key, signal: init?.signal ?? undefined }
-    const request = (isSecure ? https : http).request(url, options, (response) => {
-      const {
-        headers: { "retry-after": retryAfter = "" },
-        statusCode = 0
-      } = response.resume()
-      // `Response` throws on any other status.
-      const status = statusCode >= 200 && statusCode <= 599 ? statusCode : 502
-      resolve(new Response(null, { status, headers: { "retry-after": retryAfter } }))
+const makeClient = (config: OtelConfig): HttpClient.HttpClient => {
+  const send = Collector.makeSend(config)
+  const abandon = ({ isRetryable }: Collector.ExportError) =>
+    isRetryable ? Effect.withFiber(Fiber.interrupt) : Effect.void
+  return HttpClient.make(
+    Effect.fnUntraced(function* (request) {
+      const web = yield* Effect.orDie(HttpClientRequest.toWeb(request))
+      const body = new Uint8Array(yield* Effect.promise(() => web.arrayBuffer()))
+      yield* send({ headers: request.headers, body }).pipe(
+        // The exporter's annotations would attribute this node's log lines to another package.
+        Effect.provideService(References.CurrentLogAnnotations, {}),
+        Effect.catch(abandon)
+      )
+      return HttpClientResponse.fromWeb(request, new Response())
     })
-    timeout?.addEventListener("abort", () => request.destroy(new Error(`no answer within ${timeoutMs} ms`)))
-    request.on("error", reject).end(body)
-  })
+  )
 }
 
-/** The `fetch` for Effect's exporter, which would swallow failures. It warns once per outage. */
-const makeFetch = Effect.fnUntraced(function* (config: OtelConfig) {
-  const run = Effect.runForkWith(yield* Effect.context<never>())
-  let isFailing = false
-  const record = (failure: string | undefined): void => {
-    if (failure !== undefined && !isFailing) {
-      run(Effect.logWarning(`metrics cannot be exported to ${new URL(config.url).origin} (${failure})`))
-    }
-    isFailing = failure !== undefined
-  }
-  return async (_: unknown, init?: RequestInit): Promise<Response> => {
-    try {
-      const response = await post(config, init)
-      record(response.ok ? undefined : `HTTP status ${response.status}`)
-      return response
-    } catch (error) {
-      if (!init?.signal?.aborted) record(Predicate.isError(error) ? error.message || error.name : String(error))
-      throw error
-    }
-  }
-})
-
-/** Exports the metrics of a node periodically, and a last time when the scope closes. */
-export const start = Effect.fnUntraced(function* (config: OtelConfig, metrics: Metric.MetricRegistry, node: string) {
+/**
+ * Exports the metrics of a node periodically, and a last time when the scope closes. `cluster` is undefined for a
+ * standalone node.
+ */
+export const start = Effect.fnUntraced(function* (
+  config: OtelConfig,
+  metrics: Metric.MetricRegistry,
+  cluster: string | undefined
+) {
   const { attributes, compression, headers, intervalMs, temporality, url } = config
+  // OTLP allows only one writer for a series. No name can ensure that: a cluster and its staging copy may have the same
+  // names, on different NATS servers. So each process has a random id, as the semantic conventions recommend.
+  const identity = { "service.instance.id": randomUUID(), ...(cluster !== undefined && { "gossip.cluster": cluster }) }
   const resource = {
     serviceName: attributes["service.name"] || manifest.name,
     serviceVersion: attributes["service.version"] || manifest.version,
-    attributes: { "service.instance.id": node, ...attributes }
+    attributes: { ...identity, ...attributes }
   }
-  const fetch = Layer.effect(FetchHttpClient.Fetch, makeFetch(config))
   yield* OtlpMetrics.layer({ url, resource, headers, compression, temporality, exportInterval: intervalMs }).pipe(
-    Layer.provide([serialization(config), Layer.provide(FetchHttpClient.layer, fetch)]),
+    Layer.provide([serialization(config), Layer.succeed(HttpClient.HttpClient, makeClient(config))]),
     Layer.build,
     Effect.provideService(Metric.MetricRegistry, new Renamed(metrics, "")),
     // Hide the environment: Effect would read the resource's variables again, and crash on an invalid value.

@@ -37,11 +37,11 @@ describe("OpenTelemetry's variables", () => {
         yield* Effect.forEach(["lag_seconds", "memory_bytes", "values"], (name) =>
           Metric.update(Metric.gauge(name), 1)
         ).pipe(Effect.provideService(Metric.MetricRegistry, registry))
-        if (config !== undefined) yield* Otlp.start(config, registry, "a")
+        if (config !== undefined) yield* Otlp.start(config, registry, "shop")
         const { body, headers } = yield* Effect.andThen(Queue.take(posts), Queue.take(posts))
         assert.deepInclude(headers, { "x-team": "shop", "content-encoding": "gzip" })
         const [{ resource, scopeMetrics }] = JSON.parse(gunzipSync(body).toString()).resourceMetrics
-        const expected = { "service.name": "blocklist", "service.instance.id": "a", zone: "a,b" }
+        const expected = { "service.name": "blocklist", "gossip.cluster": "shop", zone: "a,b" }
         for (const [key, stringValue] of Object.entries(expected)) {
           assert.deepInclude(resource.attributes, { key, value: { stringValue } })
         }

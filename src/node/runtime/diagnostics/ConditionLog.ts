@@ -1,0 +1,50 @@
+/**
+ * Logs a **condition**: a fault that lasts for a while, such as a lost connection or a stalled disk. A log that shows
+ * the warning also shows the end of the condition, so that its last line on the matter is true.
+ */
+import * as Effect from "effect/Effect"
+import * as LogLevel from "effect/LogLevel"
+
+/**
+ * Logs the end of a condition of which the log has warned. The line has the level Info. But if the log shows only
+ * warnings, as the log of `join` does, the line is a warning too.
+ */
+export const logEnd = (text: string): Effect.Effect<void> =>
+  Effect.flatMap(LogLevel.isEnabled("Info"), (isShown) => (isShown ? Effect.logInfo(text) : Effect.logWarning(text)))
+
+/** Limits how often a condition that lasts is logged again. */
+export interface Repeats {
+  /** The least time since the last warning, unless the condition has ended in between. Default: 0. */
+  readonly intervalMs?: number
+  /** Whether the warning is dropped if its text is the text of the last warning. Default: false. */
+  readonly onlyIfChanged?: boolean
+}
+
+/** The log of one condition. */
+export interface ConditionLog {
+  /** Warns that the condition holds. */
+  readonly warn: (text: string, repeats?: Repeats) => Effect.Effect<void>
+  /** Logs that the condition is over, if there has been a warning since its last end. */
+  readonly end: (text: string) => Effect.Effect<void>
+}
+
+/** Makes the log of a condition that does not hold yet. */
+export const make = (): ConditionLog => {
+  let last: { readonly text: string; readonly atMs: number } | undefined
+  return {
+    warn: (text, { intervalMs = 0, onlyIfChanged = false } = {}) =>
+      Effect.clockWith((clock) => {
+        const atMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+        if (last !== undefined && (atMs - last.atMs < intervalMs || (onlyIfChanged && text === last.text)))
+          return Effect.void
+        last = { text, atMs }
+        return Effect.logWarning(text)
+      }),
+    end: (text) =>
+      Effect.suspend(() => {
+        if (last === undefined) return Effect.void
+        last = undefined
+        return logEnd(text)
+      })
+  }
+}

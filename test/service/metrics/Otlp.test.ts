@@ -1,0 +1,157 @@
+/** The export of metrics to a mock collector on loopback. */
+import { createServer } from "node:http"
+import type { AddressInfo } from "node:net"
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as Metric from "effect/Metric"
+import * as Queue from "effect/Queue"
+import * as Scope from "effect/Scope"
+import * as TestClock from "effect/testing/TestClock"
+import * as ExportResponse from "../../../src/service/metrics/ExportResponse.ts"
+import * as Otlp from "../../../src/service/metrics/Otlp.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { layerLogFrom } from "../../node/runtime/Levels.ts"
+import { load } from "./OtelVariables.ts"
+
+type Answer = readonly [status: number, body?: string, headers?: Record<string, string>]
+
+const requests = Metric.counter("requests", { incremental: true })
+const latency = Metric.histogram("latency_seconds", { boundaries: [1] })
+
+/** An exporter with an interval of 10 s in virtual time. Its collector gives these answers, and then 200. */
+const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Record<string, string> = {}) {
+  const posts = yield* Queue.unbounded<{ atMs: number; resource: any; scopeMetrics: any }>()
+  const clock = yield* Effect.clockWith(Effect.succeed)
+  const collector = createServer(async (request, response) => {
+    const [data] = JSON.parse(Buffer.concat(await request.toArray()).toString()).resourceMetrics
+    const [status, body = "{}", headers] = answers.shift() ?? [200]
+    response.writeHead(status, { "content-type": "application/json", ...headers }).end(body)
+    Queue.offerUnsafe(posts, { ...data, atMs: clock.currentTimeMillisUnsafe() })
+  })
+  yield* Effect.callback<void>((resume) => void collector.listen(0, "127.0.0.1", () => resume(Effect.void)))
+  yield* Effect.addFinalizer(() => Effect.sync(() => collector.close()))
+  const { config } = yield* load({
+    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${(collector.address() as AddressInfo).port}`,
+    OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
+    OTEL_METRIC_EXPORT_INTERVAL: "10000",
+    OTEL_EXPORTER_OTLP_TIMEOUT: "0",
+    OTEL_METRIC_EXPORT_TIMEOUT: "0",
+    ...env
+  })
+  const [registry, log] = [new Map() as Metric.MetricRegistry, new Array<string>()]
+  const measure = Effect.provideService(Metric.MetricRegistry, registry)
+  yield* measure(Effect.andThen(Metric.update(requests, 3), Metric.value(latency)))
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  yield* Otlp.start(config!, registry, "shop").pipe(Scope.provide(scope), Effect.provide(layerLogFrom("Warn", log)))
+  /** Lets virtual time pass in steps of `stepMs`, with real I/O in between, until `holds`. */
+  const until = (holds: () => boolean, stepMs: number) =>
+    Effect.repeat(Effect.andThen(TestClock.adjust(stepMs), TestClock.withLive(Effect.sleep(1))), { until: holds })
+  const next = Effect.andThen(
+    until(() => Queue.sizeUnsafe(posts) > 0, 250),
+    Queue.take(posts)
+  )
+  return {
+    log,
+    measure,
+    next,
+    awaitLines: (count: number) => until(() => log.length >= count, 0),
+    last: Effect.andThen(Scope.close(scope, Exit.void), Queue.take(posts))
+  }
+})
+
+const pointOf = ({ scopeMetrics }: { scopeMetrics: any }, name: string) => {
+  const { histogram, sum } = scopeMetrics[0].metrics.find((metric: any) => metric.name === name)
+  return (histogram ?? sum).dataPoints[0]
+}
+
+const attributeOf = ({ resource }: { resource: any }, name: string) =>
+  resource.attributes.find(({ key }: any) => key === name)?.value.stringValue
+
+it.effect("two exporters with the same names have different identities, unless the user sets one", () =>
+  Effect.gen(function* () {
+    const idOf = (env?: Record<string, string>) =>
+      Effect.flatMap(start([], env), ({ last }) => Effect.map(last, (post) => attributeOf(post, "service.instance.id")))
+    assert.notStrictEqual(yield* idOf(), yield* idOf())
+    assert.strictEqual(yield* idOf({ OTEL_RESOURCE_ATTRIBUTES: "service.instance.id=pod-7" }), "pod-7")
+  })
+)
+
+it.effect("a histogram has a minimum and a maximum only once it has an observation", () =>
+  Effect.gen(function* () {
+    const { last, measure, next } = yield* start()
+    assert.doesNotHaveAnyKeys(pointOf(yield* next, "latency_seconds"), ["min", "max"])
+    yield* measure(Metric.update(latency, 0.5))
+    assert.include(pointOf(yield* last, "latency_seconds"), { count: 1, min: 0.5, max: 0.5 })
+  })
+)
+
+const delta = { OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE: "delta" }
+
+it.effect.each([400, 500])("an export that gets %i is dropped, and the next interval is exported", (status) =>
+  Effect.gen(function* () {
+    const { awaitLines, log, next } = yield* start([[status]], delta)
+    const [refused, following] = [yield* next, yield* next]
+    assert.isAtLeast(following.atMs - refused.atMs, 10_000)
+    assert.isBelow(following.atMs - refused.atMs, 60_000)
+    assert.strictEqual(pointOf(following, "requests").asDouble, 0)
+    yield* awaitLines(2)
+    assertEachMentions(log, ["cannot be exported", `${status}`], ["exported", "again"])
+  })
+)
+
+it.effect("after its retries, an export that gets 503 leaves its counts to the next export", () =>
+  Effect.gen(function* () {
+    const { next } = yield* start([[503], [503], [503], [503]], delta)
+    const attempts = yield* Effect.replicateEffect(next, 4)
+    const following = yield* next
+    assert.strictEqual(new Set(attempts.map((post) => pointOf(post, "requests").timeUnixNano)).size, 1)
+    assert.notStrictEqual(pointOf(following, "requests").timeUnixNano, pointOf(attempts[0]!, "requests").timeUnixNano)
+    assert.isBelow(following.atMs - attempts[3]!.atMs, 60_000)
+    assert.strictEqual(pointOf(following, "requests").asDouble, 3)
+    assert.strictEqual(pointOf(yield* next, "requests").asDouble, 0)
+  })
+)
+
+it.effect("a retry waits for Retry-After", () =>
+  Effect.gen(function* () {
+    const { next } = yield* start([[503, "", { "retry-after": "7" }]])
+    const [first, second] = [yield* next, yield* next]
+    assert.isAtLeast(second.atMs - first.atMs, 7000)
+  })
+)
+
+it.effect("the export at a shutdown is sent although the export before it has failed", () =>
+  Effect.gen(function* () {
+    const { awaitLines, last, next } = yield* start([[400]])
+    yield* Effect.andThen(next, awaitLines(1))
+    assert.strictEqual(attributeOf(yield* last, "gossip.cluster"), "shop")
+  })
+)
+
+it.effect("rejected data points are logged once, and so is the end of the rejections", () =>
+  Effect.gen(function* () {
+    const body = JSON.stringify({ partialSuccess: { rejectedDataPoints: "12", errorMessage: "too old" } })
+    const { awaitLines, log, next } = yield* start([
+      [200, '{"partialSuccess":{}}'],
+      [200, body],
+      [200, body]
+    ])
+    yield* Effect.andThen(Effect.replicateEffect(next, 4), awaitLines(2))
+    assertEachMentions(log, ["rejected", "12", "too old"], ["accepts"])
+  })
+)
+
+it.each([
+  ["0a0c08ac021207746f6f206f6c64", 300, "too old"],
+  ["0a0412026869", 0, "hi"],
+  ["0a00", 0, ""],
+  ["", 0, ""],
+  ["0aff", 0, ""],
+  ["ffffffffffffffffffffffff", 0, ""]
+])("the protobuf response %j has %i rejected points and the message %j", (hex, rejectedCount, message) =>
+  assert.deepStrictEqual(ExportResponse.decode("application/x-protobuf", Buffer.from(hex, "hex")), {
+    rejectedCount,
+    message
+  })
+)
