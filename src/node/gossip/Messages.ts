@@ -388,7 +388,12 @@ export const Read = Message.body("read", {
 export const ReadOk = Message.body("read_ok", {
   messages: Schema.instanceOf(Printed),
   /** The cursor: the `after` for the next page. Present only if a page was requested. */
-  next: Schema.optionalKey(Schema.Int)
+  next: Schema.optionalKey(Schema.Int),
+  /**
+   * When the node's process started. The node's next process may have the values in another order, so a cursor is valid
+   * only while this field stays the same. Present only with `next`, and only if the transport has a link, as on NATS.
+   */
+  started: Schema.optionalKey(Schema.Int)
 })
 
 const peerMessages = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipOffer, GossipAck] as const

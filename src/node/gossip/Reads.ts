@@ -36,15 +36,24 @@ const firstPage = (state: State, from: number, bounds: Batches.Bounds): Page => 
 
 const noValues: Page = { texts: [], bytes: 0 }
 
-const replyWith = ({ bytes, texts }: Page, from: number): { readonly body: Sent; readonly bytes: number } => ({
-  body: { type: "read_ok", messages: new Printed(() => `[${texts.join(", ")}]`), next: from + texts.length },
-  bytes
-})
+const replyWith = (
+  { startedMs }: State,
+  { bytes, texts }: Page,
+  from: number
+): { readonly body: Sent; readonly bytes: number } => {
+  const messages = new Printed(() => `[${texts.join(", ")}]`)
+  const started = startedMs === undefined ? {} : { started: startedMs }
+  return { body: { type: "read_ok", messages, next: from + texts.length, ...started }, bytes }
+}
 
 const readPage = (state: State, after: number, limit = Infinity) => {
   const from = Math.min(after, state.store.size)
   const { message_bytes, message_values } = boundsOf(state)
-  return replyWith(firstPage(state, from, { message_bytes, message_values: Math.min(limit, message_values) }), from)
+  return replyWith(
+    state,
+    firstPage(state, from, { message_bytes, message_values: Math.min(limit, message_values) }),
+    from
+  )
 }
 
 const readAll = (state: State): Sent => {
@@ -86,7 +95,9 @@ export const answerDue = (state: State, nowMs: number, isTick = true): Step => {
   if (dueMs(state) > nowMs || (!isTick && LongPolls.resumeMs(state.readers) !== undefined)) return [state, []]
   const [readers, outputs] = LongPolls.answerWithinBudget(state.readers, nowMs, (reader, hasRoom) => {
     if (dueOf(state, reader) > nowMs) return { waiting: reader }
-    const { body, bytes } = hasRoom ? readPage(state, reader.after, reader.limit) : replyWith(noValues, reader.after)
+    const { body, bytes } = hasRoom
+      ? readPage(state, reader.after, reader.limit)
+      : replyWith(state, noValues, reader.after)
     return { answer: reply(body, reader.request), bytes }
   })
   return [update(state, { readers }), outputs]

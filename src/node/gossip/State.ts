@@ -327,6 +327,8 @@ export interface State {
   readonly selection: Selection
   /** The transport's latest report on its connection; undefined under Maelstrom. */
   readonly link: Link | undefined
+  /** When this process got its first link, by the meeting clock. Clients detect a restart by it. */
+  readonly startedMs: number | undefined
   readonly clock: MeetingClock.MeetingClock
   readonly unforwarded: ReadonlyArray<Unforwarded>
   readonly publishing: Publishing
@@ -387,6 +389,7 @@ export const initial = (
   statistics: { broadcasts: 0, gossipSent: 0 },
   selection,
   link: undefined,
+  startedMs: undefined,
   clock: MeetingClock.unread,
   unforwarded: [],
   publishing: { items: Chunk.empty(), bytes: 0, sentMs: -Infinity, sentCount: 0, jitter: 0 },
@@ -428,6 +431,7 @@ const copy = (state: State): State => ({
   statistics: state.statistics,
   selection: state.selection,
   link: state.link,
+  startedMs: state.startedMs,
   clock: state.clock,
   unforwarded: state.unforwarded,
   publishing: state.publishing,

@@ -9,6 +9,7 @@ import type * as Stream from "effect/Stream"
 import type { GossipStatusOk } from "../../node/api/Status.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import type { Change, Entry } from "../map/Messages.ts"
 
 /** Why a request has failed. The message is for users, and may quote a node. */
@@ -145,12 +146,9 @@ export const bytesOfWrite = (write: Write): number => byteLength(JSON.stringify(
 
 /** Makes a function to call with each reply. It logs when the replies stop or resume being up to date. */
 export const makeStaleWarning = () => {
-  let wasCurrent = true
+  const log = ConditionLog.make()
   return (node: string, { current, reason }: { readonly current: boolean; readonly reason?: string }) =>
-    Effect.suspend(() => {
-      if (current === wasCurrent) return Effect.void
-      wasCurrent = current
-      if (current) return Effect.logInfo(`the answers of ${node} are current again`)
-      return Effect.logWarning(`${node} is not current: ${reason ?? "it may show old data"}`)
-    })
+    current
+      ? log.end(`the answers of ${node} are current again`)
+      : log.warn(`${node} is not current: ${reason ?? "it may show old data"}`, { intervalMs: Infinity })
 }

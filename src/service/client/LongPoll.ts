@@ -4,6 +4,7 @@
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 
 /** How long a node holds a request while it has nothing new. It is well below the timeout of a request. */
 export const waitMs = 3000
@@ -18,17 +19,17 @@ export const paced = Effect.fnUntraced(function* <A, E>(poll: Effect.Effect<A, E
   return reply
 })
 
-/** Restarts a stream whenever it ends or fails. A failure is logged, unless it repeats the last one. */
+/**
+ * Restarts a stream whenever it ends or fails. A failure is logged, unless it repeats the last one. The stream's next
+ * element logs the end of the failure.
+ */
 export const forever = <A>(stream: Stream.Stream<A, { readonly message: string }>): Stream.Stream<A> => {
-  let lastWarning: string | undefined
-  const warn = ({ message }: { readonly message: string }) => {
-    const isRepeat = message === lastWarning
-    lastWarning = message
-    return isRepeat ? Effect.void : Effect.logWarning(message)
-  }
+  const log = ConditionLog.make()
+  const onFailure = (message: string) =>
+    Effect.andThen(log.warn(message, { onlyIfChanged: true }), Effect.sleep(pollInterval))
   return stream.pipe(
-    Stream.tap(() => Effect.sync(() => (lastWarning = undefined))),
-    Stream.catch((error) => Stream.fromEffectDrain(Effect.andThen(warn(error), Effect.sleep(pollInterval)))),
+    Stream.tap(() => log.end("the watch has resumed")),
+    Stream.catch(({ message }) => Stream.fromEffectDrain(onFailure(message))),
     Stream.forever
   )
 }

@@ -12,6 +12,7 @@
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import type { Stalls } from "../../node/runtime/persistence/Journal.ts"
 
 /** This and the default failure timeout of 4.5 s together stay below the 10 s by which a current node may be behind. */
@@ -81,7 +82,7 @@ export const make: Effect.Effect<Watchdog> = Effect.map(Clock.Clock, (clock) => 
     )
     yield* Effect.repeat(sample(getCommit), { until: (ms) => ms < stallAfterMs })
     yield* Effect.andThen(stalled.close, responsive.open)
-    yield* Effect.logInfo(`the disk answers again, after a stall of ${((nowMs() - beganMs) / 1000).toFixed(1)} s`)
+    yield* ConditionLog.logEnd(`the disk answers again, after a stall of ${((nowMs() - beganMs) / 1000).toFixed(1)} s`)
   })
 
   const begin = (getProgress: () => number): Running => {

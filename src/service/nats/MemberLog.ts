@@ -7,6 +7,7 @@ import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
 import type * as Scope from "effect/Scope"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import { logEnd } from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { shortList } from "../../node/text/Words.ts"
 import type { Change } from "./membership/State.ts"
 
@@ -25,25 +26,42 @@ const texts: Readonly<Record<Change, string>> = {
 
 const pause = "1 second"
 
+/** How many lost peers the log remembers. Most never return if each process has a new name, as in a Deployment. */
+const maxLostPeers = 1000
+
+interface Line {
+  readonly change: Change
+  readonly peers: Set<NodeId>
+}
+
+const write = ({ change, peers }: Line): Effect.Effect<void> => {
+  const text = `${peers.size === 1 ? "peer" : "peers"} ${texts[change]}: ${shortList([...peers])}`
+  if (change === "returned") return logEnd(text)
+  return change === "lost" ? Effect.logWarning(text) : Effect.logInfo(text)
+}
+
 /** Makes the function that records a change. */
 export const make: Effect.Effect<(peer: NodeId, change: Change) => void, never, Scope.Scope> = Effect.gen(function* () {
   const context = yield* Effect.context<never>()
-  const pending = new Map<Change, Set<NodeId>>()
+  const pending: Array<Line> = []
+  /** The peers that the log last calls lost, the earliest first. The membership forgets a loss much sooner. */
+  const lost = new Set<NodeId>()
   const wakeUp = yield* Queue.sliding<void>(1)
-  const logPending = Effect.suspend(() => {
-    const lines = [...pending]
-    pending.clear()
-    return Effect.forEach(lines, ([change, peers]) =>
-      Effect.logWithLevel(change === "lost" ? "Warn" : "Info")(
-        `${peers.size === 1 ? "peer" : "peers"} ${texts[change]}: ${shortList([...peers])}`
-      )
-    )
-  })
+  const logPending = Effect.suspend(() => Effect.forEach(pending.splice(0), write))
   lossCount.updateUnsafe(0, context)
   yield* Effect.forkScoped(Effect.forever(Effect.all([Queue.take(wakeUp), logPending, Effect.sleep(pause)])))
-  return (peer, change) => {
-    if (change === "lost") lossCount.updateUnsafe(1, context)
-    pending.set(change, (pending.get(change) ?? new Set<NodeId>()).add(peer))
+  return (peer, reported) => {
+    const change = lost.delete(peer) && reported === "joined" ? "returned" : reported
+    if (change === "lost") {
+      lossCount.updateUnsafe(1, context)
+      const [earliest = peer] = lost.add(peer)
+      if (lost.size > maxLostPeers) lost.delete(earliest)
+    }
+    // The changes of one peer must keep their order, so that its last line is true.
+    const since = pending.findLastIndex(({ peers }) => peers.has(peer))
+    const line = pending.find((other, index) => index >= since && other.change === change)
+    if (line === undefined) pending.push({ change, peers: new Set([peer]) })
+    else line.peers.add(peer)
     Queue.offerUnsafe(wakeUp, undefined)
   }
 })

@@ -15,7 +15,7 @@ import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Metrics from "../../node/runtime/diagnostics/Metrics.ts"
-import * as RateLimitedWarning from "../../node/runtime/diagnostics/RateLimitedWarning.ts"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { OutputClosed, Transport } from "../../node/runtime/transport/Transport.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import type { Line } from "../../node/protocol/Lines.ts"
@@ -79,14 +79,16 @@ const shutdownGrace = "450 millis"
 const warningIntervalMs = 10_000
 
 /** Makes the function that publishes a node's messages. `onDrop` is called for each message that is not sent. */
-const makeSender = Effect.fnUntraced(function* (
+const makeSender = (
   connection: Connection.Connection,
   { maxBytesTo }: Presence.Presence,
   cluster: string,
   count: Traffic.Count,
   onDrop: () => void
-) {
-  const warn = yield* RateLimitedWarning.make(warningIntervalMs)
+) => {
+  const dropLog = ConditionLog.make()
+  /** The latest message that was dropped for its size, for as long as it would still be too large. */
+  let dropped: { readonly dest: string; readonly bytes: number } | undefined
   let unflushedBytes = 0
 
   /**
@@ -101,6 +103,7 @@ const makeSender = Effect.fnUntraced(function* (
       const reason = `${body.type} has ${bytes} bytes, and a server on its way has a max_payload of ${maxBytes}`
       if (in_reply_to === undefined || body.type === "error") {
         onDrop()
+        dropped = { dest, bytes }
         return reason
       }
       // Keep the end of this text: the command `watch` recognizes the error by it.
@@ -113,20 +116,28 @@ const makeSender = Effect.fnUntraced(function* (
     return undefined
   }
 
+  const logDrops = (tooLarge: string | undefined): Effect.Effect<void> => {
+    if (tooLarge !== undefined) {
+      const text = `${tooLarge}: it is dropped; raise max_payload of the NATS server, and restart it`
+      return dropLog.warn(text, { intervalMs: warningIntervalMs })
+    }
+    if (dropped === undefined || dropped.bytes > maxBytesTo(dropped.dest)) return Effect.void
+    const text = `a message of ${dropped.bytes} bytes fits into max_payload again`
+    dropped = undefined
+    return dropLog.end(text)
+  }
+
   return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
     Effect.suspend(() => {
       const print = Codec.printer()
       let tooLarge: string | undefined
       for (const message of messages) tooLarge = publish(message, print) ?? tooLarge
-      const warned =
-        tooLarge === undefined
-          ? Effect.void
-          : warn(`${tooLarge}: it is dropped; raise max_payload of the NATS server, and restart it`)
+      const warned = logDrops(tooLarge)
       if (unflushedBytes < windowBytes) return warned
       unflushedBytes = 0
       return Effect.andThen(warned, connection.flush)
     })
-})
+}
 
 const make = Effect.fnUntraced(function* (options: Options) {
   const { host } = yield* Connection.client
@@ -191,7 +202,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
         return Stream.map(inbox.messages, decode)
       })
     ),
-    send: acceptPrinted(yield* makeSender(connection, presence, cluster, count, onDrop)),
+    send: acceptPrinted(makeSender(connection, presence, cluster, count, onDrop)),
     closed: Effect.mapError(
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })

@@ -16,7 +16,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../node/protocol/Issue.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import * as RateLimitedWarning from "../../node/runtime/diagnostics/RateLimitedWarning.ts"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import { type Health, readinessOf } from "../../node/runtime/transport/Link.ts"
 import { isCurrent, isReady } from "../../node/runtime/transport/Readiness.ts"
@@ -123,7 +123,9 @@ export const make = Effect.fnUntraced(function* (
   const changed = yield* Queue.sliding<void>(1)
   const linkChanged = yield* Queue.sliding<void>(1)
   const logChange = yield* MemberLog.make
-  const warn = yield* RateLimitedWarning.make(warningIntervalMs)
+  const undecodableLog = ConditionLog.make()
+  /** The peer whose heartbeat could not be decoded last. */
+  let ignoredPeer: NodeId | undefined
   receivedCount.updateUnsafe(0, context)
   let state = Membership.initial(
     self,
@@ -199,7 +201,9 @@ export const make = Effect.fnUntraced(function* (
   const onUndecodable = (from: NodeId, text: string, { issue }: Schema.SchemaError): boolean => {
     if (!Messages.hasHeartbeat(text)) return false
     const problem = `cannot decode the heartbeat of ${from} (${Issue.format(issue)}), and so ignores that peer`
-    Effect.runForkWith(context)(warn(`this node ${problem}: it may run an older version, and need an upgrade`))
+    const warning = `this node ${problem}: it may run an older version, and need an upgrade`
+    Effect.runForkWith(context)(undecodableLog.warn(warning, { intervalMs: warningIntervalMs }))
+    ignoredPeer = from
     return true
   }
 
@@ -211,6 +215,10 @@ export const make = Effect.fnUntraced(function* (
     if (Result.isFailure(decoded)) return onUndecodable(from, text, decoded.failure)
     const message = decoded.success
     receivedCount.updateUnsafe(1, context)
+    if (from === ignoredPeer && Messages.hasHeartbeat(text)) {
+      Effect.runForkWith(context)(undecodableLog.end(`this node can decode the heartbeats of ${from} again`))
+      ignoredPeer = undefined
+    }
     // Leave messages are handled even before the node joins: a source of the initial sync that is recorded in the
     // journal may leave while the journal is being replayed.
     if (hasJoined || from === self || message.type === "gone")

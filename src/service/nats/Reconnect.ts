@@ -11,6 +11,7 @@ import * as Queue from "effect/Queue"
 import * as Random from "effect/Random"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import * as Dialer from "./Dialer.ts"
 import * as Endpoints from "./Endpoints.ts"
 import * as Failover from "./Failover.ts"
@@ -128,6 +129,7 @@ export const run = Effect.fnUntraced(function* (
   checksFailover: boolean
 ) {
   let endpoints = yield* Random.shuffle(configured)
+  const failoverLog = ConditionLog.make()
   const logOnce = (failure: Failure) => {
     const text = describe(failure)
     // An unreachable server is not logged, because the warning about the outage says as much.
@@ -140,12 +142,12 @@ export const run = Effect.fnUntraced(function* (
       Effect.all([Effect.succeed(one), Effect.tapError(attempt(one), logOnce)])
     )
     const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
-    if (state.hasLoggedOutage) yield* Effect.logInfo(`connected to NATS at ${endpoint.address}`)
+    if (state.hasLoggedOutage) yield* ConditionLog.logEnd(`connected to NATS at ${endpoint.address}`)
     state.loggedFailures.clear()
     const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised, endpoints)
     const infos = yield* Queue.sliding<void>(1)
     if (checksFailover && configured.length === 1) {
-      yield* Effect.forkScoped(Failover.warnIfLost(session, () => known().slice(1), Stream.fromQueue(infos)))
+      yield* Effect.forkScoped(Failover.monitor(failoverLog, session, () => known().slice(1), Stream.fromQueue(infos)))
     }
     yield* runSession(state, session, () => known().length > 1, Queue.offer(infos, undefined))
     const next = yield* Random.shuffle(known())

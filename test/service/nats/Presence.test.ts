@@ -4,6 +4,7 @@ import * as Effect from "effect/Effect"
 import { constTrue, constVoid } from "effect/Function"
 import * as Logger from "effect/Logger"
 import * as Queue from "effect/Queue"
+import * as References from "effect/References"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as InitialSync from "../../../src/node/runtime/persistence/InitialSync.ts"
@@ -175,6 +176,18 @@ it.effect.each([
     yield* inject(to, payload)
     assert.lengthOf(a.warnings, 2)
   })
+)
+
+it.effect("a log of warnings says when the heartbeats of an ignored peer can be decoded again", () =>
+  Effect.gen(function* () {
+    const { a, inject } = yield* makeCluster
+    const heartbeat = { type: "here", process: "p", current: false, components: [], timeout_ms: 4500, seq: 0, age: 3 }
+    yield* inject("a", { ...heartbeat, timeout_ms: undefined })
+    yield* inject("a", { type: "roll_call" })
+    assert.lengthOf(a.warnings, 1)
+    yield* inject("a", heartbeat)
+    assertEachMentions(a.warnings, ["cannot decode", "z"], ["can decode", "z"])
+  }).pipe(Effect.provideService(References.MinimumLogLevel, "Warn"))
 )
 
 it.effect("a node does not warn of the messages of 0.8.17, of a later version, or of an application", () =>

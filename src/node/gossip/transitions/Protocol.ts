@@ -4,6 +4,7 @@
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { Health, Link } from "../../runtime/transport/Link.ts"
+import { isCurrent } from "../../runtime/transport/Readiness.ts"
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
@@ -123,7 +124,8 @@ export const onMembers = (before: State, env: Env): Step => {
   const timed = Meetings.advanceClock(isFirstLink ? Delivery.trackReplayed(before, env) : before, env)
   const selection = timed.selection.withMembers?.(env) ?? timed.selection
   const linked = env.link === undefined ? timed : Delivery.onLink(timed, env.link, env)
-  const state = Meetings.reschedule(update(linked, { selection }), env)
+  const startedMs = isFirstLink ? linked.clock.timeMs : linked.startedMs
+  const state = Meetings.reschedule(update(linked, { selection, startedMs }), env)
   return Pull.onMembers(Delivery.onMembers(AntiEntropy.compareNow(state, env), before.link, env), before.link, env)
 }
 
@@ -179,7 +181,7 @@ export const health = (
 ): Health => ({
   notCurrent: readiness.reason,
   readiness,
-  isReasonLogged: CatchUp.awaitsLostSource(state),
+  isReasonLogged: CatchUp.awaitsLostSource(state) || (!isCurrent(readiness) && Currency.tooLargeLabels(state).size > 0),
   hasBetterPeer: Assessment.hasBetterPeer(state),
   initialSync: state.initialSync,
   hasData: state.store.digest.count > 0,

@@ -110,7 +110,8 @@ export const observe = (log: ReadinessLog, condition: Condition, nowMs: number):
 
 /** A line of the log. */
 export interface Line {
-  readonly level: "Warn" | "Info"
+  /** `End` ends an earlier warning. `ConditionLog` chooses its level. */
+  readonly level: "Warn" | "Info" | "End"
   readonly text: string
 }
 
@@ -121,11 +122,7 @@ const stillMissing: Line = {
 }
 
 /** The lines that are due now, and the log after them. */
-export const flush = (
-  log: ReadinessLog,
-  nowMs: number,
-  isInfoEnabled: boolean
-): readonly [lines: ReadonlyArray<Line>, next: ReadinessLog] => {
+export const flush = (log: ReadinessLog, nowMs: number): readonly [lines: ReadonlyArray<Line>, next: ReadinessLog] => {
   if (nowMs < log.dueMs) return [[], log]
   const { _tag, reason } = log.condition
   const next = { ...log, dueMs: Infinity, loggedReason: reason, loggedMs: { ...log.loggedMs, [_tag]: nowMs } }
@@ -133,9 +130,7 @@ export const flush = (
     const warning: Line = { level: "Warn", text: `this node is not current: ${reason}` }
     return [[warning], { ...next, warned: addWarning(log, log.condition) }]
   }
-  // A log that shows a warning must also show its end, even if it shows only warnings, as that of `join` does.
-  const level = log.warned.length > 0 && !isInfoEnabled ? "Warn" : "Info"
-  const current: Line = { level, text: "this node is current" }
+  const current: Line = { level: log.warned.length > 0 ? "End" : "Info", text: "this node is current" }
   const lines = log.hasDropped ? [current, stillMissing] : [current]
   return [lines, { ...next, warned: [], hasRejoined: false, hasDropped: false }]
 }

@@ -7,6 +7,7 @@ import * as LogLevel from "effect/LogLevel"
 import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import type * as Scope from "effect/Scope"
+import { logEnd } from "../diagnostics/ConditionLog.ts"
 import type { Health } from "../transport/Link.ts"
 import * as ReadinessLog from "./ReadinessLog.ts"
 
@@ -19,7 +20,6 @@ export const make = Effect.fnUntraced(function* (
   nowMs: () => number
 ): Effect.fn.Return<(health: Health) => void, never, Scope.Scope> {
   if (!(yield* LogLevel.isEnabled("Warn"))) return constVoid
-  const isInfoEnabled = yield* LogLevel.isEnabled("Info")
   const changes = yield* Queue.unbounded<ReadinessLog.Condition>()
   const awaitChange = ({ dueMs }: ReadinessLog.ReadinessLog) =>
     dueMs === Infinity
@@ -29,9 +29,9 @@ export const make = Effect.fnUntraced(function* (
     for (let log = ReadinessLog.initial; ;) {
       const change = yield* awaitChange(log)
       if (Option.isSome(change)) log = ReadinessLog.observe(log, change.value, nowMs())
-      const [lines, next] = ReadinessLog.flush(log, nowMs(), isInfoEnabled)
+      const [lines, next] = ReadinessLog.flush(log, nowMs())
       log = next
-      for (const { level, text } of lines) yield* Effect.logWithLevel(level)(text)
+      for (const { level, text } of lines) yield* level === "End" ? logEnd(text) : Effect.logWithLevel(level)(text)
     }
   })
   yield* Effect.forkScoped(run)

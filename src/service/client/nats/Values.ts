@@ -6,9 +6,10 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
+import { tooLargeAdvice } from "../../../node/gossip/transitions/Currency.ts"
 import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
-import { key, type Value, Values } from "../../../node/protocol/Value.ts"
+import { type Value, Values } from "../../../node/protocol/Value.ts"
 import type { Call, Requests } from "../../nats/Requests.ts"
 import { type Client, ClientError, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
@@ -22,7 +23,7 @@ const askGivenOrAny = <Reply extends Message.Tagged>(
   call: Call<Reply>
 ): Effect.Effect<Reply, Failure> => (given === undefined ? AnyNode.ask(requests, call) : requests.ask(given, call))
 
-const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
+const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int, started: Schema.optionalKey(Schema.Int) })
 
 /**
  * Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for
@@ -43,38 +44,42 @@ const readPage = (
     })
   )
 
-/** How many values a node has. That is its answer to an offset beyond its last value. */
-const countValues = (requests: Requests, node: string) =>
-  Effect.map(readPage(requests, node, { after: Number.MAX_SAFE_INTEGER }), ({ next }) => next)
+/** A position among the values of one process. The node's next process may have the values in another order. */
+interface Cursor {
+  readonly after: number
+  /** When the process started; undefined before its first reply. */
+  readonly started: number | undefined
+}
+
+const beginning: Cursor = { after: 0, started: undefined }
+
+/** Whether a page is from another process than the cursor, so that it may have skipped values. */
+const hasRestarted = (cursor: Cursor, { next, started }: Pick<typeof ReadOk.Type, "next" | "started">): boolean =>
+  cursor.after > 0 && (started !== cursor.started || next < cursor.after)
+
+/** The empty page beyond a node's last value. Its `next` is the number of the node's values. */
+const readEnd = (requests: Requests, node: string) => readPage(requests, node, { after: Number.MAX_SAFE_INTEGER })
 
 /**
  * The pages of one node's values. New values may never stop arriving, so the pages end at a count of the node's values.
  * The count is taken after the first page, because a node answers that page only after its initial sync.
- *
- * If the node restarts between two requests, its values may get another order, and the offset would skip some. A reply
- * does not name its process, so check that the last value read has not moved, and that no counted value is missing.
  */
-const pages = (requests: Requests, node: string) =>
-  Stream.unfold(
-    { after: 0, lastKey: "", count: Infinity },
-    Effect.fnUntraced(function* ({ after, count, lastKey }) {
-      const isCounted = count !== Infinity
-      const hasMore = after < count
-      const { messages, next } = hasMore ? yield* readPage(requests, node, { after }) : { messages: [], next: after }
-      const last = messages.at(-1)
-      if (after > 0) {
-        const [previous] = (yield* readPage(requests, node, { after: after - 1, limit: 1 })).messages
-        if (previous === undefined || key(previous) !== lastKey || (isCounted && hasMore && last === undefined)) {
-          return yield* new ClientError({
-            message: `the node ${node} has restarted, so values may be missing; read again`
-          })
-        }
-      }
-      if (last === undefined) return undefined
-      const nextCount = isCounted ? count : yield* countValues(requests, node)
-      return [messages, { after: next, lastKey: key(last), count: nextCount }] as const
+const pages = (requests: Requests, node: string) => {
+  const restarted = new ClientError({ message: `the node ${node} has restarted, so values may be missing; read again` })
+  return Stream.unfold(
+    { ...beginning, count: Infinity },
+    Effect.fnUntraced(function* ({ count, ...cursor }) {
+      if (cursor.after >= count) return undefined
+      const page = yield* readPage(requests, node, { after: cursor.after })
+      if (hasRestarted(cursor, page)) return yield* restarted
+      if (page.messages.length === 0) return count === Infinity ? undefined : yield* restarted
+      const next = { after: page.next, started: page.started, count }
+      if (count !== Infinity) return [page.messages, next] as const
+      const end = yield* readEnd(requests, node)
+      return hasRestarted(next, end) ? yield* restarted : ([page.messages, { ...next, count: end.next }] as const)
     })
   )
+}
 
 /** Whether a page was too large for a NATS message. Error 13 has other causes too, so this matches its text. */
 const isPageTooLarge = (error: Failure): boolean =>
@@ -86,27 +91,28 @@ const isPageTooLarge = (error: Failure): boolean =>
  */
 const follow = (requests: Requests, node: string, reported: Set<string>) => {
   const skip = Effect.fnUntraced(function* (after: number) {
-    const id = `${node} ${after}`
+    // An error reply does not say when its process started.
+    const { started } = yield* readEnd(requests, node)
+    const id = `${node} ${started} ${after}`
     const warning = `value number ${after + 1} at the node ${node} is too large for a message, and is not shown`
-    // A reload is not enough, because the node keeps the limit that its server named when the node connected.
-    const advice = "raise max_payload of the NATS servers, restart them, and watch again"
-    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; ${advice}`)
+    if (!reported.has(id)) yield* Effect.logWarning(`${warning}; ${tooLargeAdvice}, and watch again`)
     reported.add(id)
-    return { messages: [], next: after + 1 }
+    return { messages: [], next: after + 1, ...(started !== undefined && { started }) }
   })
   return Stream.unfold(
-    0,
-    Effect.fnUntraced(function* (after) {
-      const { messages, next } = yield* LongPoll.paced(
+    beginning,
+    Effect.fnUntraced(function* (cursor) {
+      const { after } = cursor
+      const page = yield* LongPoll.paced(
         readPage(requests, node, { after, wait_ms: LongPoll.waitMs }),
-        (page) => page.messages.length === 0
+        ({ messages }) => messages.length === 0
       ).pipe(
         // If the limit has just been lowered, a page of several small values may be too large. So try one value alone.
         Effect.catchIf(isPageTooLarge, () => readPage(requests, node, { after, limit: 1 })),
         Effect.catchIf(isPageTooLarge, () => skip(after))
       )
-      // A node that has fewer values than before has restarted, and may have another order.
-      return next < after ? ([[], 0] as const) : ([messages, next] as const)
+      if (hasRestarted(cursor, page)) return [[], beginning] as const
+      return [page.messages, { after: page.next, started: page.started }] as const
     })
   )
 }
@@ -150,7 +156,16 @@ export const make = (
     warnIfStale(status.node, status)
   )
   const reported = new Set<string>()
-  const followAny = Stream.unwrap(Effect.map(pick, ({ node }) => follow(requests, node, reported)))
+  const followAt = ({ current, node }: { readonly current: boolean; readonly node: string }) => {
+    // A page does not say whether its node is up to date. So after a warning, ask for the status until the node is.
+    let isCurrent = current
+    const checkAgain = Effect.flatMap(requests.ask(node, { ...AnyNode.getStatus, isFollowUp: true }), (status) => {
+      isCurrent = status.current
+      return warnIfStale(node, status)
+    })
+    return Stream.tap(follow(requests, node, reported), () => (isCurrent ? Effect.void : checkAgain))
+  }
+  const followAny = Stream.unwrap(Effect.map(pick, followAt))
   return {
     add: (value) =>
       Effect.asVoid(

@@ -21,7 +21,7 @@ import * as Exit from "effect/Exit"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Scope from "effect/Scope"
-import * as RateLimitedWarning from "../../../node/runtime/diagnostics/RateLimitedWarning.ts"
+import * as ConditionLog from "../../../node/runtime/diagnostics/ConditionLog.ts"
 import type { SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
 import type { ActiveFile } from "../ActiveFile.ts"
 import * as AppendFile from "../AppendFile.ts"
@@ -132,7 +132,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   let running: Run | undefined
   let backoffMinutes = 1
   let retryAtNanos = clock.monotonicTimeNanosUnsafe()
-  const warnOfFullDisk = yield* RateLimitedWarning.make(60_000)
+  const failureLog = ConditionLog.make()
 
   const compact = Effect.fnUntraced(function* (run: Run, file: AppendFile.AppendFile, draft: AppendFile.AppendFile) {
     const { cut, plan } = run
@@ -173,6 +173,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     yield* active.replace(draft, copyTail(append))
     backoffMinutes = 1
     yield* Metric.update(compactions, 1)
+    yield* failureLog.end(`${path} is compacted again`)
   })
 
   const removeDraft = pool.reserve.pipe(
@@ -187,7 +188,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     backoffMinutes = Math.min(2 * minutes, maxBackoffMinutes)
     retryAtNanos = clock.monotonicTimeNanosUnsafe() + BigInt(minutes) * minuteNanos
     const reason = Option.match(Cause.findErrorOption(cause), { onNone: () => Cause.pretty(cause), onSome: reasonOf })
-    return Effect.logWarning(`${path} cannot be compacted (${reason}); the next attempt is in ${minutes} min`)
+    return failureLog.warn(`${path} cannot be compacted (${reason}); the next attempt is in ${minutes} min`)
   }
 
   /**
@@ -196,9 +197,10 @@ export const make = Effect.fnUntraced(function* (options: Options) {
    */
   const postpone = (missingBytes: number) => {
     retryAtNanos = clock.monotonicTimeNanosUnsafe() + secondNanos
-    return warnOfFullDisk(
+    return failureLog.warn(
       `${path} cannot be compacted (the disk lacks ${formatKilobytes(missingBytes)} for a second copy of the live data); ` +
-        "make room, or the journal grows until the disk is full"
+        "make room, or the journal grows until the disk is full",
+      { intervalMs: 60_000 }
     )
   }
 

@@ -9,6 +9,7 @@ import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Scope from "effect/Scope"
+import * as ConditionLog from "../../../node/runtime/diagnostics/ConditionLog.ts"
 import { type IoError, reasonOf } from "../JournalError.ts"
 import type { Watch } from "../Watchdog.ts"
 import type { Executor, Pool } from "./Executor.ts"
@@ -28,16 +29,18 @@ export const make = Effect.fnUntraced(function* (watch: Watch) {
   const poolScope = yield* Scope.fork(yield* Effect.scope)
   const threads: Array<PooledThread> = []
   let retryAtNanos = clock.monotonicTimeNanosUnsafe()
+  const failureLog = ConditionLog.make()
 
   const startThread = Effect.gen(function* () {
     const scope = yield* Scope.fork(poolScope)
     const thread = yield* Effect.onError(Scope.provide(Thread.start(watch), scope), () => Scope.close(scope, Exit.void))
     threads.push({ ...thread, reservations: 0 })
+    yield* failureLog.end("the journal can start threads again")
   })
 
   const backOff = (error: IoError): Effect.Effect<void> => {
     retryAtNanos = clock.monotonicTimeNanosUnsafe() + backoffNanos
-    return Effect.logWarning(
+    return failureLog.warn(
       `the journal cannot start another thread (${reasonOf(error)}), so writes may wait for its background work: ` +
         "possible causes are a limit on threads or open files, and a deleted working directory; " +
         "the next attempt is in 1 min"

@@ -17,6 +17,7 @@ const status = { node: "a", nodes: ["a"], current: true, ready: true }
 it.effect.each([
   { later: [1, null, 3, 4, 5], isComplete: true },
   { later: [3, 4, 1, null], isComplete: false },
+  { later: [3, null, 1, 4], isComplete: false },
   { later: [4], isComplete: false }
 ])("read returns all values or fails, if the node has $later after the first page", ({ isComplete, later }) =>
   Effect.gen(function* () {
@@ -24,7 +25,8 @@ it.effect.each([
       const all = request["after"] === 0 ? [1, null, 3, 4] : later
       const from = Math.min(Number(request["after"] ?? 0), all.length)
       const messages = all.slice(from, from + 2)
-      const body = { type: `${request.type}_ok`, ...status, messages, next: from + messages.length }
+      const started = all === later && !isComplete ? 2 : 1
+      const body = { type: `${request.type}_ok`, ...status, messages, next: from + messages.length, started }
       return Effect.orDie(Schema.decodeEffect(reply)(body))
     }
     const { values } = Values.make({ ask, askAll: () => Effect.never }, "a")
@@ -86,9 +88,9 @@ it.effect("watch skips only the values that are too large, and reports each once
     let hasHitBug = false
     const ask: Requests["ask"] = (_, { reply, request }) => {
       const crash = (text: string) => Effect.fail(new CallError.Crash({ dest: "a", request: request.type, text }))
-      const from = Number(request["after"] ?? 0)
+      const from = Math.min(Number(request["after"] ?? 0), all.length)
       const messages = all.slice(from, from + Number(request["limit"] ?? 2))
-      if (from === all.length) return Effect.never
+      if (request["after"] === all.length) return Effect.never
       if (request.type === "read" && messages.includes("large")) return crash("too large; a read may ask for a part")
       if (messages.includes("c") && !hasHitBug) return ((hasHitBug = true), crash("a bug"))
       const body = { type: `${request.type}_ok`, ...status, messages, next: from + messages.length }
@@ -102,6 +104,53 @@ it.effect("watch skips only the values that are too large, and reports each once
     yield* TestClock.adjust("10 seconds")
     yield* Fiber.interrupt(watcher)
     assert.deepStrictEqual(printed, ["a", "b", "a", "b", "c"])
-    assertEachMentions(warnings, ["2", "max_payload", "restart"], ["4", "max_payload"], ["5", "max_payload"], ["a bug"])
+    const tooLarge = ["2", "4", "5"].map((index) => [index, "max_payload", "restart"])
+    assertEachMentions(warnings, ...tooLarge, ["a bug"], ["resumed"])
+  })
+)
+
+/** Watches a node whose fields the test changes. No request fails, as if the watcher were paused during a restart. */
+const watchStub = Effect.fnUntraced(function* (node: {
+  values: ReadonlyArray<string>
+  started: number
+  current: boolean
+}) {
+  const [printed, log] = [new Array<unknown>(), new Array<string>()]
+  const ask: Requests["ask"] = (_, { reply, request }) =>
+    Effect.suspend(() => {
+      const { current, started, values } = node
+      const messages = values.slice(Number(request["after"] ?? 0))
+      const body = { type: `${request.type}_ok`, ...status, current, messages, next: values.length, started }
+      return Effect.orDie(Schema.decodeEffect(reply)(body))
+    })
+  const { watchValues } = Values.make({ ask, askAll: () => Effect.never }, "a")
+  yield* Stream.runForEach(watchValues, (page) => Effect.sync(() => printed.push(...page))).pipe(
+    Effect.provide(Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])),
+    Effect.forkChild
+  )
+  yield* TestClock.adjust("1 second")
+  return { printed, log }
+})
+
+it.effect.each([["x"], ["x", "b"], ["x", "b", "y"]].map((values) => ({ values })))(
+  "watch skips no value if its node restarts empty, and then has $values",
+  ({ values }) =>
+    Effect.gen(function* () {
+      const node = { values: ["a", "b"], started: 1, current: true }
+      const { printed } = yield* watchStub(node)
+      Object.assign(node, { values, started: 2 })
+      yield* TestClock.adjust("1 second")
+      assert.deepStrictEqual(printed, ["a", "b", ...values])
+    })
+)
+
+it.effect("watch reads each value once from a node that keeps running, and logs when that node is current again", () =>
+  Effect.gen(function* () {
+    const node = { values: ["a"], started: 1, current: false }
+    const { log, printed } = yield* watchStub(node)
+    Object.assign(node, { values: ["a", "b"], current: true })
+    yield* TestClock.adjust("3 seconds")
+    assert.deepStrictEqual(printed, ["a", "b"])
+    assertEachMentions(log, ["not current"], ["current again"])
   })
 )
