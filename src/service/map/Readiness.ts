@@ -1,5 +1,5 @@
 /**
- * Whether the map has caught up: it has its peers' deltas and announcements, and has no pending removals.
+ * Whether the map has caught up: it has its peers' deltas and announcements, and shows no key that was removed.
  */
 import { assess } from "../../node/gossip/transitions/Assessment.ts"
 import * as Readiness from "../../node/runtime/transport/Readiness.ts"
@@ -14,7 +14,7 @@ const applyingRemovals = Readiness.catchingUp("applying removals")
  */
 export const readinessOf = (state: State): Readiness.Readiness => {
   const own = Readiness.worse(assess(state.gossip), OfPeers.assess(state))
-  return tableOf(state).hasPendingRemovals ? Readiness.worse(own, applyingRemovals) : own
+  return tableOf(state).showsRemovedItems ? Readiness.worse(own, applyingRemovals) : own
 }
 
 /** Whether the map's answers are up to date, as far as it can tell. */

@@ -72,8 +72,13 @@ export interface Replica {
   readonly conflictBytes?: number
   /** The union of the digests of all items ever merged. It only grows, and does not depend on the order of merging. */
   readonly digest: Digest
-  /** Whether the replica has merged removals that it has not applied yet, so that some of its items are obsolete. */
-  readonly hasPendingRemovals?: boolean
+  /** Whether readers may see items that a client has removed, because the replica has yet to apply the removal. */
+  readonly showsRemovedItems?: boolean
+  /**
+   * How many of its items have expired or are about to, up to `limit`. A peer that has already removed such an item has
+   * a count in its digest that is higher by one. Default: 0.
+   */
+  countExpiring?(limit: number): number
   /** Undefined if the replica only grows. */
   readonly removals?: Removals
   /**

@@ -132,14 +132,15 @@ export const verify = (state: State, peer: NodeId, theirs: Digest.AsOf | undefin
  * in the page are the evidence that the peer is ahead.
  *
  * If the peer has more new items than fit into a page, that is a **backlog**. Unlike a `Lag`, a backlog counts at once,
- * without a grace period for repair, and does not expire with time.
+ * without a grace period for repair, and does not expire with time. The removals of expired items are not a backlog,
+ * because readers do not see those items anyway.
  */
 export const onPage = (before: State, { peer, transfer }: Pull, { covered, digest }: Page, hasNews: boolean): State => {
   const state = hasNews && before.catchUp === undefined ? markBehind(before, peer, before.clock.timeMs) : before
   const { lease, link, settings, store } = state
+  const excess = digest.count - store.digest.count - Pages.boundsOf(settings).message_values
   const isBacklog =
-    (hasNews && covered < transfer.buckets.length) ||
-    digest.count - store.digest.count > Pages.boundsOf(settings).message_values
+    (hasNews && covered < transfer.buckets.length) || (excess > 0 && excess > (store.countExpiring?.(excess) ?? 0))
   if (!isBacklog || link === undefined || !Schedule.repairs(state)) return state
   return updateLease(state, { backlogs: new Map(lease.backlogs).set(peer, digest) })
 }

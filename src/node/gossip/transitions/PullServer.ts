@@ -47,7 +47,7 @@ export const onRequest = (before: State, request: typeof GossipPull.Type, peer: 
   const bounds = Pages.boundsOf({ ...settings, message_bytes: Math.min(settings.message_bytes, message_bytes) })
   const { covered, items, omitted, splits } = Pages.answer(store, buckets, bounds, Batches.roomBytes({ message_bytes }))
   const confirmed = up_to === undefined ? undefined : digestAsOf(before, up_to)
-  const current = isCurrent(Assessment.assessData(before)) && store.hasPendingRemovals !== true
+  const current = isCurrent(Assessment.assessData(before)) && store.showsRemovedItems !== true
   const page = send(peer, {
     type: "gossip_page",
     id,

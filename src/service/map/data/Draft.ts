@@ -1,18 +1,29 @@
 /** The mutable side of a table: how a delta changes its dots and its keys. */
+import * as Iterable from "effect/Iterable"
 import { Dots, isRange } from "./Dots.ts"
-import { heapBytesOf, Keys, type Update } from "./Keys.ts"
+import { expiresSoon, heapBytesOf, Keys, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { type DotRange, rangeOf, type Version } from "./Version.ts"
 
 /** The size of one removed range in the heap, and in the journal. */
 export const rangeBytes = { heap: 120, text: 45 }
 
+/**
+ * Why a range that waits to be applied was removed:
+ * - `expiry`: a delta says that its versions have expired.
+ * - `likely-expiry`: it comes from a repair, which gives no cause. All its versions have expired here, or soon will.
+ * - `write`: it may have versions that a client has removed or replaced.
+ */
+export type PendingCause = "expiry" | "likely-expiry" | "write"
+
 /** What a table is made of. Mutable until it is handed to a table. */
 export interface Parts {
   readonly dots: Dots
   readonly keys: Keys
   /** Removed ranges that are known, but not applied yet. */
-  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
+  readonly pendingRemovals: SortedMap.SortedMap<DotRange, PendingCause>
+  /** How many of these ranges have the cause `write`. */
+  readonly pendingWriteCount: number
 }
 
 /** The heap size of a table's parts. */
@@ -32,21 +43,29 @@ const growthByRanges = ({ dots }: Parts, ranges: ReadonlyArray<DotRange>): numbe
 export class Draft implements Parts {
   readonly dots: Dots
   readonly keys: Keys
-  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
+  readonly pendingRemovals: SortedMap.SortedMap<DotRange, PendingCause>
+  pendingWriteCount: number
   uptimeMs: number
   /** How many more segments this draft may touch. */
   budget: number
 
-  constructor({ pendingRemovals, dots, keys }: Parts, uptimeMs: number, budget: number) {
+  constructor({ pendingRemovals, pendingWriteCount, dots, keys }: Parts, uptimeMs: number, budget: number) {
     this.dots = new Dots(dots)
     this.keys = new Keys(keys)
     this.pendingRemovals = pendingRemovals.clone()
+    this.pendingWriteCount = pendingWriteCount
     this.uptimeMs = uptimeMs
     this.budget = budget
   }
 
   protected updateKey(key: string, update: Update): void {
     this.keys.update(key, update, this.uptimeMs)
+  }
+
+  #postpone(range: DotRange, cause: PendingCause): void {
+    if (this.pendingRemovals.get(range) !== undefined) return
+    this.pendingRemovals.set(range, cause)
+    if (cause === "write") this.pendingWriteCount++
   }
 
   #isPending({ seq, writer }: Version): boolean {
@@ -71,15 +90,20 @@ export class Draft implements Parts {
     return added !== undefined
   }
 
-  /** Removes ranges and adds a version, as one change of each key. */
-  write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, cause: Update["cause"]): void {
+  /** Removes ranges and adds a version, as one change of each key. What exceeds the budget is postponed. */
+  write(
+    ranges: ReadonlyArray<DotRange>,
+    added: Version | undefined,
+    cause: Update["cause"],
+    pendingCause: PendingCause = cause === "expiry" ? cause : "write"
+  ): void {
     if (ranges.length === 0) return void (added && this.#add(added))
     const removedByKey = new Map<string, ReadonlyArray<Version>>()
     for (const range of ranges) {
       const { rest, versions, work } = this.dots.remove(range, this.budget)
       // Single dots are not charged to the budget, because the size of a message already bounds their number.
       if (range.end - range.seq > 1) this.budget -= work
-      if (rest !== undefined) this.pendingRemovals.set(rest, true)
+      if (rest !== undefined) this.#postpone(rest, pendingCause)
       for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
     }
     if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
@@ -93,8 +117,10 @@ export class Draft implements Parts {
    * been merged. Those may cover more versions of the same key, which must be removed together.
    */
   takeRange(range: DotRange): void {
-    if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
-    else this.write([range], undefined, undefined)
+    if (!this.dots.hasVersionIn(range)) return this.write([range], undefined, undefined)
+    // This scan may be long, but it takes about a hundredth of the time that removing the same versions takes.
+    const hasLastingVersion = Iterable.some(this.dots.versionsIn(range), (one) => !expiresSoon(one, this.uptimeMs))
+    this.#postpone(range, hasLastingVersion ? "write" : "likely-expiry")
   }
 
   /** Applies the pending removals, as far as the budget goes. */
@@ -104,9 +130,11 @@ export class Draft implements Parts {
       range !== undefined && this.budget > 0;
       range = this.pendingRemovals.minKey()
     ) {
+      const cause = this.pendingRemovals.get(range)
       this.pendingRemovals.delete(range)
+      if (cause === "write") this.pendingWriteCount--
       this.budget--
-      this.write([range], undefined, undefined)
+      this.write([range], undefined, cause === "expiry" ? cause : undefined, cause)
     }
   }
 

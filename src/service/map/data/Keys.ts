@@ -33,6 +33,12 @@ export interface Slot {
 export const isExpired = ({ deadlineMs }: Version, nowMs: number): boolean =>
   deadlineMs !== undefined && deadlineMs <= nowMs
 
+/** Each node starts a version's TTL timer when the version arrives. At busy nodes, the timers differ by this much. */
+const timerSkewMs = 3000
+
+/** Whether a version has expired, or will so soon that it may already have expired at a peer. */
+export const expiresSoon = (version: Version, nowMs: number): boolean => isExpired(version, nowMs + timerSkewMs)
+
 const isVisible = (version: Version, mask: Mask | undefined, nowMs: number): boolean =>
   version.owner !== undefined ||
   (!isExpired(version, nowMs) && (mask === undefined || compareStamps(version, mask) > 0))

@@ -17,8 +17,8 @@ import type { Value } from "../../../node/protocol/Value.ts"
 import { Builder } from "./Builder.ts"
 import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
 import * as Deltas from "./Deltas.ts"
-import { Draft, heapBytes, type Parts, rangeBytes } from "./Draft.ts"
-import { Keys, textBytesOf, type Update } from "./Keys.ts"
+import { Draft, heapBytes, type Parts, type PendingCause, rangeBytes } from "./Draft.ts"
+import { expiresSoon, Keys, textBytesOf, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { coalesce, compareDots, type DotRange, type Version } from "./Version.ts"
 
@@ -112,9 +112,19 @@ export class Table implements Replica {
     return this.dots.digest
   }
 
-  /** Whether some removals are known but not applied yet, so that readers may still see the removed versions. */
+  /** Whether some removals are known but not applied yet. */
   get hasPendingRemovals(): boolean {
     return this.#parts.pendingRemovals.size > 0
+  }
+
+  /** Expiry does not count: the node's own TTL timers hide these versions, and a key may expire late. */
+  get showsRemovedItems(): boolean {
+    return this.#parts.pendingWriteCount > 0
+  }
+
+  countExpiring(limit: number): number {
+    const expiring = Iterable.takeWhile(this.keys.countdowns.keys(), (one) => expiresSoon(one, this.uptimeMs))
+    return Iterable.size(Iterable.take(expiring, limit))
   }
 
   get removals(): Removals {
@@ -259,7 +269,8 @@ export const emptyTable: Table = new Table(
   {
     dots: new Dots(),
     keys: new Keys(),
-    pendingRemovals: SortedMap.make<DotRange>((a, b) => compareDots(a, b) || a.end - b.end)
+    pendingRemovals: SortedMap.make<DotRange, PendingCause>((a, b) => compareDots(a, b) || a.end - b.end),
+    pendingWriteCount: 0
   },
   0
 )
