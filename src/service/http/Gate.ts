@@ -1,6 +1,7 @@
 /**
  * Holds or refuses requests while a node is starting. Requests wait during the grace period, in which the node tries to
- * catch up. Until the initial sync is done, lists and missing keys get 503, because the node's data is incomplete.
+ * catch up. Until the initial sync is done, lists, removals by prefix and missing keys get 503, because the node's
+ * data is incomplete.
  */
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -14,6 +15,9 @@ import type { Response } from "./Responses.ts"
 import type { Route } from "./Router.ts"
 
 type Answer = Effect.Effect<Response, Problem, Scope.Scope>
+
+/** The routes whose result depends on which keys or values do not exist. */
+const needsAllData = new Set(["list", "removePrefix", "read"])
 
 /** The gate of a node. */
 export interface Gate {
@@ -38,7 +42,7 @@ export const make: Effect.Effect<Gate, never, NodeState | Scope.Scope | Self> = 
       const { isInitialSyncDone, readiness } = getAvailability()
       if (isInitialSyncDone) return yield* handle()
       const unavailable = new Unavailable({ detail: describeRefusal(readiness) })
-      if (name === "list" || name === "read") return yield* unavailable
+      if (needsAllData.has(name)) return yield* unavailable
       const response = yield* Effect.catchTag(handle(), "NotFound", () => unavailable)
       return response.status === 404 ? yield* unavailable : response
     })

@@ -86,7 +86,9 @@ export const start = Effect.fnUntraced(function* (
   metrics: Metric.MetricRegistry,
   cluster: string | undefined
 ) {
-  const { attributes, compression, headers, intervalMs, temporality, url } = config
+  const { attributes, compression, headers, intervalMs, temporality } = config
+  // Only Collector.ts needs the whole URL. It may have a password, which a web `Request` would refuse.
+  const url = new URL(config.url).origin
   // OTLP allows only one writer for a series. No name can ensure that: a cluster and its staging copy may have the same
   // names, on different NATS servers. So each process has a random id, as the semantic conventions recommend.
   const identity = { "service.instance.id": randomUUID(), ...(cluster !== undefined && { "gossip.cluster": cluster }) }

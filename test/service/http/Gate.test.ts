@@ -12,6 +12,8 @@ import type { Route } from "../../../src/service/http/Router.ts"
 
 it.effect.each([
   { name: "list", status: 200, isRefused: true },
+  { name: "removePrefix", status: 200, isRefused: true },
+  { name: "put", status: 200, isRefused: false },
   { name: "read", status: 200, isRefused: true },
   { name: "get", status: 404, isRefused: true },
   { name: "get", status: 200, isRefused: false }

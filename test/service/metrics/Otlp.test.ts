@@ -25,6 +25,10 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
   const clock = yield* Effect.clockWith(Effect.succeed)
   const collector = createServer(async (request, response) => {
     const [data] = JSON.parse(Buffer.concat(await request.toArray()).toString()).resourceMetrics
+    assert.deepStrictEqual(
+      [request.url, request.headers.authorization],
+      ["/v1/metrics", `Basic ${btoa("user:password")}`]
+    )
     const [status, body = "{}", headers] = answers.shift() ?? [200]
     response.writeHead(status, { "content-type": "application/json", ...headers }).end(body)
     Queue.offerUnsafe(posts, { ...data, atMs: clock.currentTimeMillisUnsafe() })
@@ -32,7 +36,7 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
   yield* Effect.callback<void>((resume) => void collector.listen(0, "127.0.0.1", () => resume(Effect.void)))
   yield* Effect.addFinalizer(() => Effect.sync(() => collector.close()))
   const { config } = yield* load({
-    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${(collector.address() as AddressInfo).port}`,
+    OTEL_EXPORTER_OTLP_ENDPOINT: `http://user:password@127.0.0.1:${(collector.address() as AddressInfo).port}`,
     OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
     OTEL_METRIC_EXPORT_INTERVAL: "10000",
     OTEL_EXPORTER_OTLP_TIMEOUT: "0",

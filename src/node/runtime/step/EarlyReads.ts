@@ -3,7 +3,8 @@
  *
  * During its initial sync, a node refuses with error 11 the reads that it cannot answer yet. But the first node of a
  * cluster needs only a second or two to find that there is no data to copy. So while the node knows of no peer with
- * data, and its grace period lasts, such reads wait instead. HTTP requests wait in the grace period too.
+ * data, and its grace period lasts, such reads wait instead. So does a removal that is refused for the same
+ * reason. HTTP requests wait in the grace period too.
  */
 import * as HeapSize from "../../protocol/HeapSize.ts"
 import { ErrorCode, type Tagged } from "../../protocol/Message.ts"

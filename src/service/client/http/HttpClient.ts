@@ -74,7 +74,7 @@ const remove = Effect.fnUntraced(function* (
 
 const removePrefix = (requests: Requests.Requests, prefix: string): Effect.Effect<number, HttpError> => {
   const query = { prefix, all: prefix === "" ? "true" : undefined }
-  // The read comes first: it fails at a node in its initial sync, which would remove only the keys that have arrived.
+  // A node in its initial sync answers 503. Only a read is retried then, and its failure means that no key was removed.
   return requests.send({ method: "GET", path: "/v1/keys", query: { prefix, limit: 1 } }).pipe(
     Effect.andThen(
       orIndeterminate(requests.json(Removed, { method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" }))

@@ -235,7 +235,9 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
   const wasThere =
     entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
-  const written = yield* writeOnce(session, key, held, send)
+  // A node in its initial sync refuses to remove nothing. But another node has confirmed that there is nothing.
+  const isNowhere = held.length > 0 && held.every(({ versions }) => versions.length === 0)
+  const written = yield* writeOnce(session, key, held, isNowhere ? () => Effect.undefined : send)
   return { wasThere, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
 })
 
