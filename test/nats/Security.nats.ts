@@ -302,6 +302,7 @@ describe("servers that a NATS cluster advertises", () => {
             assertMentions(log.join(), "failover", new URL(second).host, "certificate", "NATS_URL")
           }
           yield* untilJoined((yield* member(2, "127.0.0.1", "server")).url)
+          for (const { log } of late) yield* eventually(() => /failover.*possible/.test(log.at(-1) ?? ""))
           const shared = yield* open(first)
           // A connection that begins later has warned by then.
           const { log } = yield* open(second)

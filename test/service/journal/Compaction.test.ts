@@ -7,6 +7,7 @@ import * as Exit from "effect/Exit"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import * as Records from "../../../src/service/journal/Records.ts"
+import { assertEachMentions } from "../../Mentions.ts"
 import { commit, intercepting, Machine, open, path } from "./Machine.ts"
 import { failure } from "./Quota.ts"
 import { bloated, compactionCount, draftPath, foreign, openTable, record, rowsOf, runOn } from "./Rows.ts"
@@ -93,6 +94,7 @@ describe("compaction on a simulated disk", () => {
         assert.deepStrictEqual([machine.log.length, machine.exists(draftPath), yield* compactionCount], [1, false, 0])
         yield* Effect.sleep("15 seconds")
         assert.strictEqual(yield* compactionCount, 1)
+        assertEachMentions(machine.log, [path, "cannot be compacted"], [path, "compacted again"])
         return rows
       })
       const rows = runOn(machine, process)

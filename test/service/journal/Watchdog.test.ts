@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
 import * as Layer from "effect/Layer"
+import * as References from "effect/References"
 import * as Stream from "effect/Stream"
 import { Gossip, LocalNode } from "../../../src/node/api/Gossip.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
@@ -21,7 +22,9 @@ const withHungDisk = (hanging: string, options: Options = {}) => {
   const started: Array<Effect.Success<typeof getServices>> = []
   const expose = Layer.effectDiscard(Effect.map(getServices, (services) => started.push(services)))
   const node = Node.run(Layer.provideMerge(expose, Layer.merge(Gossip.layer, ReplicatedMap.layer)))
-  const process = machine.start(Effect.provide(node, StandaloneTransport.layer("n1")), options)
+  // The end of a stall must show even in a log of warnings, such as the log of `join`.
+  const level = Layer.succeed(References.MinimumLogLevel, "Warn")
+  const process = machine.start(Effect.provide(node, [StandaloneTransport.layer("n1"), level]), options)
   machine.advance(1000)
   disk.closeUnsafe()
   const fork = <A, E>(effect: Effect.Effect<A, E>) => {

@@ -100,9 +100,13 @@ export class Draft implements Parts {
     if (ranges.length === 0) return void (added && this.#add(added))
     const removedByKey = new Map<string, ReadonlyArray<Version>>()
     for (const range of ranges) {
-      const { rest, versions, work } = this.dots.remove(range, this.budget)
+      // A batch of expired versions is applied whole, although it also touches the ranges next to it. The digests that
+      // peers compare do not account for a postponed rest, so it would start needless pulls.
+      const dotCount = range.end - range.seq
+      const isWhole = cause === "expiry" && dotCount <= this.budget
+      const { rest, versions, work } = this.dots.remove(range, isWhole ? Infinity : this.budget)
       // Single dots are not charged to the budget, because the size of a message already bounds their number.
-      if (range.end - range.seq > 1) this.budget -= work
+      if (dotCount > 1) this.budget -= isWhole ? versions.length : work
       if (rest !== undefined) this.#postpone(rest, pendingCause)
       for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
     }
