@@ -234,7 +234,7 @@ const map = HttpApiGroup.make("map").add(
   }).annotateMerge(
     about(
       "Remove the keys with a prefix",
-      "Each is a write of its own, so some may be gone after an error. Announced keys stay."
+      "Each is a write of its own, so some may be gone after an error. Announced keys stay. A node in its initial sync answers 503."
     )
   ),
   HttpApiEndpoint.get("watch", "/v1/watch", {

@@ -16,12 +16,21 @@ import { load } from "./OtelVariables.ts"
 
 type Answer = readonly [status: number, body?: string, headers?: Record<string, string>]
 
+type Points = { dataPoints: ReadonlyArray<Record<string, unknown>> }
+
+/** An export, and when it arrived. */
+interface Post {
+  atMs: number
+  resource: { attributes: ReadonlyArray<{ key: string; value: { stringValue?: string } }> }
+  scopeMetrics: ReadonlyArray<{ metrics: ReadonlyArray<{ name: string; histogram?: Points; sum?: Points }> }>
+}
+
 const requests = Metric.counter("requests", { incremental: true })
 const latency = Metric.histogram("latency_seconds", { boundaries: [1] })
 
 /** An exporter with an interval of 10 s in virtual time. Its collector gives these answers, and then 200. */
 const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Record<string, string> = {}) {
-  const posts = yield* Queue.unbounded<{ atMs: number; resource: any; scopeMetrics: any }>()
+  const posts = yield* Queue.unbounded<Post>()
   const clock = yield* Effect.clockWith(Effect.succeed)
   const collector = createServer(async (request, response) => {
     const [data] = JSON.parse(Buffer.concat(await request.toArray()).toString()).resourceMetrics
@@ -47,7 +56,10 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
   const measure = Effect.provideService(Metric.MetricRegistry, registry)
   yield* measure(Effect.andThen(Metric.update(requests, 3), Metric.value(latency)))
   const scope = yield* Scope.fork(yield* Effect.scope)
-  yield* Otlp.start(config!, registry, "shop").pipe(Scope.provide(scope), Effect.provide(layerLogFrom("Warn", log)))
+  yield* Otlp.start(config ?? assert.fail(), registry, "shop").pipe(
+    Scope.provide(scope),
+    Effect.provide(layerLogFrom("Warn", log))
+  )
   /** Lets virtual time pass in steps of `stepMs`, with real I/O in between, until `holds`. */
   const until = (holds: () => boolean, stepMs: number) =>
     Effect.repeat(Effect.andThen(TestClock.adjust(stepMs), TestClock.withLive(Effect.sleep(1))), { until: holds })
@@ -64,13 +76,13 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
   }
 })
 
-const pointOf = ({ scopeMetrics }: { scopeMetrics: any }, name: string) => {
-  const { histogram, sum } = scopeMetrics[0].metrics.find((metric: any) => metric.name === name)
-  return (histogram ?? sum).dataPoints[0]
+const pointOf = ({ scopeMetrics }: Post, name: string) => {
+  const { histogram, sum } = scopeMetrics[0]?.metrics.find((metric) => metric.name === name) ?? {}
+  return (histogram ?? sum)?.dataPoints[0] ?? assert.fail(`${name} is not exported`)
 }
 
-const attributeOf = ({ resource }: { resource: any }, name: string) =>
-  resource.attributes.find(({ key }: any) => key === name)?.value.stringValue
+const attributeOf = ({ resource }: Post, name: string) =>
+  resource.attributes.find(({ key }) => key === name)?.value.stringValue
 
 it.effect("two exporters with the same names have different identities, unless the user sets one", () =>
   Effect.gen(function* () {
@@ -98,7 +110,7 @@ it.effect.each([400, 500])("an export that gets %i is dropped, and the next inte
     const [refused, following] = [yield* next, yield* next]
     assert.isAtLeast(following.atMs - refused.atMs, 10_000)
     assert.isBelow(following.atMs - refused.atMs, 60_000)
-    assert.strictEqual(pointOf(following, "requests").asDouble, 0)
+    assert.strictEqual(pointOf(following, "requests")["asDouble"], 0)
     yield* awaitLines(2)
     assertEachMentions(log, ["cannot be exported", `${status}`], ["exported", "again"])
   })
@@ -109,11 +121,14 @@ it.effect("after its retries, an export that gets 503 leaves its counts to the n
     const { next } = yield* start([[503], [503], [503], [503]], delta)
     const attempts = yield* Effect.replicateEffect(next, 4)
     const following = yield* next
-    assert.strictEqual(new Set(attempts.map((post) => pointOf(post, "requests").timeUnixNano)).size, 1)
-    assert.notStrictEqual(pointOf(following, "requests").timeUnixNano, pointOf(attempts[0]!, "requests").timeUnixNano)
-    assert.isBelow(following.atMs - attempts[3]!.atMs, 60_000)
-    assert.strictEqual(pointOf(following, "requests").asDouble, 3)
-    assert.strictEqual(pointOf(yield* next, "requests").asDouble, 0)
+    const times = [...attempts, following].map((post) => pointOf(post, "requests")["timeUnixNano"])
+    assert.deepStrictEqual(
+      times.map((time) => time === times[0]),
+      [true, true, true, true, false]
+    )
+    assert.isBelow(following.atMs - (attempts.at(-1)?.atMs ?? 0), 60_000)
+    assert.strictEqual(pointOf(following, "requests")["asDouble"], 3)
+    assert.strictEqual(pointOf(yield* next, "requests")["asDouble"], 0)
   })
 )
 
