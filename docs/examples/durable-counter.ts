@@ -22,9 +22,9 @@ const initial: State = { sum: 0, changedAtMs: 0 }
 
 const SumRecord = Schema.Struct({ kind: Schema.Literal("sum"), at: Schema.Finite, sum: Schema.Int })
 const decodeRecord = Schema.decodeUnknownSync(SumRecord)
-// The journal does not check records. If it stored one that `restore` refuses, such as a sum of 2^53 or `Infinity`, the
-// node could never start again. Encoding with the same schema throws instead, so the node stops before it writes the
-// record or acknowledges the addition. To keep the node running, also refuse such a request in `step`.
+// If the journal stored a record that `restore` refuses, such as a sum of 2^53, the node could never start again.
+// Encoding with the same schema throws instead, so the node stops before it writes the record or acknowledges the
+// addition. To keep the node running, also refuse such a request in `step`.
 const encodeRecord = Schema.encodeSync(SumRecord)
 
 // Never `at: Date.now()`. A restarted node's clock begins at its latest `at` or later, and simulated time is decades
@@ -33,9 +33,9 @@ const toRecord = ({ changedAtMs, sum }: State): Component.JournalRecord =>
   encodeRecord({ kind: "sum", at: changedAtMs, sum })
 
 export const persistence: Component.Persistence<State> = {
-  // `before` and `after` may be many messages apart: the node calls `added` once for all messages that arrive together.
-  // The sum covers them all. To journal events instead, such as the latest delta, you need `perStep: true`, which costs
-  // one call and one record for each addition. Only a single record is atomic in a crash.
+  // The node calls `added` once for all messages that arrive together, and the sum covers them all. To journal events
+  // instead, such as the latest delta, write `perStep: true`. Only a single record is atomic in a crash.
+  perStep: false,
   added: (before, after) => (after.sum === before.sum ? [] : [toRecord(after)]),
   restore: (_, record) => {
     const { at, sum } = decodeRecord(record)

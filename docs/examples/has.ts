@@ -1,5 +1,5 @@
-import { Effect, Equal, Layer, Schema } from "effect"
-import { Gossip } from "maelstrom-gossip/gossip/Gossip"
+import { Effect, Layer, Schema } from "effect"
+import { Gossip, LocalNode } from "maelstrom-gossip/gossip/Gossip"
 import * as Handler from "maelstrom-gossip/node/Handler"
 import * as Message from "maelstrom-gossip/protocol/Message"
 
@@ -7,9 +7,8 @@ export const Has = Handler.layer({
   request: Message.body("has", { message: Schema.Json }),
   sends: [Message.body("has_ok", { found: Schema.Boolean })],
   handle: Effect.fn(function* ({ message }, { reply }) {
-    const gossip = yield* Gossip
-    const values = yield* gossip.known
-    return [reply({ type: "has_ok", found: values.some((value) => Equal.equals(value, message)) })]
+    const node = yield* LocalNode
+    return [reply({ type: "has_ok", found: yield* node.has(message) })]
   })
 })
 

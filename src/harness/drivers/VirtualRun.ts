@@ -11,6 +11,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
 import type { Fault, History, Operation } from "../history/History.ts"
 import type { InvalidOptions } from "../world/ClusterError.ts"
+import { rethrowDefect } from "../world/nodes/Teardown.ts"
 import { VirtualTime } from "../world/time/VirtualTime.ts"
 import * as Driver from "./Driver.ts"
 import * as Validation from "./Validation.ts"
@@ -52,9 +53,12 @@ const forkInVirtualTime = Effect.fnUntraced(function* <E, R>(time: VirtualTime, 
   )
   // The fiber runs only on the virtual scheduler, so its finalizers need a `settle` after the interrupt.
   yield* Effect.addFinalizer(() =>
-    Effect.sync(() => {
+    Effect.suspend(() => {
+      // If the fiber has ended earlier, `advance` has reported its failure.
+      if (fiber.pollUnsafe() !== undefined) return Effect.void
       fiber.interruptUnsafe()
       time.settle()
+      return rethrowDefect(fiber.pollUnsafe())
     })
   )
   time.settle()

@@ -26,7 +26,8 @@ const routesOf = (messages: ReadonlyArray<Envelope>): string => {
 }
 
 const timeAdvice =
-  "If a handler waits for time, let it pass with askWithin, or start with request and use TestClock.adjust."
+  "If a handler waits for time, let it pass with askWithin, or start with request and use TestClock.adjust. " +
+  "The cluster does not wait for real I/O."
 
 const returnAdvice =
   "No handler is still running. An output is sent only if it is returned, as in " +

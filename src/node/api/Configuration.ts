@@ -1,60 +1,92 @@
 /**
- * How the layers of `Gossip` and `ReplicatedMap` get their settings and peers, and warn of those that they ignore. In
- * all functions, `service` is the name of the layer's class.
+ * How the layers of `Gossip` and `ReplicatedMap` get their configuration. They read it while they are built, so they
+ * cannot see a service that is merged beside them. And Effect builds a layer only once, so a second occurrence cannot
+ * have a configuration of its own. In both cases the node refuses to start.
  */
-import * as Arr from "effect/Array"
 import * as Context from "effect/Context"
+import * as Effect from "effect/Effect"
+import * as Equal from "effect/Equal"
 import * as Layer from "effect/Layer"
 import { Peers } from "../gossip/Peers.ts"
-import { Configurable, MaxMemoryMb, Publish, Settings } from "../gossip/Settings.ts"
-import { type Check, withChecks } from "../runtime/diagnostics/SetupWarnings.ts"
+import { Configurable, defaults, MaxMemoryMb, Publish, Settings } from "../gossip/Settings.ts"
+import * as Placement from "../runtime/contract/Placement.ts"
+import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 
-const configurationIn = (context: Context.Context<never>): ReadonlyArray<unknown> => [
-  Context.getOrUndefined(context, Peers),
-  Context.getOrUndefined(context, Settings),
-  Context.getOrUndefined(context, Publish)
-]
+/** The names of the layers that read the configuration. */
+const readers = ["Gossip", "ReplicatedMap"] as const
 
-/** Checks whether a layer occurs with different configurations. Effect builds it with only one of them. */
-const conflictCheck = (service: string): Check => ({
-  fails: (provided) => provided.length > 1 && Arr.dedupe(provided.map(configurationIn)).length > 1,
-  warning:
-    `this node has ${service} twice, with different Settings or Peers, and ignores one of the two: ` +
-    `use one ${service}.layerNoDeps in place of every ${service}.layer`
+/** The values with which {@link provideDefaults} fills the gaps in a program's configuration. */
+const Defaults = Context.Reference<Placement.Services>("maelstrom-gossip/gossip/Defaults", {
+  defaultValue: Context.empty
 })
 
-/** Checks whether a reference was merged beside the layers, so that none of them sees its value. */
-const mergedCheck = <A>(name: string, reference: Context.Reference<A>): Check => ({
-  fails: (provided, ofNode, aroundNode) => {
-    const seen = new Set(provided.map((context) => Context.get(context, reference)))
-    // A layer that was provided a value of its own has no use for the merged value.
-    return seen.has(Context.get(aroundNode, reference)) && !seen.has(Context.get(ofNode, reference))
-  },
-  warning:
-    `the node ignores the ${name} that you have merged beside its parts: ` +
-    `use Layer.provide(parts, Layer.succeed(${name}, value)) instead of Layer.merge`
-})
+/** Checks that every value which the program has provided for a service is used by the set or by the map. */
+const checkService =
+  <I, S>(service: string, key: Context.Key<I, S>): Placement.Check =>
+  ({ aroundNode, ofLayers, ofNode }) => {
+    const valueIn = (services: Placement.Services): unknown => Context.getOrUndefined(services, key)
+    const hasOwn = (services: Placement.Services): boolean =>
+      valueIn(services) !== (valueIn(aroundNode) ?? valueIn(Context.get(services, Defaults)))
+    const uses = (services: Placement.Services, other: Placement.Services): boolean =>
+      Equal.equals(Context.getOption(services, key), Context.getOption(other, key))
+    const built: Array<Placement.Services> = []
+    for (const reader of readers) {
+      const [first, ...later] = ofLayers.flatMap(({ name, services }) => (name === reader ? [services] : []))
+      if (first === undefined) continue
+      built.push(first)
+      if (later.some((services) => hasOwn(services) && !uses(first, services))) {
+        return refuse(
+          `this node has ${reader} twice, with different ${service}, but Effect builds a layer only once: ` +
+            `merge the parts first, and provide ${service} to the result`
+        )
+      }
+    }
+    // One layer may be both around the node and beside its parts. Its two `Peers` would then differ in their functions.
+    const isInBothPlaces = service === "Peers" && valueIn(aroundNode) !== undefined
+    const isMerged = valueIn(ofNode) !== valueIn(aroundNode) && !isInBothPlaces
+    return isMerged && !built.every(hasOwn) && !built.some((services) => uses(services, ofNode))
+      ? refuse(
+          `gossip cannot see the ${service} that you have merged beside the parts: ` +
+            "use Layer.provide(parts, layer) instead of Layer.merge"
+        )
+      : Effect.void
+  }
 
-/** The set and the map share these checks, because a value may be meant for only one of the two. */
-const mergedChecks = [
-  mergedCheck("Configurable", Configurable),
-  mergedCheck("MaxMemoryMb", MaxMemoryMb),
-  mergedCheck("Publish", Publish)
+const checks = [
+  checkService("Settings", Settings),
+  checkService("Peers", Peers),
+  checkService("Publish", Publish),
+  checkService("Configurable", Configurable),
+  checkService("MaxMemoryMb", MaxMemoryMb)
 ]
 
-/** Makes a layer warn of a configuration that does not reach it. */
-export const warnOfIgnored =
-  (service: string) =>
+const checkAll: Placement.Check = (places) => Effect.forEach(checks, (check) => check(places), { discard: true })
+
+/** Makes a node check the configuration of a layer. It is not memoized, so that it sees each occurrence of the layer. */
+export const refuseIgnored =
+  (reader: (typeof readers)[number]) =>
   <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, R> =>
-    withChecks(layerNoDeps, conflictCheck(service), ...mergedChecks)
+    Layer.fromBuild((memoMap, scope) =>
+      Effect.andThen(Placement.declare(reader, checkAll), Layer.buildWithMemoMap(layerNoDeps, memoMap, scope))
+    )
 
-/** Provides the default configuration to a layer. A user who provides another one gets a warning. */
-export const provideDefaults =
-  (service: string) =>
-  <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, Exclude<R, Peers | Settings>> =>
-    withChecks(Layer.provide(layerNoDeps, [Peers.layer, Settings.layer(), Layer.succeed(Publish, true)]), {
-      fails: (provided, ofNode) => [...provided, ofNode].flatMap(configurationIn).some((own) => own !== undefined),
-      warning:
-        `${service}.layer brings its own Settings and Peers, and ignores those that you have provided: ` +
-        `use Layer.provide(${service}.layerNoDeps, [settings, peers]) instead`
+/**
+ * Gives a layer the `Settings` and `Peers` that the program has provided, or else the defaults. `Layer.provide` would be
+ * memoized, and so hide a second occurrence of the layer from {@link refuseIgnored}.
+ */
+export const provideDefaults = <A, R>(
+  layerNoDeps: Layer.Layer<A, never, R>
+): Layer.Layer<A, never, Exclude<R, Peers | Settings>> =>
+  Layer.fromBuild(
+    Effect.fnUntraced(function* (memoMap, scope) {
+      const provided = yield* Effect.context<never>()
+      const tuning = Context.getOrUndefined(provided, Settings) ?? Context.getOrUndefined(provided, Peers)
+      const fallback = (yield* Layer.buildWithMemoMap(Peers.layer, memoMap, scope)).pipe(
+        Context.add(Settings, defaults),
+        // Publishing would bypass a program's own fanout and peers.
+        Context.add(Publish, tuning === undefined)
+      )
+      const services = Context.add(Context.merge(fallback, provided), Defaults, fallback)
+      return yield* Effect.provideContext(Layer.buildWithMemoMap(layerNoDeps, memoMap, scope), services)
     })
+  )

@@ -118,10 +118,13 @@ export class Gossip extends Context.Service<
      * Stores a value and spreads it, exactly like a client's `broadcast`. Completes when the value is stored.
      *
      * `add` first waits until the node is awake, that is, has handled its first message other than `init`. A node
-     * starts only after its layers are built, so a layer that waits for `add` while it is being built deadlocks.
+     * starts only after its layers are built, so a layer must call `add` in a forked fiber.
      */
     readonly add: (value: Value) => Effect.Effect<void, InvalidValue>
-    /** Copies of all values that the node knows, oldest first. */
+    /**
+     * Copies of all values that the node knows, oldest first. In a node with a journal, it waits for the replay. A layer
+     * must then read it in a forked fiber, because the replay begins only after the layers are built.
+     */
     readonly known: Effect.Effect<ReadonlyArray<Value>>
     /**
      * Emits copies of all values that the node knows, oldest first, and then each new value as the node learns it. Each
@@ -133,7 +136,7 @@ export class Gossip extends Context.Service<
   }
 >()("maelstrom-gossip/gossip/Gossip") {
   /**
-   * Adds gossip broadcast to a node. You provide its settings and its peers, as the services `Settings` and `Peers`.
+   * Like {@link Gossip.layer}, but without defaults: the compiler demands the services `Settings` and `Peers`.
    */
   static readonly layerNoDeps: Layer.Layer<
     Gossip | LocalNode.LocalNode,
@@ -169,15 +172,14 @@ export class Gossip extends Context.Service<
       })
       return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Layer.fresh(Status.layer))
     })
-  ).pipe(Configuration.warnOfIgnored("Gossip"))
+  ).pipe(Configuration.refuseIgnored("Gossip"))
 
   /**
-   * Adds gossip broadcast to a node, with all nodes as peers and the default settings. If the transport can reach all
-   * nodes with one message, as NATS can, the node publishes new values that way instead of forwarding them.
-   *
-   * It ignores a `Settings` or `Peers` that you provide, and logs a warning. Provide those to `layerNoDeps`.
+   * Adds gossip broadcast to a node. It uses the `Settings` and `Peers` that you provide. Default: the default settings,
+   * and all nodes as peers. If you provide neither, and the transport can reach all nodes with one message, as NATS can,
+   * the node publishes new values that way instead of forwarding them.
    */
-  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults("Gossip"))
+  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults)
 }
 
 /** The kind of a refusal, from its error code. `add` has already validated the value, so error 12 means "too large". */

@@ -160,6 +160,7 @@ const decodeAdd = Schema.decodeUnknownSync(Schema.Struct({ kind: Schema.tag("add
 const recordBounds = { message_values: 4096, message_bytes: 64 * 1024 }
 
 const persistence: Component.Persistence<State> = {
+  perStep: false,
   added: ({ store: before }, { clock, store }) =>
     store === before ? [] : [{ kind: "add", at: clock.timeMs, values: asGSet(store).slice(before.size) }],
   // Everything that was stored is restored, even if the memory limit is lower now.

@@ -13,7 +13,7 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
-import { warn } from "../runtime/diagnostics/SetupLog.ts"
+import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 
 /**
  * The names of the profiles: presets that trade message count against latency. docs/MEASUREMENTS.md has the figures for
@@ -210,13 +210,15 @@ export const profileVariable = "MAELSTROM_GOSSIP_PROFILE"
  */
 export const profileConfig = Config.Literals(profileNames, profileVariable).pipe(Config.withDefault("default"))
 
-const warnIfOutOfRange = Effect.fnUntraced(function* (settings: SettingsShape) {
-  for (const name of names) {
-    const { range } = descriptions[name]
-    if (!Range.includes(range, settings[name]))
-      yield* warn(`Settings.layer: ${name} is ${settings[name]}, but ${Range.describeExpected(range)}`)
-  }
-})
+/** Dies if a setting is outside its range. A computed fanout, such as `Math.log(n)` or `Infinity`, is rounded first. */
+const validate = (given: SettingsShape): Effect.Effect<SettingsShape> => {
+  const fanout = Math.min(Math.ceil(given.fanout), descriptions.fanout.range.maximum)
+  const settings = { ...given, fanout }
+  const name = names.find((one) => !Range.includes(descriptions[one].range, settings[one]))
+  return name === undefined
+    ? Effect.succeed(settings)
+    : refuse(`Settings.layer: ${name} is ${given[name]}, but ${Range.describeExpected(descriptions[name].range)}`)
+}
 
 /**
  * The settings that a node starts with.
@@ -225,9 +227,12 @@ const warnIfOutOfRange = Effect.fnUntraced(function* (settings: SettingsShape) {
  * @since 0.1.0
  */
 export class Settings extends Context.Service<Settings, SettingsShape>()("maelstrom-gossip/gossip/Settings") {
-  /** The settings of a profile, with overrides. A value outside its range is not refused, but logs a warning. */
+  /** The settings of a profile, with overrides. It rounds `fanout` up, and dies on a value outside its range. */
   static readonly layer = (changes: Changes = {}, profile: Profile = "default"): Layer.Layer<Settings> =>
-    Layer.effect(Settings, Effect.tap(Effect.succeed(change(profiles[profile], changes)), warnIfOutOfRange))
+    Layer.effect(
+      Settings,
+      Effect.suspend(() => validate(change(profiles[profile], changes)))
+    )
 
   /**
    * Reads the settings from the environment. It starts from the profile that `MAELSTROM_GOSSIP_PROFILE` names, and
@@ -243,7 +248,8 @@ export class Settings extends Context.Service<Settings, SettingsShape>()("maelst
 
 /**
  * Whether a node publishes its clients' values to all nodes in one message, if its transport can do that. Otherwise the
- * node forwards them to `fanout` random peers. Default: false, but `Gossip.layer` sets it to true.
+ * node forwards them to `fanout` random peers. Default: false, but true in a `Gossip.layer` to which you have provided
+ * neither `Settings` nor `Peers`.
  *
  * @category references
  * @since 0.3.0

@@ -21,6 +21,7 @@ import * as Rpc from "../runtime/loop/Rpc.ts"
 import * as Issue from "../protocol/Issue.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
+import * as Client from "./Client.ts"
 import * as KeyValue from "./KeyValue.ts"
 
 /**
@@ -114,7 +115,8 @@ const withCodecs = <K, V>({ cas, name, read, write }: Calls, key: Codec<K>, valu
       const from = yield* initial === undefined
         ? read(json)
         : Effect.catchTag(read(json), "KeyDoesNotExist", () => value.encode(initial))
-      const returned = f(yield* value.decode(from))
+      // `f` gets a copy, because it may mutate its argument.
+      const returned = f(yield* value.decode(structuredClone(from)))
       const next = Effect.isEffect(returned) ? yield* Effect.result(returned) : Result.succeed(returned)
       if (Result.isSuccess(next)) {
         yield* cas(json, from, yield* value.encode(next.success), { createIfNotExists: initial !== undefined })
@@ -139,9 +141,8 @@ const identityCodec: Codec<Value> = { encode: Effect.succeed, decode: Effect.suc
  * @since 0.1.0
  */
 export const make = (dest: NodeId): Effect.Effect<Kv<Value, Value>, never, Rpc.Rpc> =>
-  Effect.map(Rpc.Rpc, (rpc) => {
+  Effect.map(Client.bindRpc, (withRpc) => {
     const { Cas, CasOk, Read, ReadOk, Write, WriteOk } = KeyValue
-    const withRpc = Effect.provideService(Rpc.Rpc, rpc)
     const calls: Calls = {
       name: dest,
       read: (key) =>

@@ -11,6 +11,7 @@ import * as Schema from "effect/Schema"
 import type { CallError } from "../runtime/contract/CallError.ts"
 import * as Rpc from "../runtime/loop/Rpc.ts"
 import { body, union } from "../protocol/Message.ts"
+import * as Client from "./Client.ts"
 import * as Service from "./Service.ts"
 
 /**
@@ -57,10 +58,10 @@ export class LinTso extends Context.Service<
   /** Calls the service over the network. */
   static readonly layer = Layer.effect(
     LinTso,
-    Effect.map(Rpc.Rpc, (rpc) => ({
+    Effect.map(Client.bindRpc, (withRpc) => ({
       next: Rpc.call(service.name, { type: "ts" }, { sends: Ts, reply: TsOk }).pipe(
         Effect.map(({ ts }) => ts),
-        Effect.provideService(Rpc.Rpc, rpc)
+        withRpc
       )
     }))
   )

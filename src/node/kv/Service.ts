@@ -79,8 +79,9 @@ export const layerRpc = <State>(service: Service<State>): Layer.Layer<Rpc.Rpc> =
       const answer = start(service, random)
       return Rpc.Rpc.layerTest((_dest, body) =>
         Effect.suspend(() => {
-          const reply = answer("n0", body)
-          return reply === undefined ? Effect.never : Effect.succeed(reply)
+          // The copies keep the caller from changing the service's state, as a network would.
+          const reply = answer("n0", structuredClone(body))
+          return reply === undefined ? Effect.never : Effect.succeed(structuredClone(reply))
         })
       )
     })

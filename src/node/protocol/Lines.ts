@@ -21,7 +21,7 @@ export type Line = string | Unreadable
 
 /** The buffered start of a line whose end has not arrived. */
 export interface PartialLine {
-  /** How many bytes of the line have arrived. Past {@link maxBytes} they are counted but not buffered. */
+  /** How many bytes of the line have arrived. Past the limit they are counted but not buffered. */
   readonly size: number
   /** The latest chunk, linked to the earlier ones. */
   readonly last?: Fragment
@@ -89,35 +89,35 @@ const decodeLines = (bytes: Uint8Array): ReadonlyArray<Line> => {
   return lines
 }
 
-const append = (partial: PartialLine, bytes: Uint8Array): PartialLine => {
+const append = (partial: PartialLine, bytes: Uint8Array, limitBytes: number): PartialLine => {
   const { last } = partial
   const size = partial.size + bytes.length
-  if (size > maxBytes) return { size }
+  if (size > limitBytes) return { size }
   return { size, last: last === undefined ? { bytes } : { bytes, before: last } }
 }
 
-const tooLong = new Unreadable(`longer than ${maxBytes} bytes`)
-
-const decodePartial = (partial: PartialLine): ReadonlyArray<Line> =>
-  partial.size > maxBytes ? [tooLong] : decodeLines(join(partial))
+const decodePartial = (partial: PartialLine, limitBytes: number): ReadonlyArray<Line> =>
+  partial.size > limitBytes ? [new Unreadable(`longer than ${limitBytes} bytes`)] : decodeLines(join(partial))
 
 /** Feeds a chunk. Returns the new partial line, and the lines that the chunk completes. */
 export const push = (
   partial: PartialLine,
-  chunk: Uint8Array
+  chunk: Uint8Array,
+  limitBytes: number = maxBytes
 ): readonly [rest: PartialLine, lines: ReadonlyArray<Line>] => {
   const end = chunk.lastIndexOf(lineFeed)
-  if (end === -1) return [append(partial, chunk), []]
+  if (end === -1) return [append(partial, chunk, limitBytes), []]
   const first = partial.size === 0 ? -1 : chunk.indexOf(lineFeed)
   const lines = [
-    ...(first === -1 ? [] : decodePartial(append(partial, chunk.subarray(0, first)))),
+    ...(first === -1 ? [] : decodePartial(append(partial, chunk.subarray(0, first), limitBytes), limitBytes)),
     ...(first === end ? [] : decodeLines(chunk.subarray(first + 1, end)))
   ]
-  return [end === chunk.length - 1 ? start : append(start, chunk.subarray(end + 1)), lines]
+  return [end === chunk.length - 1 ? start : append(start, chunk.subarray(end + 1), limitBytes), lines]
 }
 
 /** The unterminated last line of a stream, if any. */
-export const end = (partial: PartialLine): ReadonlyArray<Line> => (partial.size === 0 ? [] : decodePartial(partial))
+export const end = (partial: PartialLine, limitBytes: number = maxBytes): ReadonlyArray<Line> =>
+  partial.size === 0 ? [] : decodePartial(partial, limitBytes)
 
 /**
  * Splits a whole file into lines. {@link push} checks the length only of lines that span chunks, so the file is fed to

@@ -66,6 +66,28 @@ const findMark = (value: unknown, path: ReadonlyArray<string>): string | undefin
   return undefined
 }
 
+/** A number literal that has a problem, and its offset in the text. */
+interface Problem {
+  readonly literal: string
+  readonly reason: string
+  readonly at: number
+}
+
+/** Yields the number literals for which `findProblem` returns a reason. It takes no memory for the other tokens. */
+function* problemsIn(text: string, findProblem = precisionProblem): Generator<Problem, undefined> {
+  const [outsideString, insideString] = [/"|-?\d[\d.eE+-]*/g, /"|\\./g]
+  let pattern = outsideString
+  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
+    const [token, end] = [match[0], pattern.lastIndex]
+    if (token === '"') pattern = pattern === outsideString ? insideString : outsideString
+    else if (pattern === outsideString) {
+      const reason = findProblem(token)
+      if (reason !== undefined) yield { literal: token, reason, at: match.index }
+    }
+    pattern.lastIndex = end
+  }
+}
+
 /**
  * Replaces each number literal for which `findProblem` returns a reason. By default, these are the literals that a
  * float does not preserve.
@@ -75,21 +97,26 @@ const replaceNumbers = (
   replace: (literal: string, reason: string, at: number) => string,
   findProblem = precisionProblem
 ): string => {
-  // Masks escapes, keeping all offsets, so that every remaining quotation mark delimits a string.
-  const masked = text.replaceAll(/\\./g, "__")
-  return masked.replaceAll(/"[^"]*"|-?\d[\d.eE+-]*/g, (token, at: number) => {
-    const reason = token.startsWith('"') ? undefined : findProblem(token)
-    return reason === undefined ? text.slice(at, at + token.length) : replace(token, reason, at)
-  })
+  let [replaced, end] = ["", 0]
+  for (const { at, literal, reason } of problemsIn(text, findProblem)) {
+    replaced += text.slice(end, at) + replace(literal, reason, at)
+    end = at + literal.length
+  }
+  return replaced + text.slice(end)
 }
+
+/** To find the path of a number takes memory for each member of the message. With more members, the path is left out. */
+const maxMembersWithPath = 100_000
 
 /**
  * Describes the first imprecise number in a message's body. Fields outside the body are not forwarded, so their numbers
  * are harmless.
  */
 const findImpreciseNumber = (text: string): string | undefined => {
-  const marked = replaceNumbers(text, (_, reason) => JSON.stringify(mark + reason))
-  return marked === text ? undefined : findMark(JSON.parse(marked).body, [])
+  const first = problemsIn(text).next().value
+  if (first === undefined) return undefined
+  if (text.split(/[,[{]/, maxMembersWithPath).length === maxMembersWithPath) return first.reason
+  return findMark(JSON.parse(replaceNumbers(text, (_, reason) => JSON.stringify(mark + reason))).body, [])
 }
 
 /** Prefilter: matches every text with an integer written as a float, such as 1.0 or 1e0, and some others. */

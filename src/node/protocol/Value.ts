@@ -10,6 +10,7 @@
  * @since 0.1.0
  */
 import * as Schema from "effect/Schema"
+import { isPlain } from "./JsonCheck.ts"
 
 /**
  * A JSON value from a client.
@@ -44,15 +45,6 @@ export type Composite = Schema.JsonArray | Schema.JsonObject
 export const isComposite = (value: Value): value is Composite => typeof value === "object" && value !== null
 
 const isArray = (value: Composite): value is Schema.JsonArray => Array.isArray(value)
-
-/**
- * Whether an object is plain, and not an instance of a class. A plain object from another realm, such as a `vm`
- * context, has a different `Object.prototype`, so any prototype that ends the chain is accepted.
- */
-const isPlain = (object: object): boolean => {
-  const prototype = Object.getPrototypeOf(object)
-  return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null
-}
 
 /**
  * Checks in one traversal that a value is JSON, as `Schema.Json` does, and that it nests at most `depth` deep. It needs

@@ -14,6 +14,7 @@ import * as Schema from "effect/Schema"
 import { minCallId } from "./CallIds.ts"
 import * as Compiled from "./Compiled.ts"
 import * as Issue from "./Issue.ts"
+import { assertJson } from "./JsonCheck.ts"
 import { print, printOpen } from "./JsonText.ts"
 import { type Line, Unreadable } from "./Lines.ts"
 import { findFlaw } from "./Literals.ts"
@@ -274,7 +275,7 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
 
 /**
  * Makes the function that encodes typed bodies to their wire form. It caches the last body, because one body often goes
- * to many nodes. It throws if a body does not fit its schema.
+ * to many nodes. It throws if a body does not fit its schema, or has a value that JSON cannot hold, such as NaN.
  *
  * @category encoding
  * @since 0.1.0
@@ -284,8 +285,10 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
   let encoded: WireBody = { type: "" }
   return (body) => {
     if (body === last) return encoded
-    encoded = Compiled.encode(Compiled.schemaOf(cases, body))(body)
+    const wireBody = Compiled.encode(Compiled.schemaOf(cases, body))(body)
+    assertJson(wireBody, body.type)
     last = body
+    encoded = wireBody
     return encoded
   }
 }

@@ -93,7 +93,7 @@ const handle = (state: State, input: Component.Input<Request>, env: Env): Step =
 const start = (state: State, env: Env): State =>
   Own.markSent({
     ...state,
-    process: { id: Writer.drawId(state, env), originMs: Math.floor(env.now) - tableOf(state).uptimeMs }
+    process: { id: Writer.drawId(env), originMs: Math.floor(env.now) - tableOf(state).uptimeMs }
   })
 
 /** Brings the clocks up to date. */
@@ -159,6 +159,8 @@ export const component = (
     name: mapName,
     requests: Request,
     shares: ["configure"],
+    // A program that replaces `configure`, for example to check who sends it, must not be bypassed.
+    isOverridable: true,
     sends: Sent,
     initial: holding(emptyTable),
     step: (state, input, cluster) =>

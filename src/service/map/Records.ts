@@ -45,6 +45,7 @@ const beginReplay: NonNullable<Persistence<State>["beginReplay"]> = (first) => {
 
 /** How the map is stored. `empty` makes a state without any deltas. */
 export const persistence = (empty: (state: State) => State): Persistence<State> => ({
+  perStep: false,
   // One record a step, so that a version and the removal of what it replaces reach the disk together.
   added: (before, after) => {
     const deltas = tableOf(after).deltasSince(tableOf(before))

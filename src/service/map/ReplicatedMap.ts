@@ -407,15 +407,14 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
   > = Layer.effect(
     ReplicatedMap,
     Effect.suspend(() => make)
-  ).pipe(Configuration.warnOfIgnored("ReplicatedMap"))
+  ).pipe(Configuration.refuseIgnored("ReplicatedMap"))
 
   /**
-   * Adds the map to a node, with the default settings and with all other nodes as its peers. If the transport can reach
-   * all nodes with one message, as NATS can, the node publishes each write that way.
-   *
-   * It ignores a `Settings` or `Peers` that you provide, and logs a warning. Provide those to `layerNoDeps`.
+   * Adds the map to a node. It uses the `Settings` and `Peers` that you provide. Default: the default settings, and all
+   * nodes as peers. If you provide neither, and the transport can reach all nodes with one message, as NATS can, the node
+   * publishes each write that way.
    */
-  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults("ReplicatedMap"))
+  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults)
 }
 
 /**

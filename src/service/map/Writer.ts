@@ -5,7 +5,6 @@
  * The process sees such a restore as a gap: a clock jumps, or the connection breaks. So after any gap it picks a new
  * writer id from `Env.entropy`.
  */
-import { hashText } from "../../node/gossip/data/Digest.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
 import { type State, tableOf, update } from "./State.ts"
@@ -39,12 +38,8 @@ export const checkForGap = (state: State, { link, now, wall = now }: Env): State
 export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
   nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
 
-/**
- * Chooses an id for a writer or a process. If a test gives a constant `Random` to whole nodes, `entropy` is constant
- * too. The node's name, its time and the digest of its data then keep the ids apart.
- */
-export const drawId = (state: State, { now, random, entropy = random, self }: Env): string =>
-  drawWriter(entropy, hashText(`${self} ${now} ${tableOf(state).digest.sum}`))
+/** Chooses an id for a writer or a process. */
+export const drawId = ({ random, entropy = random }: Env): string => drawWriter(entropy)
 
 /**
  * The dot (id) of the next write. If a client has already listed that dot in `replaces`, the write would count as
@@ -56,5 +51,5 @@ export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, env: Env): D
     nextDot !== undefined &&
     tableOf(state).dots.find(nextDot) === undefined &&
     !replaced.some((dot) => compareDots(dot, nextDot) === 0)
-  return isFree ? nextDot : { writer: drawId(state, env), seq: 0 }
+  return isFree ? nextDot : { writer: drawId(env), seq: 0 }
 }

@@ -97,7 +97,7 @@ describe("unique-ids", () => {
       const { verdict } = yield* Simulation.simulate({ scenario, parts, workload: uniqueIds })
       assert.strictEqual(verdict.valid, false)
       const crashing = { ...scenario, nemesis: ["crash" as const] }
-      assert.isTrue((yield* Simulation.simulate({ scenario: crashing, parts, workload: uniqueIds })).verdict.valid)
+      assert.isFalse((yield* Simulation.simulate({ scenario: crashing, parts, workload: uniqueIds })).verdict.valid)
     })
   )
 })

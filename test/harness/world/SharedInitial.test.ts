@@ -1,96 +1,139 @@
-/** The warning for nodes that mutate an `initial` state that they share, or that a restart reuses. */
+/** It is a defect if nodes mutate an `initial` state that they share, or that a restart reuses. */
 import { assert, it } from "@effect/vitest"
+import * as Chunk from "effect/Chunk"
 import * as Effect from "effect/Effect"
+import * as HashMap from "effect/HashMap"
 import * as Layer from "effect/Layer"
+import * as MutableHashSet from "effect/MutableHashSet"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
-import * as Broadcast from "../../../src/node/protocol/Broadcast.ts"
-import * as Message from "../../../src/node/protocol/Message.ts"
-import * as Component from "../../../src/node/runtime/parts/Component.ts"
-import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
+import * as Search from "../../../src/harness/search/Search.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
+import * as Broadcast from "../../../src/node/protocol/Broadcast.ts"
+import { union } from "../../../src/node/protocol/Message.ts"
+import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
-import { assertEachMentions } from "../../Mentions.ts"
-import { layerLog, type Parts } from "../../node/runtime/Cluster.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
+import { defectOf, type Parts } from "../../node/runtime/Cluster.ts"
 
-/** A component that applies `change` to its state at each `topology`. */
-const changing = <State>(initial: State, change: (state: State) => unknown): Parts =>
+/** A gossip node with a component that applies `change` to its state at each `topology`. */
+const changing = <A>(initial: A, change: (state: A) => unknown): Parts =>
   Component.layer({
     name: "mute",
-    requests: Message.union(Broadcast.Topology),
-    sends: Message.union(Broadcast.TopologyOk),
+    requests: union(Broadcast.Topology),
+    shares: ["topology"],
+    sends: union(Broadcast.TopologyOk),
     initial,
     step: (state) => {
       change(state)
-      return [state, [Output.of<typeof Broadcast.TopologyOk.Type>().reply({ type: "topology_ok" })]]
+      return [state, []]
     }
-  })
+  }).pipe(Layer.merge(Gossip.layer))
 
-/** The logs of a test cluster and of a simulation. */
-const logsOf = Effect.fnUntraced(function* (makeParts: () => Parts, nodes = 3) {
-  const logs: [Array<string>, Array<string>] = [[], []]
-  yield* TestCluster.use(({ ask, restart }) =>
-    Effect.andThen(restart("n0"), ask("n0", { type: "topology", topology: {} }))
-  ).pipe(Effect.provide(Layer.provide(TestCluster.layer(makeParts(), { nodes, seed: 1 }), layerLog(logs[0]))))
-  const scenario = { ...Scenario.defaults, node_count: nodes, time_limit: 1000 }
-  yield* Effect.provide(Simulation.simulate({ scenario, parts: makeParts() }), layerLog(logs[1]))
-  return logs
-})
+const topology = { type: "topology", topology: {} }
+const fixed = { rate: 5, time_limit: 200 }
+
+const inCluster = (parts: Parts, nodes: number, restarts = false) =>
+  TestCluster.use(({ ask, restart }) =>
+    Effect.andThen(ask("n0", topology), restarts ? restart("n0") : Effect.void)
+  ).pipe(Effect.provide(TestCluster.layer(parts, { nodes, seed: 1 })), defectOf)
+
+const inSimulation = (parts: Parts, node_count: number) =>
+  Effect.map(Simulation.simulate({ scenario: { ...Scenario.defaults, ...fixed, node_count }, parts }), ({ verdict }) =>
+    verdict.valid === true ? undefined : verdict.defects[0]?.text
+  )
 
 const mutatesSet = () => changing(new Set(), (seen) => seen.add(1))
+
+class Store {
+  count = 0
+  readonly seen = new Set<number>()
+  #doubled: number | undefined
+  label: string | undefined
+
+  fillCaches() {
+    this.#doubled ??= 2 * this.count
+    return (this.label ??= String(this.#doubled))
+  }
+}
 
 it.effect.each<[string, () => Parts]>([
   ["a Set", mutatesSet],
   ["a Map", () => changing(new Map([["a", 0]]), (map) => map.set("a", 1))],
   ["a field", () => changing({ count: 0 }, (state) => state.count++)],
-  ["a nested array", () => changing({ logs: new Map([["a", [0]]]) }, ({ logs }) => logs.get("a")?.push(1))]
-])("a cluster and a simulation warn once if nodes mutate %s in a shared initial state", ([, makeParts]) =>
-  Effect.map(logsOf(makeParts), (logs) => logs.forEach((log) => assertEachMentions(log, ["initial", "mute"])))
+  ["a nested array", () => changing({ logs: new Map([["a", [0]]]) }, ({ logs }) => logs.get("a")?.push(1))],
+  ["a field of a class instance", () => changing(new Store(), (store) => store.count++)],
+  ["a Set in a class instance", () => changing({ store: new Store() }, ({ store }) => store.seen.add(1))],
+  ["a MutableHashSet", () => changing(MutableHashSet.empty<number>(), MutableHashSet.add(1))],
+  [
+    "a Set that the states of all nodes have",
+    (seen = new Set()) => Layer.suspend(() => changing({ seen }, () => seen.add(1)))
+  ]
+])("a cluster and a simulation fail if nodes mutate %s in their initial state", ([, makeParts]) =>
+  Effect.gen(function* () {
+    assertMentions(yield* inCluster(makeParts(), 3), "initial", "mute", "mutated")
+    assertMentions(yield* inSimulation(makeParts(), 3), "initial", "mute", "mutated")
+  })
 )
 
-class Cache {
-  hits = 0
-}
 const cyclic: Array<unknown> = [Number.NaN]
 cyclic.push(cyclic)
+const withGetter = Object.defineProperty({}, "fresh", { get: () => [] })
+const longChunk = () => Chunk.appendAll(Chunk.range(1, 9), Chunk.range(1, 9))
 
-it.effect.each<[string, () => Parts, number]>([
-  ["the package's own layers", () => Layer.merge(Gossip.layer, ReplicatedMap.layer), 3],
-  ["an unchanged cyclic state", () => changing(cyclic, () => 0), 3],
-  ["a cache in a class instance", () => changing({ cache: new Cache() }, ({ cache }) => cache.hits++), 3],
+it.effect.each<[string, () => Parts]>([
+  ["the package's own layers", () => Layer.merge(Gossip.layer, ReplicatedMap.layer)],
+  ["an unchanged cyclic state", () => changing(cyclic, () => 0)],
+  ["a cache in a class instance", () => changing(new Store(), (store) => store.fillCaches())],
+  ["a Chunk that is read", () => changing(longChunk(), Chunk.toReadonlyArray)],
   [
-    "a getter",
+    "a HashMap that is copied",
     () =>
       changing(
-        {
-          get fresh() {
-            return []
-          }
-        },
-        () => 0
-      ),
-    3
+        HashMap.make([1, 1]),
+        HashMap.mutate((map) => void HashMap.set(map, 2, 2))
+      )
   ],
-  ["a state that each node makes for itself", () => Layer.suspend(mutatesSet), 3],
-  ["a single node that makes a new state at its restart", () => Layer.suspend(mutatesSet), 1]
-])("there is no warning of a mutated initial state for %s", ([, makeParts, nodes]) =>
-  Effect.map(logsOf(makeParts, nodes), (logs) => assert.isEmpty(logs.flat()))
-)
-
-it.effect("a single node that mutates its initial state causes a warning only if it restarts", () =>
-  Effect.map(logsOf(mutatesSet, 1), ([withRestart, withoutRestart]) => {
-    assertEachMentions(withRestart, ["initial", "mute"])
-    assert.isEmpty(withoutRestart)
-  })
-)
-
-it.effect("a single node causes a warning if it has mutated its initial state only before its restart", () =>
+  ["a getter", () => changing(withGetter, () => 0)],
+  ["a state that each start makes for itself", () => Layer.suspend(mutatesSet)]
+])("no initial state counts as mutated for %s", ([, makeParts]) =>
   Effect.gen(function* () {
-    const log: Array<string> = []
-    yield* TestCluster.use(({ ask, restart }) =>
-      Effect.andThen(ask("n0", { type: "topology", topology: {} }), restart("n0"))
-    ).pipe(Effect.provide(Layer.provide(TestCluster.layer(mutatesSet(), { nodes: 1, seed: 1 }), layerLog(log))))
-    assertEachMentions(log, ["initial", "mute"])
+    assert.isUndefined(yield* inCluster(makeParts(), 3, true))
+    assert.isUndefined(yield* inSimulation(makeParts(), 3))
   })
+)
+
+it.effect("a single node fails once a restart, a later cluster or a later trial reuses its mutated state", () =>
+  Effect.gen(function* () {
+    assertMentions(yield* inCluster(mutatesSet(), 1, true), "mutated")
+    const parts = mutatesSet()
+    assert.isUndefined(yield* inCluster(parts, 1))
+    assertMentions(yield* inCluster(parts, 1), "mutated")
+    const search = Search.search({
+      fixed: { ...fixed, node_count: 1 },
+      parts: mutatesSet(),
+      runs: 2,
+      workload: broadcast
+    })
+    assertMentions((yield* Effect.flip(search)).message, "mutated")
+  })
+)
+
+it.effect("a mutation that is undone before the end is a defect that a test can take", () =>
+  Effect.gen(function* () {
+    const { ask, defects } = yield* TestCluster
+    yield* ask("n0", topology)
+    yield* Effect.repeat(ask("n0", { type: "read" }), { times: 300 })
+    yield* ask("n0", topology)
+    assertEachMentions((yield* defects).map(String), ["mute", "mutated"])
+  }).pipe(
+    Effect.provide(
+      TestCluster.layer(
+        changing(new Set(), (held) => held.delete(1) || held.add(1)),
+        { nodes: 2, seed: 1 }
+      )
+    )
+  )
 )

@@ -270,3 +270,29 @@ describe("a client of lin-tso", () => {
     }).pipe(Effect.provide(memory))
   )
 })
+
+it.effect("update loses no write, and leaves `initial` alone, if its function mutates its argument", () =>
+  Effect.gen(function* () {
+    const kv = yield* LinKv
+    const initial = { n: 0 }
+    const increment = kv.update(
+      "k",
+      (value) =>
+        Effect.as(Effect.yieldNow, Object.assign(value as typeof initial, { n: (value as typeof initial).n + 1 })),
+      { initial }
+    )
+    yield* Effect.all([increment, increment, increment], { concurrency: 2 })
+    assert.deepStrictEqual([yield* kv.read("k"), initial], [{ n: 3 }, { n: 0 }])
+  }).pipe(Effect.provide(memory))
+)
+
+it.effect("a service in memory keeps a value although its writer or a reader mutates it", () =>
+  Effect.gen(function* () {
+    const kv = yield* LinKv
+    const list = [1]
+    yield* kv.write("k", list)
+    list.push(2)
+    Object.assign((yield* kv.read("k")) ?? {}, [3])
+    assert.deepStrictEqual(yield* kv.read("k"), [1])
+  }).pipe(Effect.provide(memory))
+)

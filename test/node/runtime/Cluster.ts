@@ -42,6 +42,10 @@ export const layerLog = (log: Array<string>): Layer.Layer<never> =>
     )
   ])
 
+/** The text of the defect with which an effect dies; undefined if it succeeds. */
+export const defectOf = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<string | undefined, E, R> =>
+  Effect.catchDefect(Effect.as(effect, undefined), (thrown) => Effect.succeed(String(thrown)))
+
 /** A gossip node under test; its log is captured in `log`. */
 export const layerGossip = (
   options: {

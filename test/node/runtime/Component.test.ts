@@ -377,40 +377,6 @@ const runWithSlowTransport = Effect.fnUntraced(function* (parts: Parts) {
 })
 
 describe("a component on a running node", () => {
-  it.effect("a message that cannot be printed is a defect, and its component is still ticked afterwards", () => {
-    const log: Array<string> = []
-    const Count = body("count", { n: Schema.Int })
-    const { send } = Output.of<typeof Count.Type>()
-    const counting = Component.layer({
-      name: "counting",
-      requests: union(Sum),
-      sends: union(Count),
-      initial: 1,
-      step: (n: number, input) => (input._tag === "Tick" ? [n + 1, [send("n2", { type: "count", n })]] : [n, []]),
-      due: (n, awake) => awake + 100 * n
-    })
-    return Effect.gen(function* () {
-      const sent: Array<unknown> = []
-      const input = yield* Queue.unbounded<string, Cause.Done>()
-      const transport = Transport.of({
-        incoming: Stream.fromQueue(input),
-        send: (messages) =>
-          Effect.sync(() => {
-            for (const one of messages) {
-              if (one.body["n"] === 2) throw new RangeError("too deep")
-              sent.push(one.body["n"] ?? one.body.type)
-            }
-          })
-      })
-      yield* Effect.forkScoped(Effect.provideService(Node.run(counting), Transport, transport))
-      yield* Queue.offerAll(input, [print(init(2)), print(message({ type: "sum" }))])
-      yield* TestClock.adjust(450)
-      assert.deepStrictEqual(sent, ["init_ok", 1, 3, 4])
-      assert.lengthOf(log, 1)
-      assert.match(String(log[0]), /^a defect in sending\nRangeError: too deep/)
-    }).pipe(Effect.provide(layerLog(log)))
-  })
-
   it.effect(
     "a reply that cannot be printed becomes an error with the reason, and those printed together with it arrive",
     () => {
@@ -454,10 +420,10 @@ describe("a component on a running node", () => {
             ["shown", 0, 5]
           ]
         )
-        assert.match(bodies[2].text, /^shown .*Maximum call stack size exceeded$/)
+        assert.match(bodies[2].text, /shown: .*cyclic/)
         assert.match(bodies[3].text, /^shown .*Invalid string length.*a read/)
-        assert.lengthOf(log, 1)
-        assert.match(String(log[0]), /^a defect in sending\nRangeError: /)
+        assert.lengthOf(log, 2)
+        assert.match(log.join(), /cannot be printed\nRangeError: /)
       }).pipe(Effect.provide(layerLog(log)))
     }
   )

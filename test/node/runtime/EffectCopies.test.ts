@@ -5,34 +5,35 @@ import { buildSync } from "esbuild"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as Node from "../../../src/node/runtime/loop/Node.ts"
+import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { type Bodies, body, type MessageSchema, union } from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
-import { assertEachMentions } from "../../Mentions.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { root } from "../../process/Executable.ts"
-import { layerLog, type Parts } from "./Cluster.ts"
+import { defectOf, type Parts } from "./Cluster.ts"
 
 const { outputFiles } = buildSync({
-  stdin: { contents: 'export { Array, Json, String, Struct, tag } from "effect/Schema"', resolveDir: root },
+  stdin: {
+    contents: 'export { Array, Json, Struct, tag } from "effect/Schema"; export { runPromise } from "effect/Effect"',
+    resolveDir: root
+  },
   bundle: true,
   globalName: "copy",
   write: false
 })
-/** `Schema` of a second copy. */
-const Other: typeof Schema = compileFunction(`${outputFiles[0]?.text}; return copy`)()
+/** Parts of a second copy. */
+const Other: typeof Schema & Pick<typeof Effect, "runPromise"> = compileFunction(
+  `${outputFiles[0]?.text}; return copy`
+)()
 
 const handlerOf = (request: MessageSchema) => Handler.layer({ request, handle: () => Effect.void })
 
-const Echo = Handler.layer({
-  request: body("echo", { text: Other.String }),
-  sends: [body("echo_ok", { text: Other.String })],
-  handle: ({ text }, { reply }) => Effect.succeed([reply({ type: "echo_ok", text })])
-})
-
-const layerCluster = (parts: Parts, log: Array<string>) =>
-  Layer.provide(TestCluster.layer(parts, { nodes: 3, seed: 1 }), layerLog(log))
+const refusalOf = (parts: Parts) => defectOf(Layer.build(TestCluster.layer(parts, { nodes: 3, seed: 1 })))
 
 const goOfOther = body("go", { value: Other.Json })
 const [ownCopy, otherCopy] = [union(body("go", {})), union(goOfOther)]
@@ -52,26 +53,18 @@ it.effect.each<[string, Parts]>([
   ["a field of a component's request", componentOf({ requests: otherCopy })],
   ["a field that a component sends", componentOf({ sends: otherCopy })],
   ["a field of the reply to a component's call", componentOf({ returns: otherCopy })]
-])("a cluster warns once of two copies of effect if the second has made %s", ([, parts]) =>
-  Effect.gen(function* () {
-    const log: Array<string> = []
-    yield* Layer.build(layerCluster(parts, log))
-    assertEachMentions(log, ["two copies of effect", "Schema.Json", "npm pack"])
-  })
+])("a node refuses to start if a second copy of effect has made %s", ([, parts]) =>
+  Effect.map(refusalOf(parts), (refusal) => assertMentions(refusal, "two copies of effect", "npm pack"))
 )
 
-it.effect("two parts from a second copy of effect get one warning, and a handler of strings still answers", () =>
-  Effect.gen(function* () {
-    const log: Array<string> = []
-    const answer = yield* TestCluster.use(({ ask }) => ask("n0", { type: "echo", text: "hi" })).pipe(
-      Effect.provide(layerCluster(Layer.merge(Echo, handlerOf(goOfOther)), log))
-    )
-    assert.deepInclude(answer, { type: "echo_ok", text: "hi" })
-    assert.lengthOf(log, 1)
-  })
-)
+it("a node without schemas of its own refuses to start if a second copy of effect runs it", async () => {
+  const transport = { incoming: Stream.empty, send: () => Effect.void }
+  const node = defectOf(Effect.provideService(Node.run(Gossip.layer), Transport, transport))
+  assertMentions(await Other.runPromise(node), "two copies of effect")
+  assert.isUndefined(await Effect.runPromise(node))
+})
 
-it.effect("with one copy of effect, no kind of schema gets the warning of two copies", () =>
+it.effect("with one copy of effect, no kind of schema is refused", () =>
   Effect.gen(function* () {
     class Point extends Schema.Class<Point>("Point")({ x: Schema.Int }) {}
     const Tree: Schema.Codec<unknown> = Schema.Struct({ left: Schema.optionalKey(Schema.suspend(() => Tree)) })
@@ -85,18 +78,14 @@ it.effect("with one copy of effect, no kind of schema gets the warning of two co
       point: Point,
       tree: Tree
     })
-    const log: Array<string> = []
-    yield* Layer.build(layerCluster(Layer.merge(Gossip.layer, handlerOf(request)), log))
-    assert.isEmpty(log)
+    assert.isUndefined(yield* refusalOf(Layer.merge(Gossip.layer, handlerOf(request))))
   })
 )
 
 it.effect("the check for two copies of effect lets a JavaScript component with lists for unused schemas start", () =>
   Effect.gen(function* () {
     const list = [] as unknown as Bodies
-    const log: Array<string> = []
-    yield* Layer.build(layerCluster(componentOf({ sends: list, returns: list }), log))
-    assert.isEmpty(log)
+    assert.isUndefined(yield* refusalOf(componentOf({ sends: list, returns: list })))
   })
 )
 
@@ -105,14 +94,13 @@ it.effect.each([
   { where: "a union", field: Schema.Union([Schema.String, Number as never]) }
 ])("a declared reply with a non-schema in $where stops no node, and hides no second copy of effect", ({ field }) =>
   Effect.gen(function* () {
-    const logOf = Effect.fnUntraced(function* (value: typeof Schema.Json) {
-      const log: Array<string> = []
-      const sends = [body("busy", { retry_ms: field as never, value })]
-      const handler = Handler.layer({ request: body("go", {}), sends, handle: () => Effect.void })
-      yield* Layer.build(layerCluster(handler, log))
-      return log
-    })
-    assert.isEmpty(yield* logOf(Schema.Json))
-    assertEachMentions(yield* logOf(Other.Json), ["two copies of effect"])
+    const handlerWith = (value: typeof Schema.Json) =>
+      Handler.layer({
+        request: body("go", {}),
+        sends: [body("busy", { retry_ms: field as never, value })],
+        handle: () => Effect.void
+      })
+    assert.isUndefined(yield* refusalOf(handlerWith(Schema.Json)))
+    assertMentions(yield* refusalOf(handlerWith(Other.Json)), "two copies of effect")
   })
 )

@@ -1,16 +1,28 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
+import * as TestClock from "effect/testing/TestClock"
 import { vi } from "vitest"
 import * as Entropy from "../../../src/node/runtime/environment/Entropy.ts"
 import { LoneMap } from "../../service/map/LoneMap.ts"
 
-const draw = Effect.map(Entropy.get, (entropy) => [entropy.nextIntUnsafe(), entropy.nextDoubleUnsafe()])
+const drawAt = (self: string) =>
+  Effect.map(Entropy.make, (entropyOf) => [entropyOf(self).nextIntUnsafe(), entropyOf(self).nextDoubleUnsafe()])
+const draw = drawAt("n1")
 
 describe("a node's entropy", () => {
   it.effect("a node's entropy is reproducible if a test provides a seeded Random", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* Random.withSeed(draw, 1), yield* Random.withSeed(draw, 1))
+    })
+  )
+
+  it.effect("with the same seed, the entropy of another node or of a later process differs", () =>
+    Effect.gen(function* () {
+      const first = yield* Random.withSeed(draw, 1)
+      assert.notDeepEqual(yield* Random.withSeed(drawAt("n2"), 1), first)
+      yield* TestClock.adjust(1)
+      assert.notDeepEqual(yield* Random.withSeed(draw, 1), first)
     })
   )
 

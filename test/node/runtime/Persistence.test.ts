@@ -26,7 +26,7 @@ const { reply } = Output.of<typeof Counter.AddOk.Type>()
 
 /** Journals the latest addition whenever it is asked. */
 const events = (perStep = false): Component.Persistence<State> => ({
-  ...(perStep && { perStep }),
+  perStep,
   added: (_, { latest }) => [{ kind: "add", at: 0, delta: latest }],
   restore: ({ sum }, { delta }) => ({ sum: sum + Number(delta), latest: 0 }),
   without: () => initial

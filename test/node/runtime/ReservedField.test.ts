@@ -30,10 +30,11 @@ const setUp = (set: string, trigger: string, afterInput: Stream.Stream<never>, f
     due: (_, awake) => (trigger === "Tick" ? awake : undefined),
     step: (count, { _tag }) => {
       inputs.push(_tag)
-      if (_tag === trigger) return [count + 1, [reply({ type: "ok" })]]
+      if (_tag === trigger) return [count + 1, _tag === "Received" ? [reply({ type: "ok" })] : []]
       return [count, trigger === "Returned" ? [call("n2", { type: "ok" }, { timeout: 0 })] : []]
     },
     persistence: {
+      perStep: false,
       added: () => [{ kind: "size", at: 0, set }],
       restore: (count) => count + 1,
       without: () => 0,

@@ -51,6 +51,6 @@ it.effect.each([
       assert.deepStrictEqual(log, [])
       yield* TestClock.adjust("10 seconds").pipe(node, Effect.provide(layerLog(log)))
       assert.lengthOf(log, 1)
-      assert.include(log[0], `${caller} waits for the node to wake. `)
+      assert.include(log[0], `${caller} waits until the node wakes`)
     })
 )

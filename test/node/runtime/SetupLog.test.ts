@@ -14,8 +14,7 @@ import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import * as Search from "../../../src/harness/search/Search.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
-import { Peers } from "../../../src/node/gossip/Peers.ts"
-import { Settings } from "../../../src/node/gossip/Settings.ts"
+import * as SetupLog from "../../../src/node/runtime/diagnostics/SetupLog.ts"
 import { body } from "../../../src/node/protocol/Message.ts"
 import type * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
@@ -34,8 +33,8 @@ const cluster: Run = (parts) =>
 const node: Run = (parts) =>
   TestNode.use(({ send }) => send(init(2))).pipe(Effect.provide(TestNode.layer(parts, { seed: 1 })), Effect.orDie)
 
-const withFanout = (fanout: number): Parts =>
-  Layer.provide(Gossip.layerNoDeps, [Settings.layer({ fanout }), Peers.layer])
+const withWarning = (id: number): Parts =>
+  Layer.merge(Gossip.layer, Layer.effectDiscard(SetupLog.warn(`mistake ${id}`)))
 
 /** The process warnings that an effect emits. */
 const emittedBy = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<ReadonlyArray<string>, E, R> =>
@@ -52,9 +51,9 @@ const runs: ReadonlyArray<readonly [string, Run, number]> = [
   ["a search", search, 1.4]
 ]
 
-it.effect.each(runs)("under a test console, %s emits a setup warning once", ([, run, fanout]) =>
+it.effect.each(runs)("under a test console, %s emits a setup warning once", ([, run, id]) =>
   Effect.gen(function* () {
-    assertEachMentions(yield* emittedBy(run(withFanout(fanout))), ["fanout", String(fanout)])
+    assertEachMentions(yield* emittedBy(run(withWarning(id))), ["mistake", String(id)])
     assert.isEmpty(yield* TestConsole.logLines)
   })
 )
@@ -62,19 +61,19 @@ it.effect.each(runs)("under a test console, %s emits a setup warning once", ([, 
 it.effect.each(runs)("%s gives each setup warning once to a user's logger, and emits none", ([, run]) =>
   Effect.gen(function* () {
     const log: Array<string> = []
-    const parts = Layer.provide(Gossip.layer, Settings.layer({ fanout: 2.1 }))
+    const parts = withWarning(2.1)
     assert.isEmpty(yield* emittedBy(Effect.provide(run(parts), layerLog(log))))
-    assertEachMentions(log, ["fanout", "2.1"], ["Gossip.layerNoDeps"])
+    assertEachMentions(log, ["mistake", "2.1"])
   })
 )
 
 it.effect.each([
   [3.1, Logger.consoleJson],
   [3.2, Logger.withLeveledConsole(Logger.formatLogFmt)]
-] as const)("a fanout of %d is emitted once if each node has a logger on the test console", ([fanout, logger]) =>
+] as const)("the warning %d is emitted once if each node has a logger on the test console", ([id, logger]) =>
   Effect.gen(function* () {
-    const parts = Layer.provide(withFanout(fanout), Logger.layer([logger]))
-    assertEachMentions(yield* emittedBy(cluster(parts)), [String(fanout)])
+    const parts = Layer.provide(withWarning(id), Logger.layer([logger]))
+    assertEachMentions(yield* emittedBy(cluster(parts)), [String(id)])
   })
 )
 
@@ -85,17 +84,17 @@ it.effect("on a real console, two simulations print their setup warning once, on
       (stream: string) =>
       (...words: ReadonlyArray<unknown>) =>
         lines.push([stream, ...words].join(" "))
-    const run = simulate(Layer.merge(withFanout(4.1), Layer.effectDiscard(Effect.logError("other")))).pipe(
+    const run = simulate(Layer.merge(withWarning(4.1), Layer.effectDiscard(Effect.logError("other")))).pipe(
       Effect.provideService(Console.Console, { ...console, error: writeTo("stderr"), log: writeTo("stdout") })
     )
     assert.isEmpty(yield* emittedBy(Effect.andThen(run, run)))
-    assertEachMentions(lines, ["stderr", "fanout", "4.1"])
+    assertEachMentions(lines, ["stderr", "mistake", "4.1"])
   })
 )
 
 it.effect("the log level Error hides a setup warning, but not from a later run at the default level", () =>
   Effect.gen(function* () {
-    const run = simulate(withFanout(5.1))
+    const run = simulate(withWarning(5.1))
     assert.isEmpty(yield* emittedBy(Effect.provideService(run, References.MinimumLogLevel, "Error")))
     assertEachMentions(yield* emittedBy(run), ["5.1"])
   })
@@ -114,9 +113,9 @@ it.effect("a TestCluster emits one warning for an unknown destination to which a
   })
 )
 
-it.effect("with Effect's default logger, the warning about a setting stays out of standard output", () =>
+it.effect("with Effect's default logger, a setup warning stays out of standard output", () =>
   Effect.gen(function* () {
-    yield* emittedBy(Layer.build(Settings.layer({ hosts: 0 })))
+    yield* emittedBy(SetupLog.warn("hosts"))
     assert.isEmpty(yield* TestConsole.logLines)
     assert.include((yield* TestConsole.errorLines).join(" "), "hosts")
   })

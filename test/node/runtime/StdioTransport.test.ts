@@ -2,12 +2,15 @@
  * How messages are written to standard output.
  */
 import { assert, it } from "@effect/vitest"
+import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Logger from "effect/Logger"
 import * as PlatformError from "effect/PlatformError"
 import * as Sink from "effect/Sink"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
+import * as TestConsole from "effect/testing/TestConsole"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
@@ -69,4 +72,17 @@ it.effect("a body that was mutated since it was last sent is printed with its cu
     ).pipe(Effect.provide(Layer.provide(StdioTransport.layer, stdio)))
     assert.deepStrictEqual(counts, [1, 2, 3])
   })
+)
+
+it.effect.each([Logger.defaultLogger, Logger.consoleJson, Logger.consolePretty()])(
+  "the log and Console.log go to standard error, whichever console logger the program has (%#)",
+  (logger) =>
+    Effect.gen(function* () {
+      yield* Effect.andThen(Effect.log("logged"), Console.log("printed")).pipe(
+        Effect.provide(Layer.provide(StdioTransport.layer, Stdio.layerTest({}))),
+        Effect.provideService(Logger.CurrentLoggers, new Set([logger]))
+      )
+      assert.isEmpty(yield* TestConsole.logLines)
+      assert.match((yield* TestConsole.errorLines).join(), /logged.*printed/s)
+    })
 )

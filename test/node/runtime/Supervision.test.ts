@@ -22,7 +22,8 @@ import { Rpc } from "../../../src/node/runtime/loop/Rpc.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 import { connected } from "../gossip/transitions/ScriptedNode.ts"
-import { init, layerLog, message, type Parts } from "./Cluster.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { defectOf, init, layerLog, message, type Parts } from "./Cluster.ts"
 import { yieldToOthers } from "./SlowDisk.ts"
 
 const bug = new Error("NoSuchLease")
@@ -258,4 +259,50 @@ it.effect("a fiber that a minimal transport forks in `send` outlives a node with
     yield* TestClock.adjust(10)
     assert.deepStrictEqual(delivered, ["c0", "c1"])
   })
+)
+
+const Note = Message.body("note", { event: Schema.String })
+
+it.effect.each(["init_ok", "Received", "Tick", "Told", "Handled"])(
+  "a node whose input is idle fails at once if its transport's `send` throws after %s",
+  (trigger) =>
+    Effect.gen(function* () {
+      const { send } = Output.of<typeof Note.Type>()
+      const sender = Component.register({
+        name: "sender",
+        requests: Message.union(Note),
+        sends: Message.union(Note),
+        initial: 100,
+        due: (ms, awake) => awake + ms,
+        step: (ms, input) => [
+          ms + 100,
+          [send("n2", { type: "note", event: input._tag === "Received" ? input.message.event : input._tag })]
+        ]
+      })
+      const parts = Layer.unwrap(
+        Effect.map(sender, ({ tell }) =>
+          Handler.layer({
+            request: Ok,
+            sends: [Note],
+            handle: () =>
+              Effect.as(Effect.delay(tell({ type: "note", event: "Told" }), 10), [
+                send("n2", { type: "note", event: "Handled" })
+              ])
+          })
+        )
+      )
+      const lines = [init(2), message({ type: "note", event: "Received" }), message({ type: "ok" })]
+      const node = yield* Effect.provideService(Node.run(parts), Transport, {
+        incoming: Stream.concat(Stream.fromArray(lines.map((one) => JSON.stringify(one))), Stream.never),
+        send: (all) => Effect.sync(() => throwIf(all.some(({ body }) => (body["event"] ?? body.type) === trigger)))
+      }).pipe(Effect.catchDefect(Effect.succeed), Effect.provide(layerLog([])), Effect.forkChild)
+      yield* Effect.andThen(TestClock.adjust(300), yieldToOthers)
+      assert.deepStrictEqual(node.pollUnsafe(), Exit.succeed(bug))
+    })
+)
+
+it.effect("a node fails if its transport's `send` interrupts itself", () =>
+  Effect.map(defectOf(runMinimal(Layer.empty, () => Effect.interrupt)), (defect) =>
+    assertMentions(defect, "send", "interrupted")
+  )
 )

@@ -42,6 +42,7 @@ const put = (state: State, key: string, value: string | null): State => ({
 const recordOf = (rows: Array<[string, string | null]>) => ({ kind: "put", at: 0, rows })
 
 const persistence = {
+  perStep: false,
   added: (before, after) => {
     const keys: Array<string> = []
     for (let write = after.writes; write !== undefined && write !== before.writes; write = write.previous) {

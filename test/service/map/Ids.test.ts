@@ -21,7 +21,8 @@ const keyCounts = Effect.gen(function* () {
 describe.each([
   ["a constant Random for the map's layer", Layer.provide(ReplicatedMap.layer, always(0.999))],
   ["a Random that draws 1 for whole nodes", Layer.merge(ReplicatedMap.layer, always(1))],
-  ["one seed for the map's layer at all nodes", Layer.provide(ReplicatedMap.layer, layerRandom(1))]
+  ["one seed for the map's layer at all nodes", Layer.provide(ReplicatedMap.layer, layerRandom(1))],
+  ["one seed for all whole nodes", Layer.provideMerge(ReplicatedMap.layer, layerRandom(1))]
 ])("with %s", (_, parts) => {
   const cluster = TestCluster.layer(parts, { nodes: 3, seed: 1 })
 

@@ -5,7 +5,8 @@
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Result from "effect/Result"
-import { stackOf, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
+import * as Scheduler from "effect/Scheduler"
+import { type Defect as Thrown, stackOf, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
 import * as Readiness from "../../../node/runtime/transport/Readiness.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
@@ -20,6 +21,7 @@ import { deriveRng } from "../../world/Rng.ts"
 import type { VirtualTime } from "../../world/time/VirtualTime.ts"
 import type { Backend } from "../Driver.ts"
 import type * as Scenario from "../Scenario.ts"
+import * as RealWork from "./RealWork.ts"
 
 /** Options for the backend. */
 export interface Options<A, E, R> {
@@ -30,6 +32,8 @@ export interface Options<A, E, R> {
 }
 
 const describeThrown = (thrown: unknown) => ({ text: textOf(thrown), stack: stackOf(thrown) })
+
+const describeDefect = ({ from, thrown, what }: Thrown) => ({ where: what, from, ...describeThrown(thrown) })
 
 /** Records the exceptions of nodes, the invariants that their steps violate, and the changes of their readiness. */
 const observeSteps = (
@@ -48,8 +52,7 @@ const observeSteps = (
         changes.push({ node, at: time.now, isReady: Readiness.isReady(readiness), reason: readiness.reason })
       }
       for (const action of turn.actions) {
-        if (action._tag === "Defect")
-          record({ where: action.what, from: action.from, ...describeThrown(action.thrown) })
+        if (action._tag === "Defect") record(describeDefect(action))
       }
       const checked = Result.try(() => Invariants.violations(before, turn, after, resolved, mayWriteTo))
       if (Result.isFailure(checked))
@@ -76,7 +79,8 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
   }
   const onError = (node: NodeId, { message }: Error) =>
     defects.push({ node, at: time.now, where: "journal", from: undefined, text: message, stack: [] })
-  const { failure, start } = yield* LayerNodes.make({
+  const realWork = yield* RealWork.make(time)
+  const { checkInitial, failure, start } = yield* LayerNodes.make({
     nodes,
     parts,
     seed,
@@ -85,19 +89,23 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     memoryLimitBytes: (node) => memoryLimits.get(node) ?? Infinity,
     failureTimeoutMs: scenario.failure_timeout,
     observe: observeSteps(nodes, time, defects, readiness),
+    onDefect: (node, defect) => defects.push({ node, at: time.now, ...describeDefect(defect) }),
     clock: (node, gate) => clocks.get(node)?.service(gate),
     disks: hasDisks
       ? yield* Disks.make({ nodes, seed, nodeSeeds: scenario.node_seeds, time, maxSyncMs, onError })
       : undefined
-  })
+  }).pipe(Effect.provideService(Scheduler.Scheduler, realWork.scheduler))
   const backend: Backend<Effect.Error<typeof failure>> = {
     start,
     setClock: (node, error) => clocks.get(node)?.set(error),
     setMemoryLimit: (node, bytes) => void memoryLimits.set(node, bytes),
     hasBroker: scenario.publish === true,
     defects,
-    diagnostics: () => (scenario.publish === true ? { readiness } : {}),
-    failure
+    diagnostics: () => {
+      checkInitial()
+      return scenario.publish === true ? { readiness } : {}
+    },
+    failure: Effect.raceFirst(failure, realWork.failure)
   }
   return backend
 })

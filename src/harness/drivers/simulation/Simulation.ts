@@ -42,8 +42,8 @@ export interface Options<A, E, R> {
    */
   readonly topology?: "whole" | "own"
   /**
-   * Gives each node a simulated disk, so that a crash can lose unsynced writes. Without disks, state survives a crash
-   * in full. Default: true if the scenario has a crash, restore or leave fault.
+   * Gives each node a simulated disk, so that a crash can lose unsynced writes. Without disks, a component's `recover`
+   * decides about its persistent state too. Default: true if the scenario has a crash, restore or leave fault.
    *
    * @since 0.2.0
    */

@@ -3,7 +3,8 @@
  * read. So a defect fails the test, unless the test expects it and fetches it with `take`.
  */
 import * as Effect from "effect/Effect"
-import { textOf } from "../../../node/runtime/diagnostics/Defect.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { type Defect, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
 import type { Observer } from "../../../node/runtime/loop/Observer.ts"
 
 /**
@@ -13,12 +14,10 @@ import type { Observer } from "../../../node/runtime/loop/Observer.ts"
 export const make = Effect.gen(function* () {
   const recorded: Array<Error> = []
   const take = Effect.sync((): ReadonlyArray<Error> => recorded.splice(0))
+  const record = (node: NodeId | undefined, { thrown, where }: Defect): void =>
+    void recorded.push(new Error(`${node}, ${where}: ${textOf(thrown)}`, { cause: thrown }))
   const observe: Observer = (_before, { actions }, { identity }) => {
-    for (const action of actions) {
-      if (action._tag !== "Defect") continue
-      const { thrown, where } = action
-      recorded.push(new Error(`${identity?.self}, ${where}: ${textOf(thrown)}`, { cause: thrown }))
-    }
+    for (const action of actions) if (action._tag === "Defect") record(identity?.self, action)
   }
   yield* Effect.addFinalizer(() =>
     Effect.flatMap(take, ([first, ...others]) => {
@@ -28,5 +27,5 @@ export const make = Effect.gen(function* () {
       return Effect.die(new Error(text, { cause: first.cause }))
     })
   )
-  return { observe, take }
+  return { observe, record, take }
 })

@@ -197,7 +197,8 @@ export class TestCluster extends Context.Service<
     readonly metric: <Value, Shown>(node: NodeId, metric: Metric.Metric<Value, Shown>) => Effect.Effect<Shown>
     /**
      * Takes the exceptions that nodes have thrown since the last call. Each error names the location, and has the
-     * thrown value as its `cause`. An exception that the test has not taken fails the test when the cluster closes.
+     * thrown value as its `cause`. A mutated `initial` is such a defect too. An exception that the test has not taken
+     * fails the test when the cluster closes, and so does an exception in a finalizer.
      */
     readonly defects: Effect.Effect<ReadonlyArray<Error>>
     /** The messages that have been neither delivered nor lost, in send order. */
@@ -229,7 +230,8 @@ export class TestCluster extends Context.Service<
     readonly crash: (node: NodeId) => Effect.Effect<void>
     /**
      * Restarts a node with the state that its components recover, and sends `init`. A running node is crashed first.
-     * The nodes have no disks, so `recover` alone decides what survives, and `persistence` restores nothing.
+     * The nodes have no disks, so `persistence` restores nothing. A component without `recover` restarts from `initial`,
+     * unless it has `persistence`: then it keeps its state.
      */
     readonly restart: (node: NodeId) => Effect.Effect<void>
   }
@@ -322,6 +324,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     parts,
     seed: options.seed,
     time,
+    onDefect: defects.record,
     observe: (node) => (before, turn, after, resolved) => {
       const last = latest.get(node)
       // Only the first step after a restart has new parts.
@@ -337,6 +340,8 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       handler.addObserver(() => runningHandlers--)
     })
   )
+  const checkInitial = Effect.sync(programs.checkInitial)
+  yield* Effect.addFinalizer(() => checkInitial)
   const nodes = new Nodes(names, time, programs.start, send)
   const storms = yield* Storms.make(names.length, (name) => name !== client)
   const network = new Network<Ideal>({
@@ -555,7 +560,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       return taken
     }),
     metric: (node, metric) => Effect.andThen(assertKnown(node), programs.metric(node, metric)),
-    defects: defects.take,
+    defects: Effect.andThen(checkInitial, defects.take),
     inFlight,
     hold: Effect.sync(() => queue.hold()),
     release: act(Effect.sync(() => queue.release())),

@@ -23,6 +23,7 @@ import { type Envelope, envelope, type Outgoing, printer, type RawBody } from ".
 import * as Node from "../../../node/runtime/loop/Node.ts"
 import { Observer } from "../../../node/runtime/loop/Observer.ts"
 import type { NodeError, Requirements } from "../Signatures.ts"
+import { rethrowDefect } from "../../world/nodes/Teardown.ts"
 import * as Defects from "./Defects.ts"
 import * as Quiescence from "./Quiescence.ts"
 import { Transport } from "../../../node/runtime/transport/Transport.ts"
@@ -143,14 +144,20 @@ const make = Effect.fnUntraced(function* <A, E, R>(parts: Layer.Layer<A, E, R>) 
     send: acceptPrinted((messages) => Ref.update(sent, (all) => [...all, ...messages]))
   })
   const quiescence = yield* Quiescence.make
-  const node = yield* Node.run(parts).pipe(
-    Effect.provideService(Transport, transport),
-    Effect.provideService(Observer, defects.observe),
-    Effect.forkScoped,
-    Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
+  let hasReportedFailure = false
+  const node = yield* Effect.acquireRelease(
+    Node.run(parts).pipe(
+      Effect.provideService(Transport, transport),
+      Effect.provideService(Observer, defects.observe),
+      Effect.forkDetach,
+      Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
+    ),
+    // The node may have died since the test's last `send`, or may die in a finalizer.
+    (fiber) =>
+      hasReportedFailure ? Effect.void : Effect.flatMap(Fiber.interrupt(fiber), () => rethrowDefect(fiber.pollUnsafe()))
   )
-  const whileRunning = <B>(effect: Effect.Effect<B>) =>
-    Effect.raceFirst(effect, Effect.andThen(Fiber.join(node), Effect.never))
+  const failure = Effect.tapCause(Fiber.join(node), () => Effect.sync(() => (hasReportedFailure = true)))
+  const whileRunning = <B>(effect: Effect.Effect<B>) => Effect.raceFirst(effect, Effect.andThen(failure, Effect.never))
   yield* whileRunning(Deferred.await(ready))
 
   const takeSent = Effect.map(Ref.getAndSet(sent, []), (messages) => messages.map(printer()))

@@ -6,6 +6,7 @@ import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import { constVoid } from "effect/Function"
 import * as FiberSet from "effect/FiberSet"
 import type * as Layer from "effect/Layer"
@@ -16,6 +17,9 @@ import * as Stream from "effect/Stream"
 import * as Node from "../../../node/runtime/loop/Node.ts"
 import { Observer, OnRegister } from "../../../node/runtime/loop/Observer.ts"
 import { ReaderFactory } from "../../../node/runtime/contract/ReaderFactory.ts"
+import * as Slices from "../../../node/runtime/contract/Slices.ts"
+import type { Defect } from "../../../node/runtime/diagnostics/Defect.ts"
+import { Entropy } from "../../../node/runtime/environment/Entropy.ts"
 import * as State from "../../../node/runtime/step/State.ts"
 import { OutputClosed, Transport } from "../../../node/runtime/transport/Transport.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -30,6 +34,7 @@ import { MemoryLimit } from "./MemoryLimit.ts"
 import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
 import * as SharedInitial from "./SharedInitial.ts"
+import { rethrowDefect } from "./Teardown.ts"
 import type { Gate, Time } from "../time/Time.ts"
 import { acceptPrinted } from "../../../node/runtime/transport/PlainData.ts"
 
@@ -95,13 +100,15 @@ export interface Options<A, E, R> {
   readonly nodeSeeds?: ReadonlyArray<number> | undefined
   readonly time: Time
   readonly observe: Observe
+  /** Called with a defect that no step shows: a mutated initial state. Default: it is ignored. */
+  readonly onDefect?: (node: NodeId, defect: Defect) => void
   /** How many bytes the map of a node may take at present. Default: no limit. */
   readonly memoryLimitBytes?: (node: NodeId) => number
   /** The failure timeout of nodes on a broker. The default is the same as in `serve`. */
   readonly failureTimeoutMs?: number | undefined
   /** The clock of a node. Default: the clock of the calling fiber. */
   readonly clock?: (node: NodeId, gate: Gate) => Clock.Clock | undefined
-  /** The disks of the nodes. Default: none, and state survives a crash in full. */
+  /** The disks of the nodes. Default: none, and `recover` alone decides what survives a crash. */
   readonly disks?: Disks | undefined
 }
 
@@ -110,6 +117,8 @@ export interface LayerNodes<E> {
   readonly start: Start
   /** Fails when a node fails: at startup, or with a defect that it cannot survive. */
   readonly failure: Effect.Effect<never, E>
+  /** Looks for a mutated initial state now. Call it before the defects of a run are read. */
+  readonly checkInitial: () => void
   /** Reads a metric of a node. Metrics are reset on restart. */
   readonly metric: <Value, Shown>(node: NodeId, metric: Metric.Metric<Value, Shown>) => Effect.Effect<Shown>
 }
@@ -129,7 +138,16 @@ interface NodeRecord {
 
 const killed = new OutputClosed({ cause: "the process was killed" })
 
-/** Makes nodes from these parts. They stop when the scope closes. */
+/** The state with which a node restarts. If it has kept nothing, it waits for a message as a new process does. */
+const afterCrash = (last: State.State): State.State => {
+  const slices = Slices.afterCrash(last.slices)
+  return State.recover({ ...last, slices, awake: slices === Slices.empty ? undefined : last.awake })
+}
+
+/**
+ * Makes nodes from these parts. They stop when the scope closes. If a node has died, for example in a finalizer, and
+ * `failure` has not reported that, closing the scope dies with its defect.
+ */
 export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E, R>) {
   const { clock, disks, nodes, observe, parts, seed, time } = options
   const records = new Map<NodeId, NodeRecord>(
@@ -137,7 +155,11 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   )
 
   const makeReader = NodeListCache.reader(nodes)
-  const trackStart = yield* SharedInitial.make
+  const initials = new SharedInitial.Watch(options.onDefect ?? constVoid)
+  let firstDeath: Exit.Exit<void, unknown> | undefined
+  let hasReportedFailure = false
+  // Finalizers run in reverse order, so the nodes have stopped by then.
+  yield* Effect.addFinalizer(() => (hasReportedFailure ? Effect.void : rethrowDefect(firstDeath)))
 
   const run = Effect.fnUntraced(function* (
     node: NodeId,
@@ -162,14 +184,16 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     const transport =
       connection === undefined ? Effect.succeed(direct) : BrokerTransport.make({ ...connection, direct })
     const last = remembers && record.state !== undefined ? yield* Ref.get(record.state) : undefined
-    const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
+    const state = yield* Ref.make(last === undefined ? State.initial : afterCrash(last))
     record.state = state
     record.metrics = new Map()
     const random = yield* deriveRng(
       seed,
       `node/${options.nodeSeeds?.[record.index] ?? record.index}/${record.starts++}`
     )
+    const observeStep = observe(node, (name) => record.writers.has(name))
     const process = Node.runIn(state, parts).pipe(
+      Effect.onExit((exit) => Effect.sync(() => (firstDeath ??= Exit.hasDies(exit) ? exit : undefined))),
       Effect.provideServiceEffect(Transport, transport),
       Effect.scoped,
       Effect.catchIf(
@@ -178,13 +202,14 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       ),
       Effect.provideService(MemoryLimit, () => options.memoryLimitBytes?.(node) ?? Infinity),
       Effect.provideService(ReaderFactory, makeReader),
-      Effect.provideService(OnRegister, trackStart()),
+      Effect.provideService(OnRegister, initials.trackStart(node)),
       Effect.provideService(Random.Random, random),
+      Effect.provideService(Entropy, random),
       Effect.provideService(Metric.MetricRegistry, record.metrics),
-      Effect.provideService(
-        Observer,
-        observe(node, (name) => record.writers.has(name))
-      )
+      Effect.provideService(Observer, (before, turn, after, resolved) => {
+        observeStep(before, turn, after, resolved)
+        initials.onStep()
+      })
     )
     const own = clock?.(node, gate)
     const timed = own === undefined ? process : Effect.provideService(process, Clock.Clock, own)
@@ -199,7 +224,11 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   }
 
   return {
-    failure: Effect.andThen(FiberSet.join(fibers), Effect.never),
+    failure: FiberSet.join(fibers).pipe(
+      Effect.tapCause(() => Effect.sync(() => (hasReportedFailure = true))),
+      Effect.andThen(Effect.never)
+    ),
+    checkInitial: () => initials.check(),
     metric: (node, metric) =>
       Effect.suspend(() => Effect.provideService(Metric.value(metric), Metric.MetricRegistry, get(node).metrics)),
     start: (node, startOptions) => {

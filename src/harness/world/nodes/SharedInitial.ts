@@ -1,75 +1,117 @@
 /**
- * Warns if nodes in this process have mutated an `initial` state that they share, or that a restart reuses.
+ * Finds a mutated `initial` state that the nodes in this process share, or that a restart reuses.
  *
  * Suppose that a component has `initial: new Set()`, and that its step calls `seen.add(value)`. All nodes then hold the
  * same Set, so every node has every value without any message, and a wrong node passes. Likewise, a restarted node
- * gets the Set back with all its values, although it has journaled none. This module records the members of a state at
- * its first use, and compares them when the run ends. It adds no work to a step.
+ * gets the Set back with all its values, although it has journaled none. This module records the members of each object
+ * in an initial state at its first use, and compares them later if a second start of a node has used that object.
  */
-import * as Effect from "effect/Effect"
+import * as Chunk from "effect/Chunk"
 import * as Predicate from "effect/Predicate"
-import type * as Scope from "effect/Scope"
-import * as SetupLog from "../../../node/runtime/diagnostics/SetupLog.ts"
+import { isPlain } from "../../../node/protocol/JsonCheck.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { Defect } from "../../../node/runtime/diagnostics/Defect.ts"
 import type { Slot } from "../../../node/runtime/contract/Slices.ts"
 
-/**
- * The keys and values of a plain object, array, Set or Map. Other class instances and getters are skipped, because an
- * immutable structure may fill a cache inside them.
- */
-const membersOf = (object: object): ReadonlyArray<unknown> => {
-  if (Array.isArray(object) || object instanceof Set) return [...object]
-  if (object instanceof Map) return [...object.keys(), ...object.values()]
-  if (![Object.prototype, null].includes(Object.getPrototypeOf(object))) return []
-  return Object.entries(Object.getOwnPropertyDescriptors(object)).flatMap(([key, { value }]) => [key, value])
+/** An own field of an object. A getter may return a new value each time, so it counts as undefined. */
+const fieldOf = (object: object, name: PropertyKey): unknown => Object.getOwnPropertyDescriptor(object, name)?.value
+
+/** Makes the function that lists what an object holds. */
+const listerOf = (object: object): (() => ReadonlyArray<unknown>) => {
+  // A `Chunk` rearranges its fields when it is read.
+  if (Array.isArray(object) || object instanceof Set || Chunk.isChunk(object)) return () => [...object]
+  if (object instanceof Map) return () => [...object.keys(), ...object.values()]
+  if (Predicate.isDate(object)) return () => [object.getTime()]
+  if (isPlain(object)) return () => Reflect.ownKeys(object).flatMap((name) => [name, fieldOf(object, name)])
+  // An immutable instance of a class may fill a field at its first use, as a cache. So only filled fields count.
+  const filled = Reflect.ownKeys(object).filter((name) => fieldOf(object, name) !== undefined)
+  return () => filled.map((name) => fieldOf(object, name))
 }
 
-/** The members of every object that is reachable from a state. */
-type Snapshot = ReadonlyMap<object, ReadonlyArray<unknown>>
+/** An object as it was when a node first started with it. */
+interface Snapshot {
+  readonly start: symbol
+  readonly list: () => ReadonlyArray<unknown>
+  readonly members: ReadonlyArray<unknown>
+}
 
-const takeSnapshot = (state: object): Snapshot => {
-  const snapshot = new Map([[state, membersOf(state)]])
-  // Breadth-first search: the iterator also visits the entries that the loop adds.
-  for (const members of snapshot.values()) {
-    for (const member of members) {
-      if (Predicate.isObjectOrArray(member) && !snapshot.has(member)) snapshot.set(member, membersOf(member))
-    }
-  }
+/** All clusters share the snapshots, because a mutation also outlasts its test, or its trial of a search. */
+const snapshots = new WeakMap<object, Snapshot>()
+
+const snapshotOf = (object: object, start: symbol): Snapshot => {
+  const known = snapshots.get(object)
+  if (known !== undefined) return known
+  const list = listerOf(object)
+  const snapshot = { start, list, members: list() }
+  snapshots.set(object, snapshot)
   return snapshot
 }
 
-const hasChanged = (snapshot: Snapshot): boolean =>
-  [...snapshot].some(([object, before]) => {
-    const after = membersOf(object)
-    return after.length !== before.length || after.some((member, index) => !Object.is(member, before[index]))
-  })
+const hasChanged = ({ list, members }: Snapshot): boolean => {
+  const now = list()
+  return now.length !== members.length || now.some((member, index) => !Object.is(member, members[index]))
+}
 
-const warn = (component: string): Effect.Effect<void> =>
-  SetupLog.warn(
+const errorOf = (component: string): Error =>
+  new Error(
     `the initial state of the component "${component}" was mutated. Every node starts and restarts with that same ` +
-      "object, so changes can reach peers without a message and survive a crash without a journal, and the result " +
-      "cannot be trusted. Return a new state from the step, " +
-      "such as new Set([...seen, value]) instead of seen.add(value)"
+      "object, so changes reach peers without a message, and survive a crash without a journal. Return a new state " +
+      "from the step, such as new Set([...seen, value]) instead of seen.add(value)"
   )
 
-/** Called at each start or restart of a node. Returns the function that records the components of that start. */
-export type TrackStart = () => (component: Slot<unknown>) => void
+/** A component of a node. */
+interface User {
+  readonly node: NodeId
+  readonly component: string
+}
 
-/** Makes the tracker of one cluster. It logs its warnings when the scope closes. */
-export const make: Effect.Effect<TrackStart, never, Scope.Scope> = Effect.gen(function* () {
-  const firstUses = new WeakMap<object, { readonly start: symbol; readonly snapshot: Snapshot }>()
-  /** The snapshots of the states that a later start has reused, each with the names of its components. */
-  const reused = new Map<Snapshot, ReadonlySet<string>>()
-  yield* Effect.addFinalizer(() => {
-    const mutated = [...reused].flatMap(([snapshot, names]) => (hasChanged(snapshot) ? [...names] : []))
-    return Effect.forEach(mutated, warn)
-  })
-  return () => {
+/** Watches the initial states of one cluster. */
+export class Watch {
+  /** The objects that several starts have used, each with one of its users. */
+  readonly #shared = new Map<Snapshot, User>()
+  readonly #reported = new Set<string>()
+  readonly #onMutation: (node: NodeId, defect: Defect) => void
+  #memberCount = 0
+  #stepsSinceCheck = 0
+
+  /** `onMutation` is called at most once for each component. */
+  constructor(onMutation: (node: NodeId, defect: Defect) => void) {
+    this.#onMutation = onMutation
+  }
+
+  /** Called at each start or restart of a node. Returns the function that records the components of that start. */
+  trackStart(node: NodeId): (component: Slot<unknown>) => void {
     const start = Symbol()
     return ({ initial, name }) => {
-      if (!Predicate.isObjectOrArray(initial)) return
-      const first = firstUses.get(initial)
-      if (first === undefined) firstUses.set(initial, { start, snapshot: takeSnapshot(initial) })
-      else if (first.start !== start) reused.set(first.snapshot, new Set(reused.get(first.snapshot)).add(name))
+      // Breadth-first search: the iterator also visits the objects that the loop adds.
+      const objects = new Set([initial].filter(Predicate.isObjectOrArray))
+      for (const object of objects) {
+        const snapshot = snapshotOf(object, start)
+        if (this.#shared.has(snapshot)) continue
+        if (snapshot.start !== start) {
+          this.#shared.set(snapshot, { node, component: name })
+          this.#memberCount += snapshot.members.length
+        }
+        for (const member of snapshot.members) if (Predicate.isObjectOrArray(member)) objects.add(member)
+      }
     }
   }
-})
+
+  /**
+   * Called after each step, because a later step may undo a mutation. A larger state is checked less often, so that a
+   * step pays for about one comparison.
+   */
+  onStep(): void {
+    if (++this.#stepsSinceCheck >= this.#memberCount) this.check()
+  }
+
+  /** Compares the shared objects with their snapshots now. */
+  check(): void {
+    this.#stepsSinceCheck = 0
+    for (const [snapshot, { component, node }] of this.#shared) {
+      if (this.#reported.has(component) || !hasChanged(snapshot)) continue
+      this.#reported.add(component)
+      this.#onMutation(node, new Defect(`${component}, initial`, errorOf(component)))
+    }
+  }
+}

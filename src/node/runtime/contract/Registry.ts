@@ -21,7 +21,7 @@ import type { Line } from "../../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
 import type * as Wire from "../../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
-import * as EffectCopies from "../diagnostics/EffectCopies.ts"
+import { refuse } from "../diagnostics/InvalidSetup.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
 import type { JournalRecord } from "../persistence/Journal.ts"
 import type { Health, Link } from "../transport/Link.ts"
@@ -55,8 +55,8 @@ export interface Env {
   readonly random: Random.Random
   /**
    * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory.
-   * It comes from the operating system, and is slow. A `Random` that was given to the whole node replaces it; a
-   * `Random` that was provided to one part's layer does not. Default, as when a test calls a step directly: `random`.
+   * It comes from the operating system, and is slow. In a test, or if the whole node was given a `Random`, it is seeded,
+   * but differently for each node and each restart. Default, as when a test calls a step directly: `random`.
    *
    * @since 0.5.0
    */
@@ -167,9 +167,9 @@ export interface Persistence<State> {
   /**
    * Returns the journal records that turn `before` into `after`.
    *
-   * **By default, `before` and `after` may be many messages apart.** The node handles all messages that arrive
-   * together, and then calls `added` once, if the component's state has changed. So the records must cover the whole
-   * difference. If they describe only the latest event, set `perStep`, or a restart loses acknowledged writes.
+   * **Unless `perStep` is true, `before` and `after` may be many messages apart.** The node handles all messages that
+   * arrive together, and then calls `added` once, if the component's state has changed. So the records must cover the
+   * whole difference.
    *
    * **Only a single record is atomic.** A crash may keep the first records of a call, and lose the rest. So put changes
    * that belong together, such as a debit and its credit, into one record.
@@ -185,11 +185,11 @@ export interface Persistence<State> {
    * journals events, and its state has only the latest event.
    *
    * A burst of 1,000 writes then costs 1,000 calls and their records, although they still share one fsync. So do not
-   * set it if `added` compares or journals a large state as a whole. Default: false.
+   * set it if `added` compares or journals a large state as a whole.
    *
    * @since 0.8.10
    */
-  readonly perStep?: boolean
+  readonly perStep: boolean
   /** Replays one record into the state. Throws on an unknown kind of record. */
   readonly restore: (state: State, record: JournalRecord) => State
   /**
@@ -241,13 +241,19 @@ export interface Part {
   /** Whether it replaces other parts for these types. */
   readonly override: boolean
   /**
-   * The message types that this part may share with another part that has the same schema object for them. The other
-   * part then gets each such message first and answers it. This part gets the message second, and its reply to that
-   * message is dropped. It gets no such message if the other part is a handler, or has `override`. Default: none.
+   * The message types that this part may share with a component that has the same schema object for them. That
+   * component then gets each such message first and answers it. This part gets the message second, and its reply to that
+   * message is dropped. Default: none.
    *
    * @since 0.4.0
    */
   readonly shares?: ReadonlyArray<string>
+  /**
+   * Whether a part with `override` takes the types in `shares` away from this part. Default: false.
+   *
+   * @since 0.9.0
+   */
+  readonly isOverridable?: boolean
   /**
    * Handles a message. Declared as a method so that a part may narrow the request type: it only receives messages that
    * one of its own schemas decoded.
@@ -348,6 +354,17 @@ const chain = (first: Part, second: Part): Part => ({
   }
 })
 
+/** Why a part could not get the messages that it shares with their `owner`. Undefined if it can. */
+const findSharingProblem = (part: Part, type: string, owner: Part | undefined): string | undefined => {
+  if (!Object.hasOwn(part.requests, type)) return "does not handle that type: add its schema to `requests`"
+  if (owner === undefined) return undefined
+  if (owner.unasked === undefined)
+    return `would get none, because of the ${owner.name}: only components can share a type`
+  return owner.requests[type] === part.requests[type]
+    ? undefined
+    : `would get none, because "${owner.name}" has another schema for that type: let both use the same schema object`
+}
+
 const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, Part>, Conflict> => {
   const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
   const names = new Set<string>()
@@ -362,14 +379,18 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
       byType.set(type, part)
     }
   }
+  const owners = new Map([...plain, ...overrides])
   for (const part of parts) {
     for (const type of part.shares ?? []) {
-      const first = plain.get(type)
-      if (first === undefined) plain.set(type, part)
-      else if (first.requests[type] === part.requests[type]) plain.set(type, chain(first, part))
+      if (part.isOverridable === true && overrides.has(type)) continue
+      const owner = owners.get(type)
+      const problem = findSharingProblem(part, type, owner)
+      if (problem !== undefined)
+        return refuse(`the component "${part.name}" has "${type}" in \`shares\`, but ${problem}`)
+      owners.set(type, owner === undefined ? part : chain(owner, part))
     }
   }
-  return Effect.succeed(new Map([...plain, ...overrides]))
+  return Effect.succeed(owners)
 }
 
 /**
@@ -404,11 +425,7 @@ export class Registry extends Context.Service<
   static readonly layer = Layer.effect(
     Registry,
     Effect.map(Ref.make<ReadonlyArray<Part>>([]), (parts) => ({
-      register: (part) =>
-        Effect.andThen(
-          EffectCopies.warn(Object.values(part.requests)),
-          Ref.update(parts, (all) => [...all, part])
-        ),
+      register: (part) => Ref.update(parts, (all) => [...all, part]),
       resolved: Effect.flatMap(Ref.get(parts), resolve)
     }))
   )

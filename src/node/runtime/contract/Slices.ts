@@ -12,6 +12,8 @@ export interface Slot<Slice> {
   readonly name: string
   /** The state before the first step. */
   readonly initial: Slice
+  /** Whether a simulated crash keeps any of the state: the component has `persistence` or `recover`. Default: false. */
+  readonly survivesCrash?: boolean
 }
 
 interface Filled<Slice> {
@@ -41,6 +43,13 @@ export const get = <Slice>(slices: Slices, slot: Slot<Slice>): Slice => {
 export const has = (slices: Slices, slot: Slot<unknown>): boolean => {
   if (slices === empty) return false
   return slices.slot.name === slot.name || has(slices.others, slot)
+}
+
+/** Empties the slots that do not survive a crash. */
+export const afterCrash = (slices: Slices): Slices => {
+  if (slices === empty) return empty
+  const others = afterCrash(slices.others)
+  return slices.slot.survivesCrash === true ? { ...slices, others } : others
 }
 
 /** Returns the slices with `slice` in the slot. */

@@ -1,21 +1,22 @@
 /**
- * Warns if a message's schema was made by a different copy of `effect` from the one that this library has loaded. That
- * happens after `npm install ../maelstrom-gossip`, which only links the folder.
+ * Refuses a program that uses a different copy of `effect` from the one that this library has loaded. That happens after
+ * `npm install ../maelstrom-gossip`, which only links the folder.
  *
  * Some schemas, such as `Schema.Json`, report "the input is unchanged" with a sentinel that is private to their copy.
- * The library's copy takes that sentinel for the decoded or encoded value. Most schemas work, so the node still starts.
+ * The library's copy takes that sentinel for the decoded or encoded value. So messages would be corrupted silently.
  */
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
 import * as Schema from "effect/Schema"
 import * as SchemaAST from "effect/SchemaAST"
-import * as SetupLog from "./SetupLog.ts"
+import { refuse } from "./InvalidSetup.ts"
 
-const warning =
-  "this program has loaded two copies of effect: a message's schema comes from one, and maelstrom-gossip uses the " +
-  "other. Messages can then be corrupted without an error; for example, a Schema.Json field becomes a symbol in a " +
-  "received message, and null in a sent message. Do not install or link the folder of maelstrom-gossip: run " +
-  "`npm pack` in that folder, and install the tarball. `npm ls effect` lists the copies"
+const refusal = (): Effect.Effect<never> =>
+  refuse(
+    "this program has loaded two copies of effect, which would corrupt messages: it uses one, and maelstrom-gossip " +
+      "uses the other. Do not install or link the folder of maelstrom-gossip: run `npm pack` in that folder, and " +
+      "install the tarball. `npm ls effect` lists the copies"
+  )
 
 /**
  * The prototype of the unexported base class of this copy's AST nodes. An AST node of another copy does not inherit
@@ -34,8 +35,13 @@ const astUsesOtherCopy: (ast: SchemaAST.AST) => boolean = memoize((ast: SchemaAS
 const usesOtherCopy = (ast: unknown): boolean => SchemaAST.isAST(ast) && astUsesOtherCopy(ast)
 
 /**
- * Logs the warning, once, if any of these schemas uses another copy. Other values are ignored: in plain JavaScript, a
+ * Dies if any of these schemas uses another copy. Other values are ignored: in plain JavaScript, a
  * component that sends nothing may have `sends: []`.
  */
-export const warn = (schemas: ReadonlyArray<unknown>): Effect.Effect<void> =>
-  schemas.some((schema) => Schema.isSchema(schema) && usesOtherCopy(schema.ast)) ? SetupLog.warn(warning) : Effect.void
+export const check = (schemas: ReadonlyArray<unknown>): Effect.Effect<void> =>
+  schemas.some((schema) => Schema.isSchema(schema) && usesOtherCopy(schema.ast)) ? refusal() : Effect.void
+
+/** Dies if another copy runs the current fiber. That finds a program whose parts keep their schemas to themselves. */
+export const checkRuntime: Effect.Effect<void> = Effect.withFiber((fiber) =>
+  fiber.constructor === Effect.runFork(Effect.void).constructor ? Effect.void : refusal()
+)

@@ -3,6 +3,7 @@
  * a snapshot of the process's memory, so the generator would repeat its numbers after each restore. That holds for
  * `Math.random`, and for OpenSSL's generator behind `crypto`.
  */
+import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
@@ -37,7 +38,29 @@ const drawUint32 = (): number => {
 
 const system: Random.Random = { nextIntUnsafe: drawUint32, nextDoubleUnsafe: () => drawUint32() / 2 ** 32 }
 
-/** The system's randomness, unless a test or a simulation has provided its own `Random`. */
-export const get: Effect.Effect<Random.Random> = Effect.map(Effect.service(Random.Random), (random) =>
-  random === Context.get(Context.empty(), Random.Random) ? system : random
-)
+/**
+ * A test cluster or a simulation provides this, with another seed for each node and each restart. So its nodes have
+ * different ids even if their parts bring a `Random` of their own.
+ */
+export const Entropy = Context.Reference<Random.Random | undefined>("maelstrom-gossip/node/Entropy", {
+  defaultValue: () => undefined
+})
+
+/** A generator that is seeded at its first draw. */
+const seededLazily = (seed: () => string): Random.Random => {
+  let seeded: Random.Random | undefined
+  const random = () => (seeded ??= Effect.runSync(Random.withSeed(Effect.service(Random.Random), seed())))
+  return { nextIntUnsafe: () => random().nextIntUnsafe(), nextDoubleUnsafe: () => random().nextDoubleUnsafe() }
+}
+
+/**
+ * Makes the function that returns the entropy of the node with a given name. A program that has provided its own `Random`
+ * wants to repeat its runs, so the entropy is then derived from that `Random`. But several processes may have the same
+ * seed, so the node's name and the time go into the seed too.
+ */
+export const make: Effect.Effect<(self: string) => Random.Random> = Effect.gen(function* () {
+  const [provided, random, clock] = [yield* Entropy, yield* Random.Random, yield* Clock.Clock]
+  let entropy = provided ?? (random === Context.get(Context.empty(), Random.Random) ? system : undefined)
+  return (self) =>
+    (entropy ??= seededLazily(() => `${random.nextIntUnsafe()} ${self} ${clock.currentTimeNanosUnsafe()}`))
+})

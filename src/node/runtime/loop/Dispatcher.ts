@@ -201,14 +201,8 @@ export const make = Effect.fnUntraced(function* (
       logHealth(after.health)
       transport.onHealth?.(after.health, components)
     }
-    // The node survives a message that cannot be serialized. Whether the rest of the batch is lost depends on the
-    // transport.
-    const sent =
-      turn.messages.length === 0
-        ? Effect.void
-        : Effect.catchDefect(PlainData.send(transport, turn.messages), (thrown) =>
-            dispatch(new Defect("sending", thrown))
-          )
+    // A failed `send` stops the node even under a `tell`, because the state already treats the messages as sent.
+    const sent = turn.messages.length === 0 ? Effect.void : supervise(PlainData.send(transport, turn.messages))
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)

@@ -9,6 +9,7 @@
  * @module
  * @since 0.1.0
  */
+import * as Arr from "effect/Array"
 import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Duration from "effect/Duration"
@@ -18,7 +19,9 @@ import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import type { Line } from "../../protocol/Lines.ts"
 import * as Dispatcher from "./Dispatcher.ts"
-import * as PartRandom from "../environment/PartRandom.ts"
+import * as EffectCopies from "../diagnostics/EffectCopies.ts"
+import { refuse } from "../diagnostics/InvalidSetup.ts"
+import * as Lifecycle from "./Lifecycle.ts"
 import * as Journal from "../persistence/Journal.ts"
 import { type Conflict, Registry } from "../contract/Registry.ts"
 import * as Rpc from "./Rpc.ts"
@@ -28,7 +31,7 @@ import { type Identity, NodeState, type State } from "../step/State.ts"
 import * as Step from "../step/Step.ts"
 import * as Stepper from "./Stepper.ts"
 import { type InputFailed, type OutputClosed, Transport } from "../transport/Transport.ts"
-import * as SetupWarnings from "../diagnostics/SetupWarnings.ts"
+import * as Placement from "../contract/Placement.ts"
 
 /**
  * The reply deadline: how long after reading a request a node may still answer it. Default: no deadline.
@@ -48,17 +51,14 @@ import * as SetupWarnings from "../diagnostics/SetupWarnings.ts"
  * import * as NodeStdio from "@effect/platform-node/NodeStdio"
  * import * as Effect from "effect/Effect"
  * import * as Layer from "effect/Layer"
- * import * as Logger from "effect/Logger"
  * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
  *
  * const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
- * // Standard output is for messages, so the logs go to standard error.
- * const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
  *
  * Node.run(Layer.merge(Gossip.Gossip.layer, inTime)).pipe(
- *   Effect.provide(StdioTransport.layer),
- *   Effect.provide([NodeStdio.layer, logger]),
- *   NodeRuntime.runMain
+ *   Effect.tapCause(Effect.logFatal),
+ *   Effect.provide(Layer.provide(StdioTransport.layer, NodeStdio.layer)),
+ *   NodeRuntime.runMain({ disableErrorReporting: true })
  * )
  * ```
  *
@@ -69,9 +69,36 @@ export const LatestReply = Context.Reference<Duration.Input>("maelstrom-gossip/n
   defaultValue: () => Duration.infinity
 })
 
+/** The node's journal. If it has none, it takes the journal that was provided to its parts. */
+const adoptJournal = ({ ofLayers, ofNode }: Placement.Places): Effect.Effect<Journal.Keeper> => {
+  const own = Context.get(ofNode, Journal.Journal)
+  if (own !== Journal.none) return Effect.succeed(own)
+  const seen = new Set(ofLayers.map(({ services }) => Context.get(services, Journal.Journal)))
+  const [journal = own, ...others] = [...seen].filter((one) => one !== Journal.none)
+  return others.length === 0
+    ? Effect.succeed(journal)
+    : refuse("the parts have different Journals, but a node has only one: provide one Journal around the node")
+}
+
+/** The reply deadline that was provided to all parts, or else the node's. */
+const adoptLatestReply = ({ aroundNode, ofLayers, ofNode }: Placement.Places): Effect.Effect<Duration.Input> => {
+  const [inherited, own] = [Context.get(aroundNode, LatestReply), Context.get(ofNode, LatestReply)]
+  const seen = ofLayers.map(({ services }) => Context.get(services, LatestReply))
+  const deadlines = seen.map((one) => Duration.fromInputUnsafe(one === inherited ? own : one))
+  const [deadline = own, ...others] = Arr.dedupe(deadlines)
+  return others.length === 0
+    ? Effect.succeed(deadline)
+    : refuse("the parts differ in LatestReply, but a node has only one deadline: provide it to all parts together")
+}
+
+/** Only the loop uses these services, so it must take them over if they were provided to the parts. */
+const adopt = (places: Placement.Places): Effect.Effect<Placement.Services> =>
+  Effect.zipWith(adoptJournal(places), adoptLatestReply(places), (journal, deadline) =>
+    Context.make(Journal.Journal, journal).pipe(Context.add(LatestReply, deadline))
+  )
+
 const loop = Effect.gen(function* () {
   const parts = yield* Effect.flatMap(Registry, ({ resolved }) => resolved)
-  yield* SetupWarnings.runChecks
   const state = yield* NodeState
   const { awake } = yield* Self
   const { closed, farewell, incoming, members } = yield* Transport
@@ -124,33 +151,36 @@ export type Provided = Registry | NodeState | Self | Rpc.Rpc
  * @since 0.1.0
  */
 export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provided> =>
-  Layer.mergeAll(
-    Registry.layer,
-    PartRandom.layerInherited,
-    SetupWarnings.layer,
-    state,
-    Layer.provideMerge(Rpc.Rpc.layer, Self.layer)
+  Layer.mergeAll(Registry.layer, Placement.layer, state, Layer.provideMerge(Rpc.Rpc.layer, Self.layer))
+
+const start = <A, E, R>(state: Layer.Layer<NodeState>, parts: Layer.Layer<A, E, R>) =>
+  Effect.andThen(
+    EffectCopies.checkRuntime,
+    Lifecycle.provide(
+      Effect.flatMap(Placement.settle(adopt), (services) => Effect.provideContext(loop, services)),
+      Layer.provideMerge(parts, layerProvided(state))
+    )
   )
 
 /**
  * Runs a node until its input ends. `parts` is a layer of components and handlers. You provide a `Transport` and the
  * services that the parts need, except for those that the node provides itself ({@link Provided}), such as `Rpc`.
  *
+ * It dies before it reads a line if the node could not do what the program says, for example because `Settings` are
+ * provided where gossip cannot see them.
+ *
  * @example
  * ```ts
  * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
  * import * as NodeStdio from "@effect/platform-node/NodeStdio"
  * import * as Effect from "effect/Effect"
- * import * as Logger from "effect/Logger"
  * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
  *
- * // Standard output is for messages, so the logs go to standard error.
- * const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
- *
+ * // `runMain` would report a fatal error on standard output, which is for messages.
  * Node.run(Gossip.Gossip.layer).pipe(
- *   Effect.provide(StdioTransport.layer),
- *   Effect.provide([NodeStdio.layer, logger]),
- *   NodeRuntime.runMain
+ *   Effect.tapCause(Effect.logFatal),
+ *   Effect.provide(Layer.provide(StdioTransport.layer, NodeStdio.layer)),
+ *   NodeRuntime.runMain({ disableErrorReporting: true })
  * )
  * ```
  *
@@ -160,7 +190,7 @@ export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provid
 export const run = <A, E, R>(
   parts: Layer.Layer<A, E, R>
 ): Effect.Effect<void, E | Conflict | InputFailed | OutputClosed, Transport | Exclude<R, Provided>> =>
-  Effect.provide(loop, Layer.provideMerge(parts, layerProvided(NodeState.layer())), { local: true })
+  start(NodeState.layer(), parts)
 
 /**
  * Runs a node as {@link run} does, but keeps its state in the given `Ref`. The node starts with the state that is in
@@ -173,4 +203,4 @@ export const runIn = <A, E, R>(
   state: Ref.Ref<State>,
   parts: Layer.Layer<A, E, R>
 ): Effect.Effect<void, E | Conflict | InputFailed | OutputClosed, Transport | Exclude<R, Provided>> =>
-  Effect.provide(loop, Layer.provideMerge(parts, layerProvided(Layer.succeed(NodeState, state))), { local: true })
+  start(Layer.succeed(NodeState, state), parts)

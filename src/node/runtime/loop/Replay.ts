@@ -6,6 +6,7 @@ import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Iterable from "effect/Iterable"
 import * as Ref from "effect/Ref"
+import { assertJson } from "../../protocol/JsonCheck.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as InitialSync from "../persistence/InitialSync.ts"
 import { anew, type Entry, type JournalRecord, type Keeper, type SnapshotSource } from "../persistence/Journal.ts"
@@ -15,23 +16,30 @@ import { type State, update } from "../step/State.ts"
 import type { PerStepRecords } from "../step/Turn.ts"
 import type { Transport } from "../transport/Transport.ts"
 
-/** A record has a field `set`. It would replace the component's name, so a replay would never restore the record. */
+/** A record has a field that the journal writes itself. With its own `set`, a replay would never restore the record. */
 export class ReservedField extends Data.TaggedError("ReservedField")<{
   readonly component: string
   readonly kind: string
+  readonly field: string
 }> {
   override get message(): string {
     return (
-      `the component "${this.component}" has a journal record of kind "${this.kind}" with a field "set", ` +
-      "which the journal reserves for the component's name: rename the field"
+      `the component "${this.component}" has a journal record of kind "${this.kind}" with a field "${this.field}", ` +
+      "which the journal reserves: rename the field"
     )
   }
 }
 
-/** Returns a component's record, or throws {@link ReservedField}. A `set` with the component's own name is harmless. */
+/**
+ * Returns a component's record, or throws if a replay would not get it back unaltered. A `set` with the component's own
+ * name is harmless.
+ */
 const validate = (component: string, record: JournalRecord): JournalRecord => {
+  const { kind } = record
   if (Object.hasOwn(record, "set") && record["set"] !== component)
-    throw new ReservedField({ component, kind: record.kind })
+    throw new ReservedField({ component, kind, field: "set" })
+  if (record["in_initial_sync"] !== undefined) throw new ReservedField({ component, kind, field: "in_initial_sync" })
+  assertJson(record, `a journal record of ${component}, ${kind}`)
   return record
 }
 

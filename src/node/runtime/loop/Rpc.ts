@@ -17,9 +17,11 @@ import * as Fiber from "effect/Fiber"
 import { identity } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Compiled from "../../protocol/Compiled.ts"
+import { assertJson } from "../../protocol/JsonCheck.ts"
 import type { BodySchema, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import type { Answer, RawBody } from "../../protocol/Wire.ts"
 import * as CallError from "../contract/CallError.ts"
+import { parseTimeout } from "../contract/CallTimeout.ts"
 import { type Running, running, Self } from "./Self.ts"
 
 /**
@@ -60,10 +62,21 @@ export const Waiting = Context.Reference<<A, E, R>(wait: Effect.Effect<A, E, R>)
   { defaultValue: () => identity }
 )
 
-const timeoutError = (called: CallError.Called, timeout: Duration.Input) =>
-  new CallError.Timeout({ ...called, text: `no reply within ${Duration.format(Duration.fromInputUnsafe(timeout))}` })
+const timeoutError = (called: CallError.Called, timeout: Duration.Duration) =>
+  new CallError.Timeout({ ...called, text: `no reply within ${Duration.format(timeout)}` })
 
-const ask = Effect.fnUntraced(function* ({ step }: Running, dest: NodeId, body: WireBody, timeout: Duration.Input) {
+/** Makes the service from a function that gets only calls whose body and timeout are valid. Any other is a defect. */
+const validating = (
+  send: (dest: NodeId, body: WireBody, timeout: Duration.Duration) => Effect.Effect<RawBody, CallError.CallError>
+): Rpc["Service"] => ({
+  ask: (dest, body, timeout) =>
+    Effect.suspend(() => {
+      assertJson(body, body.type)
+      return send(dest, body, parseTimeout(timeout))
+    })
+})
+
+const ask = Effect.fnUntraced(function* ({ step }: Running, dest: NodeId, body: WireBody, timeout: Duration.Duration) {
   const called = { dest, request: body.type }
   const waiter = yield* Deferred.make<Answer, CallError.CallError>()
   const timeOut = Effect.delay(
@@ -101,10 +114,11 @@ export class Rpc extends Context.Service<
   /** The real implementation, which sends calls as messages of this node. A node provides it to its parts. */
   static readonly layer = Layer.effect(
     Rpc,
-    Effect.map(Self, (self) => ({
-      ask: (dest, body, timeout) =>
+    Effect.map(Self, (self) =>
+      validating((dest, body, timeout) =>
         Effect.flatMap(running(self, `a call of ${dest}, ${body.type},`), (node) => ask(node, dest, body, timeout))
-    }))
+      )
+    )
   )
 
   /**
@@ -115,8 +129,9 @@ export class Rpc extends Context.Service<
   static readonly layerTest = (
     answer: (dest: NodeId, body: WireBody) => Effect.Effect<WireBody, CallError.CallError>
   ): Layer.Layer<Rpc> =>
-    Layer.succeed(Rpc, {
-      ask: (dest, request, timeout) => {
+    Layer.succeed(
+      Rpc,
+      validating((dest, request, timeout) => {
         const called = { dest, request: request.type }
         return answer(dest, request).pipe(
           Effect.timeoutOrElse({ duration: timeout, orElse: () => Effect.fail(timeoutError(called, timeout)) }),
@@ -126,18 +141,17 @@ export class Rpc extends Context.Service<
             )
           )
         )
-      }
-    })
+      })
+    )
 }
 
 /**
  * Calls a node or a service. `sends` is the schema of the request, `reply` that of the reply; `Message.body` makes
  * both. If no reply comes within `timeout`, the call fails with `Timeout`; {@link CallTimeout} is the default. A
- * request that does not fit its schema is a defect.
+ * request that does not fit its schema or that JSON cannot hold is a defect, and so is a timeout that is no duration.
  *
  * The call waits until the node has handled its first message other than `init`. The node starts only after its layers
- * are built, so a layer that waits for a call while it is being built deadlocks. Make such a call in a separate fiber
- * (`Effect.forkScoped`).
+ * are built, so a layer must make its calls in a separate fiber (`Effect.forkScoped`).
  *
  * @example
  * ```ts

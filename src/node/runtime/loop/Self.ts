@@ -5,9 +5,8 @@
  * `init`, or when its transport first reports the members. A node that restarts from saved state, such as a journal
  * with at least one record, already wakes with its `init`.
  *
- * When the node wakes, its loop completes the Deferred `awake`. A layer that awaits this Deferred while the layer is
- * being built deadlocks, because the node starts only after its layers are built. Fork such work instead
- * (`Effect.forkScoped`).
+ * When the node wakes, its loop completes the Deferred `awake`. The node starts only after its layers are built, so a
+ * layer must wait for that in a forked fiber (`Effect.forkScoped`).
  *
  * @module
  * @since 0.1.0
@@ -23,6 +22,7 @@ import * as Stream from "effect/Stream"
 import { type Identity, NodeState } from "../step/State.ts"
 import type { Input, LocalEvent } from "../step/Step.ts"
 import type { Turn } from "../step/Turn.ts"
+import { awaitEvent } from "./Lifecycle.ts"
 
 /**
  * What a part may do with the running node.
@@ -95,27 +95,17 @@ export const changesOf = ({ changed }: Self["Service"]): Stream.Stream<void> =>
     })
   )
 
-/** How long a caller waits for the node to wake before a warning is logged. */
-const wakeWarningDelay = "1 second"
-
 /**
  * Waits until the node is awake, and returns the running node. A node that receives no messages may never wake. So if
- * the wait takes more than a second, a warning is logged.
+ * the wait takes more than a second, a warning is logged. In a layer that is being built, the wait is a defect.
  *
  * @param self The service `Self` of the node.
  * @param what Describes the caller in that warning.
  * @category accessors
  * @since 0.2.0
  */
-export const running = ({ awake }: Self["Service"], what: string): Effect.Effect<Running> => {
-  const node = Deferred.await(awake)
-  if (Deferred.isDoneUnsafe(awake)) return node
-  const warning = Effect.logWarning(
-    `${what} waits for the node to wake. A node wakes with its first message other than init, or when its transport reports the ` +
-      "members. A layer that waits for this while it is being built deadlocks: use Effect.forkScoped."
-  )
-  return Effect.timeoutOrElse(node, { duration: wakeWarningDelay, orElse: () => Effect.andThen(warning, node) })
-}
+export const running = ({ awake }: Self["Service"], what: string): Effect.Effect<Running> =>
+  awaitEvent(awake, what, "the node wakes, with its first message other than init or its first list of members")
 
 /**
  * The node's name and the cluster's members, for fibers outside the node's loop. Handlers and components get them as

@@ -6,6 +6,8 @@
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as Fiber from "effect/Fiber"
 import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as CallIds from "../../protocol/CallIds.ts"
@@ -13,6 +15,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 import * as Entropy from "../environment/Entropy.ts"
 import * as Journal from "../persistence/Journal.ts"
 import type { Resolved } from "../contract/Registry.ts"
+import * as Lifecycle from "./Lifecycle.ts"
 import * as Replay from "./Replay.ts"
 import { NodeState, type State, update } from "../step/State.ts"
 import * as Step from "../step/Step.ts"
@@ -48,8 +51,7 @@ export interface Stepper {
   readonly supervise: <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
   /**
    * Runs `work` until the node fails, and then dies with the node's defect. The node fails if supervised work dies, or
-   * if any step makes a record with a reserved field. Without a journal and without `onHealth`, `work` is not
-   * interrupted, but dies at its next step.
+   * if any step makes a record with a reserved field.
    */
   readonly untilFailure: <E, R>(work: Effect.Effect<void, E, R>) => Effect.Effect<void, E, R>
   /** Whether the node has failed. */
@@ -64,8 +66,9 @@ export const make = Effect.fnUntraced(function* (
   const state = yield* NodeState
   const transport = yield* Transport
   const { batches = false, members } = transport
-  const [random, entropy] = [yield* Random.Random, yield* Entropy.get]
+  const random = yield* Random.Random
   const clock = yield* Clock.Clock
+  const entropyOf = yield* Entropy.make
   const journal = yield* Journal.Journal
   const hasJournal = journal !== Journal.none
   const perStepParts = hasJournal ? parts.parts.filter(({ persistence }) => persistence?.perStep === true) : []
@@ -76,6 +79,10 @@ export const make = Effect.fnUntraced(function* (
     update(before, { nextId: Math.max(before.nextId, CallIds.seedFromClock(Math.max(before.time, time.read().now))) })
   )
   if (hasJournal || members !== undefined) yield* seedMessageIds
+
+  const lifecycle = yield* Lifecycle.Current
+  const signalReplayed = lifecycle === undefined ? Effect.void : Deferred.succeed(lifecycle.replayed, undefined)
+  if ((yield* Ref.get(state)).identity !== undefined) yield* signalReplayed
 
   const failure = yield* Deferred.make<never>()
   const appendRecords = (before: State, after: State, perStepRecords: PerStepRecords | undefined): void => {
@@ -90,9 +97,19 @@ export const make = Effect.fnUntraced(function* (
 
   const awaitFailure = Deferred.await(failure)
   const hasFailed = (): boolean => Deferred.isDoneUnsafe(failure)
-  // A race moves the loop out of the caller's fiber, so what a transport's `send` starts with `forkChild` would end
-  // with the loop. So only the nodes whose ticks run a journal's callbacks or `onHealth` use the race.
-  const needsRace = hasJournal || transport.onHealth !== undefined
+
+  /**
+   * Like a race of `work` with the failure. But the fiber of `work` stays until its children have ended, so that a
+   * delivery that a transport's `send` has started with `forkChild` does not end with the node.
+   */
+  const raceWithFailure = <E, R>(work: Effect.Effect<void, E, R>): Effect.Effect<void, E, R> =>
+    Effect.flatMap(Deferred.make<void, E>(), (done) =>
+      Effect.acquireUseRelease(
+        Effect.forkChild(Effect.awaitAllChildren(Deferred.into(work, done)), { startImmediately: true }),
+        () => Effect.raceFirst(awaitFailure, Deferred.await(done)),
+        (fiber, exit) => (Exit.isSuccess(exit) ? Effect.void : Fiber.interrupt(fiber))
+      )
+    )
 
   const takeStep = (input: Step.Input, notBeforeMs: number): Effect.Effect<Taken> =>
     Ref.modify(state, (before): [Taken, State] => {
@@ -102,7 +119,7 @@ export const make = Effect.fnUntraced(function* (
         now: Math.max(now, before.time, notBeforeMs),
         wall,
         random,
-        entropy,
+        entropyOf,
         latestReplyMs,
         batches,
         perStepParts
@@ -117,15 +134,13 @@ export const make = Effect.fnUntraced(function* (
     hasFailed,
     supervise: (work) => Effect.tapDefect(work, (thrown) => Deferred.die(failure, thrown)),
     // An interruption ends the race before the graceful shutdown runs, so a failure in that shutdown is rethrown.
-    untilFailure: (work) =>
-      Effect.onInterrupt(needsRace ? Effect.raceFirst(awaitFailure, work) : work, () =>
-        hasFailed() ? awaitFailure : Effect.void
-      ),
+    untilFailure: (work) => Effect.onInterrupt(raceWithFailure(work), () => (hasFailed() ? awaitFailure : Effect.void)),
     step: (input, notBeforeMs = 0) => Effect.suspend(() => (hasFailed() ? awaitFailure : takeStep(input, notBeforeMs))),
     recover: Effect.fnUntraced(function* (node) {
       if (!hasJournal || (yield* Ref.get(state)).identity !== undefined) return
       time = Time.start(clock, (yield* Replay.replay(journal, node, state, parts, transport)).time)
       yield* seedMessageIds
+      yield* signalReplayed
     }),
     nowMs: () => time.read().exact
   }

@@ -13,20 +13,21 @@ import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import { identity, memoize } from "effect/Function"
 import * as Layer from "effect/Layer"
-import type * as Random from "effect/Random"
+import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Compiled from "../../protocol/Compiled.ts"
 import type { Bodies, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
-import * as PartRandom from "../environment/PartRandom.ts"
 import { SharesSteps } from "../loop/Batcher.ts"
 import { OnRegister } from "../loop/Observer.ts"
 import * as CallError from "../contract/CallError.ts"
 import * as EffectCopies from "../diagnostics/EffectCopies.ts"
 import { Journal, none } from "../persistence/Journal.ts"
-import { journalCheck } from "./JournalCheck.ts"
+import { parseTimeout } from "../contract/CallTimeout.ts"
+import * as Lifecycle from "../loop/Lifecycle.ts"
+import * as PersistenceCheck from "./PersistenceCheck.ts"
 import type { Health } from "../transport/Link.ts"
 import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
@@ -42,7 +43,7 @@ import {
 } from "../contract/Registry.ts"
 import * as Rpc from "../loop/Rpc.ts"
 import { changesOf, running, Self } from "../loop/Self.ts"
-import * as SetupWarnings from "../diagnostics/SetupWarnings.ts"
+import * as Placement from "../contract/Placement.ts"
 import * as Slices from "../contract/Slices.ts"
 import type { LocalEvent } from "../step/Step.ts"
 import { NodeState, update } from "../step/State.ts"
@@ -132,17 +133,23 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    * The types among `requests` that another component may handle too. Both components then get each such message, but
    * only the other component's reply is sent. Default: none.
    *
-   * Both components must use the same schema object for the type. This component gets none of these messages, without a
-   * warning, if the schemas are only equal, if the other component has `override`, or if the other part is a handler.
+   * The node refuses to start unless the other part is a component, and uses the same schema object for the type.
    *
    * @since 0.4.0
    */
   readonly shares?: ReadonlyArray<string>
+  /**
+   * Whether a part with `override` takes the types in `shares` away from this component, as it takes `configure` from the
+   * map. Default: false, so this component shares them with that part.
+   *
+   * @since 0.9.0
+   */
+  readonly isOverridable?: boolean
   /** The bodies of all its replies, messages and calls: `Message.union(…)`. */
   readonly sends: Bodies<Body>
   /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
   readonly returns?: Bodies<Reply>
-  /** The state that it starts with. All nodes of a test or a simulation share this value, so never mutate it. */
+  /** The state that it starts with. All nodes of a test or a simulation share this value, so to mutate it is a defect. */
   readonly initial: State
   readonly step: (
     state: State,
@@ -157,13 +164,14 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    *
    * `awake` is the time at which the node woke; there are no ticks before that. A node wakes when it handles its first
    * message other than `init`, or its first membership update. A restarted process wakes with the `init` itself only if
-   * its journal has a record. In a `TestCluster` or a simulation, a node that was awake before a crash wakes with its
-   * `init` even without a journal.
+   * its journal has a record. In a `TestCluster` or a simulation, it also does if a component has `persistence` or
+   * `recover`.
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash. Default: the whole state survives, as if it were synced to disk
-   * before any reply is sent.
+   * Returns the state that survives a simulated crash. A real process never calls it, so what it keeps beyond the journal
+   * pretends a disk. Default: a component without `persistence` restarts from `initial`, and one with `persistence` keeps
+   * its state.
    *
    * In a simulation with disks, the journal then restores what `persistence` stores. The nodes of a `TestCluster` have
    * no disks, so there `recover` decides about the whole state, its persistent part included.
@@ -225,7 +233,7 @@ const liftPersistence = <State>(
   const snapshot = persistence.snapshot?.bind(persistence)
   const liveBytes = persistence.liveBytes?.bind(persistence)
   return {
-    perStep: persistence.perStep ?? false,
+    perStep: persistence.perStep,
     added: (slicesBefore, slicesAfter) => {
       const [before, after] = [Slices.get(slicesBefore, slot), Slices.get(slicesAfter, slot)]
       return Object.is(before, after) ? [] : persistence.added(before, after)
@@ -248,8 +256,9 @@ const liftPersistence = <State>(
 
 const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extends Tagged>(
   component: Component<State, Request, Body, Reply>,
+  slot: Slices.Slot<State>,
   override: boolean,
-  callTimeout: Duration.Input,
+  callTimeout: () => Duration.Input,
   providedRandom: Random.Random | undefined
 ): StepPart => {
   const { drain, due, health, members, name, requests, returns, sends, step, violations } = component
@@ -271,28 +280,31 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     })
   }
   /**
-   * Runs a transition on this component's slice, with this component's `Random`. `encodeReply` encodes the reply to the
-   * transition's own input.
+   * Runs a transition on this component's slice, with this component's `Random`. `event` names the transition's input,
+   * and `encodeReply` encodes the reply to that input.
    */
   const lift = (
     slices: Slices.Slices,
     env: Env,
+    event: string,
     transition: (state: State, env: Env) => Step<State, Body, Reply>,
     encodeReply = encodeOutput
   ): Stepped => {
     const before = Slices.get(slices, component)
     const [after, outputs] = transition(before, providedRandom === undefined ? env : { ...env, random: providedRandom })
     OutputCheck.assertList(outputs)
-    const next = after === before ? slices : Slices.set(slices, component, after)
+    // At `Ended` only the reply is dropped. A defect would also drop the last messages, and no later step can send them.
+    if (event !== "Received" && event !== "Ended") OutputCheck.assertAddressed(outputs, event)
+    const next = after === before ? slices : Slices.set(slices, slot, after)
     return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs, encodeReply) }
   }
   const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped =>
-    lift(slices, env, (state, ownEnv) => step(state, input, ownEnv))
+    lift(slices, env, input._tag, (state, ownEnv) => step(state, input, ownEnv))
   const receive: (slices: Slices.Slices, received: Received<Request>, env: Env) => Stepped = run
   // If `returns` is declared, the component makes calls, and `Returned` is one of its inputs.
   const isInput = (input: Returned<Body, Reply> | Input<Request, Body, Reply>): input is Input<Request, Body, Reply> =>
     input._tag !== "Returned" || returns !== undefined
-  const toCalling = ({ body, timeout = callTimeout, to }: Output.Call<Body>): Calling => {
+  const toCalling = ({ body, timeout = callTimeout(), to }: Output.Call<Body>): Calling => {
     if (returns === undefined)
       throw new Error(`${name} calls ${to}, but does not declare its replies: add \`returns\` to the component`)
     // Memoized, because the node decodes a reply before it hands that reply to `step`.
@@ -302,7 +314,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
       name,
       to,
       body: encodeBody(body),
-      timeout,
+      timeout: parseTimeout(timeout),
       decode,
       step: (slices, raw, env) => {
         const result = Result.flatMap(raw, decode)
@@ -316,19 +328,21 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     requests: requests.cases,
     override,
     shares: component.shares ?? [],
+    isOverridable: component.isOverridable ?? false,
     receive,
     receiveLocal: (slices, received: Received<Request>, env) =>
-      lift(slices, env, (state, ownEnv) => step(state, received, ownEnv), encodeLocalReply),
+      lift(slices, env, received._tag, (state, ownEnv) => step(state, received, ownEnv), encodeLocalReply),
     unasked: {
       due: (slices, awake) => due?.(Slices.get(slices, component), awake),
       step: run,
-      ...(members && { members: (slices, env) => lift(slices, env, members) }),
+      ...(members && { members: (slices, env) => lift(slices, env, "members", members) }),
       ...(drain && {
-        drain: (slices, env, isDurable) => lift(slices, env, (state, ownEnv) => drain(state, ownEnv, isDurable))
+        drain: (slices, env, isDurable) =>
+          lift(slices, env, "drain", (state, ownEnv) => drain(state, ownEnv, isDurable))
       }),
       ...(health && { health: (slices) => health(Slices.get(slices, component)) })
     },
-    ...(persistence === undefined ? {} : { persistence: liftPersistence(persistence, component) }),
+    ...(persistence === undefined ? {} : { persistence: liftPersistence(persistence, slot) }),
     violations: (before, after) =>
       violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
   }
@@ -392,7 +406,7 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
  * Adds a component to a node as {@link layer} does, and returns a handle through which other code in the same layer can
  * use the component:
  *
- * - `state`: the component's current state, once its persistent part is synced to disk.
+ * - `state`: the component's current state, once its persistent part is replayed from the journal and synced to disk.
  * - `changes`: a stream of its state: the current state, and then the new state after each change, including the
  *   replay of the journal. It skips the states between messages that arrive together, and a slow reader gets only the
  *   latest state.
@@ -414,27 +428,43 @@ export const register = Effect.fnUntraced(function* <
 >(component: Component<State, Request, Body, Reply>, { override = false }: { readonly override?: boolean } = {}) {
   const ref = yield* NodeState
   const self = yield* Self
-  const journal = yield* Journal
-  const { recover = identity<State> } = component
-  const { persistence } = component
-  if (persistence !== undefined) yield* SetupWarnings.declare(journalCheck)
-  yield* EffectCopies.warn([component.sends, component.returns])
+  const journal = yield* Placement.ofNode(Journal)
+  const { initial, name, persistence, recover = identity<State>, requests, returns, sends } = component
+  yield* EffectCopies.check([requests, sends, returns])
+  if (persistence !== undefined) yield* PersistenceCheck.check(component, persistence, journal() !== none)
+  yield* Placement.declare(`component ${name}`)
+  const slot = { name, initial, survivesCrash: persistence !== undefined || component.recover !== undefined }
   const onRegister = yield* OnRegister
-  onRegister(component)
-  // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
-  // journal.
+  onRegister(slot)
+  const isJournaled = (): boolean => persistence !== undefined && journal() !== none
+  // A slot that is already filled dates from an earlier process. Its persistent part is dropped here and replayed from
+  // the journal.
   const recovered = (slices: Slices.Slices): State => {
-    const before = Slices.get(slices, component)
-    if (!Slices.has(slices, component)) return before
-    return journal === none || persistence === undefined ? recover(before) : persistence.without(recover(before))
+    if (!Slices.has(slices, slot)) return initial
+    const kept = recover(Slices.get(slices, slot))
+    return persistence !== undefined && isJournaled() ? persistence.without(kept) : kept
   }
-  yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, component, recovered(node.slices)) }))
-  const part = toPart(component, override, yield* Rpc.CallTimeout, yield* PartRandom.provided)
+  yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, slot, recovered(node.slices)) }))
+  const [providedTimeout, timeoutOfNode] = [
+    yield* Placement.provided(Rpc.CallTimeout),
+    yield* Placement.ofNode(Rpc.CallTimeout)
+  ]
+  const callTimeout = () => providedTimeout ?? timeoutOfNode()
+  const part = toPart(component, slot, override, callTimeout, yield* Placement.provided(Random.Random))
   yield* Registry.use(({ register: add }) => add(part))
 
-  const state = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal.synced, Slices.get(slices, component)))
+  const synced = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal().synced, Slices.get(slices, slot)))
+  const lifecycle = yield* Lifecycle.Current
+  const state = Effect.suspend(() =>
+    lifecycle === undefined || !isJournaled()
+      ? synced
+      : Effect.andThen(
+          Lifecycle.awaitEvent(lifecycle.replayed, `a read of ${name}`, "the node has replayed its journal"),
+          synced
+        )
+  )
   // A change is announced before the loop applies the effects of its step, so yield to the loop first.
-  const latest = Effect.andThen(Effect.yieldNow, state)
+  const latest = Effect.andThen(Effect.yieldNow, synced)
   const changes = Stream.transformPull(changesOf(self), (notice) =>
     Effect.sync(() => {
       let last: readonly [State] | undefined
@@ -447,7 +477,7 @@ export const register = Effect.fnUntraced(function* <
   )
   const ask = (request: Request): Effect.Effect<WireBody | undefined> =>
     Effect.withFiber((fiber) => {
-      const what = `${component.name}, ${request.type}`
+      const what = `${name}, ${request.type}`
       let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
       const event: LocalEvent = {
         _tag: "Own",

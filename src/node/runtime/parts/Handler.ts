@@ -14,8 +14,8 @@ import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
 import { type BodySchema, type MessageSchema, type Tagged, typeOf } from "../../protocol/Message.ts"
 import { encoder, type Received } from "../../protocol/Wire.ts"
-import * as PartRandom from "../environment/PartRandom.ts"
 import * as DuplicateSends from "./DuplicateSends.ts"
+import * as Placement from "../contract/Placement.ts"
 import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
 import { type Env, type Part, Registry } from "../contract/Registry.ts"
@@ -39,14 +39,6 @@ export interface Context<Request, Body> extends Env, Pick<Output.Outputs<Body>, 
 const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string]: BodySchema } =>
   Object.fromEntries(schemas.map((schema) => [typeOf(schema), schema]))
 
-/** In plain JavaScript, an ignored result may be a bare body or a Promise, whose client then gets no reply. */
-const warnOfIgnoredResult = (requestType: string): Effect.Effect<void> =>
-  SetupLog.warn(
-    `the handler of ${requestType} has returned a value that is not a list of outputs, so the node ignores it. ` +
-      "Return all outputs in one list, as in `return [reply(body), send(peer, message)]`. To send nothing, wrap the " +
-      "handler's Effect in `Effect.asVoid`"
-  )
-
 /**
  * `reply(body)` as a statement compiles, and reads as if it sent the reply, as it does in other Maelstrom libraries.
  * The advice shows `send` too: a handler that returns only its reply gets no warning, and loses its other messages.
@@ -65,7 +57,7 @@ const warnOfUnreturnedOutput = (requestType: string): Effect.Effect<void> =>
  * - `request` is the schema of the messages that it handles.
  * - `sends` has the schemas of all bodies that it sends. Default: it sends nothing.
  * - `handle` returns a list of outputs: the replies and messages to send, in order. To send nothing, it may return any
- *   `Effect<void>`. An output outside a list is a defect, and so is a list that mixes outputs with other values.
+ *   `Effect<void>`. An output outside a list is a defect, and so are a bare body and a list that has other values too.
  *   `reply` and `send` only make outputs, and send nothing themselves.
  * - With `override`, the handler replaces the component or handler that otherwise handles this type. Default: false.
  *
@@ -116,15 +108,17 @@ export const layer = <
     Effect.gen(function* () {
       const { handle, override = false, request, sends = [] } = options
       const services = yield* Effect.context<R>()
-      const providedRandom = yield* PartRandom.provided
+      const providedRandom = yield* Placement.provided(Random.Random)
       const type = typeOf(request)
-      yield* DuplicateSends.warn(type, sends)
-      yield* EffectCopies.warn(sends)
-      const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
+      const name = `handler of ${type}`
+      yield* EffectCopies.check([request, ...sends])
+      yield* DuplicateSends.check(name, sends)
+      yield* Placement.declare(name)
+      const cases = byType(sends)
+      const encode = Output.encoder(encoder<Sends[number]["Type"]>(cases))
       const constructors = Output.of<Sends[number]["Type"]>()
-      const onIgnoredResult = sends.length === 0 ? Effect.void : warnOfIgnoredResult(type)
       const part: Part = {
-        name: `handler of ${type}`,
+        name,
         requests: byType([request]),
         override,
         receive: (_, received: Received<Request>, env) => {
@@ -146,9 +140,9 @@ export const layer = <
             _tag: "Work",
             effect: work.pipe(
               Effect.flatMap((result) => {
-                if (result === undefined && hasMadeOutput) return Effect.as(warnOfUnreturnedOutput(type), [])
-                const outputs = OutputCheck.fromHandler(result)
-                return outputs === undefined ? Effect.as(onIgnoredResult, []) : Effect.succeed(outputs.map(encode))
+                const outputs = OutputCheck.fromHandler(result, cases)
+                if (outputs !== undefined) return Effect.succeed(outputs.map(encode))
+                return Effect.as(hasMadeOutput ? warnOfUnreturnedOutput(type) : Effect.void, [])
               }),
               Effect.mapError(({ code, message }) => new RequestError({ code, text: message })),
               // So `Random.next` in the handler draws from the same generator as `context.random`.

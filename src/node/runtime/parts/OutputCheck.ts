@@ -5,7 +5,8 @@
  * example, succeeds with an object. And a part may be written in plain JavaScript.
  */
 import * as Predicate from "effect/Predicate"
-import type { Output } from "../contract/Output.ts"
+import type { Cases } from "../../protocol/Wire.ts"
+import type { Call, Output } from "../contract/Output.ts"
 
 /** Whether a value is an output or a call. The tag is not enough, because a user's own data may have the same tag. */
 const isOutput = (value: unknown): boolean => {
@@ -33,6 +34,7 @@ const describe = (value: unknown): string => {
   if (Predicate.isNullish(value) || Predicate.isBoolean(value)) return String(value)
   if (Array.isArray(value)) return "a list"
   if (isOutput(value)) return "a single output"
+  if (Predicate.isPromiseLike(value)) return "a Promise"
   return typeof value === "object" ? "an object" : `a ${typeof value}`
 }
 
@@ -52,16 +54,33 @@ export const assertList = (outputs: unknown): void => {
 }
 
 /**
- * The outputs in a handler's result. Returns undefined for a result that has no output, other than `undefined` and
- * `[]`. Throws on an output outside a list or in a list of lists, on a list that mixes outputs with other values, and
- * on a call.
+ * Throws on a reply without a header, in a step that has no request to answer. Such a reply could never be sent.
+ * `event` names the step's input.
+ */
+export const assertAddressed = <Body>(outputs: ReadonlyArray<Output<Body> | Call<Body>>, event: string): void => {
+  if (!outputs.some((output) => output._tag === "Reply" && output.received?.from === undefined)) return
+  throw new TypeError(
+    `reply(body) has no request to answer at ${event}: store the request's input in the state, and pass it as in ` +
+      "reply(body, storedInput)"
+  )
+}
+
+/**
+ * The outputs in a handler's result. Returns undefined if the result is that of an `Effect<void>`. Throws if it was
+ * meant to be sent, but is no list of outputs: a Promise, a bare body of a type in `sends`, an output outside a list or
+ * in a list of lists, a list that mixes outputs with other values, or a call.
  */
 export const fromHandler = <Body>(
-  result: ReadonlyArray<Output<Body>> | void
+  result: ReadonlyArray<Output<Body>> | void,
+  sends: Cases
 ): ReadonlyArray<Output<Body>> | undefined => {
-  if (result === undefined) return []
+  if (result === undefined) return undefined
   const values: ReadonlyArray<unknown> = Array.isArray(result) ? result : [result]
-  if (values.length > 0 && !values.some(hasOutput)) return undefined
+  const isMeantToBeSent = (value: unknown): boolean =>
+    hasOutput(value) ||
+    (Predicate.isPromiseLike(value) && Object.keys(sends).length > 0) ||
+    (Predicate.isObject(value) && Predicate.isString(value["type"]) && Object.hasOwn(sends, value["type"]))
+  if (values.length > 0 && !values.some(isMeantToBeSent)) return undefined
   assertList(result)
   if (values.some((output) => Predicate.isTagged(output, "Call"))) {
     throw new TypeError("only a component can return the output `call`: in a handler, use `Rpc.call`")

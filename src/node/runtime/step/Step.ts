@@ -5,6 +5,7 @@
  * message means is up to the part (the component or handler) that handles its type. No line can crash the node. A
  * malformed message, or a message or event whose component step throws, leaves every component's state unchanged.
  */
+import type * as Random from "effect/Random"
 import * as Result from "effect/Result"
 import * as HeapSize from "../../protocol/HeapSize.ts"
 import type { Line } from "../../protocol/Lines.ts"
@@ -109,8 +110,10 @@ export type Input =
   | Defect
 
 /** The environment of a node's step: everything it may read besides its state and its input. */
-export interface StepEnv extends Omit<Env, "self" | "nodes"> {
+export interface StepEnv extends Omit<Env, "self" | "nodes" | "entropy"> {
   readonly parts: Resolved
+  /** The `Env.entropy` of the node with this name, which may be unknown until this step. Default: `random`. */
+  readonly entropyOf?: (self: NodeId) => Random.Random
   /** The reply deadline, counted from when a request is read. Default: none. */
   readonly latestReplyMs?: number
   /** Whether parts get `env.more` when more lines or events follow in the same step. */
@@ -199,14 +202,14 @@ const failWithDefect = (next: Draft, received: Header, defect: Defect): void => 
 /** The `Env` that parts get. */
 const envForParts = (
   { link, nodes, self }: Identity,
-  { more = false, now, random, entropy = random, wall = now }: StepEnv
+  { entropyOf, more = false, now, random, wall = now }: StepEnv
 ): Env => ({
   self,
   nodes,
   now,
   wall,
   random,
-  entropy,
+  entropy: entropyOf?.(self) ?? random,
   more,
   link
 })
@@ -353,6 +356,12 @@ const onLocalEvent = (next: Draft, { step, what }: LocalEvent, env: StepEnv): vo
   if (defect !== undefined) next.actions.push(defect)
 }
 
+/** Starts a call. Its id comes from the node's entropy, so that a restarted node does not reuse it. */
+const onAsk = (next: Draft, { body, to, waiter }: Ask, { entropyOf, random }: StepEnv): void => {
+  const self = next.state.identity?.self
+  if (self !== undefined) next.startCall(self, to, body, waiter, entropyOf?.(self) ?? random)
+}
+
 /** Handles the lines or events of one step. If the transport allows batching, all but the last get `env.more`. */
 const forEachInStep = <A>(inputs: ReadonlyArray<A>, env: StepEnv, onInput: (input: A, env: StepEnv) => void): void => {
   let remaining = inputs.length
@@ -401,9 +410,7 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
     case "Done":
       return onHandlerDone(next, input)
     case "Ask":
-      if (state.identity !== undefined)
-        next.startCall(state.identity.self, input.to, input.body, input.waiter, env.random)
-      return
+      return onAsk(next, input, env)
     case "Forget":
       return next.removeCall(input.id)
     case "Own":

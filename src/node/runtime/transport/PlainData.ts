@@ -4,6 +4,7 @@
  * Large fields of a body, such as the values of a `read_ok`, leave the step as `Printed`: JSON text that is produced
  * lazily. The package's own transports copy that text to their output. For any other transport, it is parsed first.
  */
+import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
 import { parsePrinted, Printed } from "../../protocol/JsonText.ts"
@@ -39,8 +40,16 @@ const parseFields = <Fields extends RawBody>(fields: Fields, depth: number): Fie
 
 const toPlain = (message: Outgoing): Outgoing => ({ ...message, body: parseFields(message.body, printedDepth) })
 
+/**
+ * Makes it a defect if a `send` interrupts itself, which the node would take for its own shutdown. A fiber that was
+ * interrupted from outside does not run this handler.
+ */
+const dieIfInterrupted = Effect.catchCauseIf(Cause.hasInterruptsOnly<never>, () =>
+  Effect.die(new Error("the transport's `send` has interrupted itself; to drop messages, let it return normally"))
+)
+
 /** Sends messages with a transport, in the form that the transport accepts. */
 export const send = (transport: Transport["Service"], messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
   acceptsPrinted.has(transport.send)
     ? transport.send(messages)
-    : Effect.suspend(() => transport.send(messages.map(toPlain)))
+    : dieIfInterrupted(Effect.suspend(() => transport.send(messages.map(toPlain))))

@@ -7,13 +7,16 @@
  * @module
  * @since 0.1.0
  */
-import type * as Cause from "effect/Cause"
+import * as Cause from "effect/Cause"
+import * as Console from "effect/Console"
+import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
+import * as References from "effect/References"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as Lines from "../../protocol/Lines.ts"
@@ -22,6 +25,7 @@ import { type Outgoing, printer } from "../../protocol/Wire.ts"
 import { textOf } from "../diagnostics/Defect.ts"
 import * as Metrics from "../diagnostics/Metrics.ts"
 import { InputFailed, OutputClosed, Transport } from "./Transport.ts"
+import * as LongLines from "./LongLines.ts"
 import { acceptPrinted } from "./PlainData.ts"
 
 /** The capacity of the output queue. */
@@ -57,13 +61,10 @@ const toPrintError = (reply: Outgoing, thrown: unknown): Outgoing => {
 
 /**
  * Serializes messages lazily, one batch at a time. If a message cannot be serialized, it is replaced by an error reply
- * if it is a reply, and dropped otherwise. The first exception is rethrown after the last batch.
+ * if it is a reply, and dropped otherwise. Its exception is added to `failures`.
  */
-function* printBatches(
-  messages: ReadonlyArray<Outgoing>,
-  printLine: (message: Outgoing) => string
-): Iterable<Uint8Array> {
-  const failures: Array<unknown> = []
+function* printBatches(messages: ReadonlyArray<Outgoing>, failures: Array<unknown>): Iterable<Uint8Array> {
+  const printLine = printer()
   let text = ""
   for (const message of messages) {
     try {
@@ -80,16 +81,9 @@ function* printBatches(
     }
   }
   if (text !== "") yield encode(text)
-  if (failures.length > 0) throw failures[0]
 }
 
-/**
- * The transport on standard input and output.
- *
- * @category layers
- * @since 0.1.0
- */
-export const layer = Layer.effect(
+const layerTransport = Layer.effect(
   Transport,
   Effect.gen(function* () {
     const stdio = yield* Stdio.Stdio
@@ -113,6 +107,9 @@ export const layer = Layer.effect(
           : flushWithinTimeout
       )
     )
+    const limitBytes = LongLines.limitBytes()
+    const write = (bytes: Uint8Array) =>
+      Effect.andThen(Metric.update(Metrics.bytesOut, bytes.length), Queue.offer(batches, bytes))
     return Transport.of({
       incoming: stdio.stdin.pipe(
         Stream.mapError((cause) => new InputFailed({ cause })),
@@ -123,23 +120,40 @@ export const layer = Layer.effect(
             let bytes = 0
             for (const chunk of chunks) {
               bytes += chunk.length
-              const [next, completed] = Lines.push(rest, chunk)
+              const [next, completed] = Lines.push(rest, chunk, limitBytes)
               lines = lines.length === 0 ? completed : lines.concat(completed)
               rest = next
             }
             return Effect.as(Metric.update(Metrics.bytesIn, bytes), [rest, lines] as const)
           },
-          { onHalt: Lines.end }
+          { onHalt: (rest) => Lines.end(rest, limitBytes) }
         )
       ),
-      send: acceptPrinted((messages) =>
-        Effect.forEach(
-          printBatches(messages, printer()),
-          (bytes) => Effect.andThen(Metric.update(Metrics.bytesOut, bytes.length), Queue.offer(batches, bytes)),
-          { discard: true }
+      send: acceptPrinted((messages) => {
+        const failures: Array<unknown> = []
+        return Effect.flatMap(Effect.forEach(printBatches(messages, failures), write, { discard: true }), () =>
+          failures.length === 0 ? Effect.void : Effect.logError("a message cannot be printed", Cause.die(failures[0]))
         )
-      ),
+      }),
       closed: Fiber.join(writer)
     })
   })
 )
+
+/** Effect's default logger obeys `LogToStderr`. Others, such as `Logger.consoleJson`, always call `Console.log`. */
+const layerLogToStderr: Layer.Layer<never> = Layer.effectContext(
+  Effect.map(Console.Console, (output) => {
+    const error = output.error.bind(output)
+    const redirected: Console.Console = Object.assign(Object.create(output), { debug: error, info: error, log: error })
+    return Context.make(References.LogToStderr, true).pipe(Context.add(Console.Console, redirected))
+  })
+)
+
+/**
+ * The transport on standard input and output. Standard output is for messages, so this layer also sends Effect's log
+ * and `Console.log` to standard error.
+ *
+ * @category layers
+ * @since 0.1.0
+ */
+export const layer: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.merge(layerTransport, layerLogToStderr)

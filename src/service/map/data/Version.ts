@@ -46,16 +46,11 @@ export interface Version extends Stamp {
  */
 export const maxSeq = 2 ** 44
 
-/**
- * Chooses a random id of 64 bits. A test's constant `Random` would give every writer the same id. So if both halves of
- * the id are equal, the integer `salt` is XORed into it. Other ids depend on `random` alone, because saved scripts of
- * simulations contain them.
- */
-export const drawWriter = (random: Random.Random, salt = 0): string => {
-  const [high, low] = [random.nextDoubleUnsafe() * 2 ** 32, random.nextDoubleUnsafe() * 2 ** 32]
-  const halves = high === low ? [high ^ (salt / 2 ** 32), low ^ salt] : [high, low]
-  return halves.map((half) => (half >>> 0).toString(36).padStart(7, "0")).join("")
-}
+/** Chooses a random id of 64 bits. */
+export const drawWriter = (random: Random.Random): string =>
+  [random.nextDoubleUnsafe(), random.nextDoubleUnsafe()]
+    .map((fraction) => ((fraction * 2 ** 32) >>> 0).toString(36).padStart(7, "0"))
+    .join("")
 
 /** Orders by writer, and then by sequence number. */
 export const compareDots = (a: Dot, b: Dot): number =>

@@ -73,6 +73,7 @@ describe("simultaneous crashes of all nodes", () => {
           step: (last: number, input, { now }) => [input._tag === "Tick" ? now : last, []],
           due: (last, awake) => Math.max(last, awake) + 10,
           persistence: {
+            perStep: false,
             added: (before, at) => (at === before ? [] : [{ kind: "put", at, ballast: "x".repeat(20_000) }]),
             restore: (_, { at }) => at,
             without: () => 0,

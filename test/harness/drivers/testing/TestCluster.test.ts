@@ -45,6 +45,7 @@ const register = Component.layer({
   requests: Request,
   sends: Sent,
   initial: [],
+  recover: (values) => values,
   step: (values, input: Component.Input<typeof Request.Type>, { nodes, self }): Step => {
     if (input._tag !== "Received") return [values, []]
     return Request.match(input.message, {

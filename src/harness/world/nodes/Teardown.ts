@@ -1,0 +1,10 @@
+/** Interrupting a fiber discards its result. So an exception in a node's finalizer would fail no test. */
+import * as Cause from "effect/Cause"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+
+/** Dies if a fiber has ended with a defect. The exit is undefined if the fiber has not ended. */
+export const rethrowDefect = (exit: Exit.Exit<unknown, unknown> | undefined): Effect.Effect<void> => {
+  const die = exit !== undefined && Exit.isFailure(exit) ? exit.cause.reasons.find(Cause.isDieReason) : undefined
+  return die === undefined ? Effect.void : Effect.die(die.defect)
+}
