@@ -28,7 +28,7 @@ export type Assign = Operation<
   { readonly type: "list_committed_offsets"; readonly keys: ReadonlyArray<string> },
   { readonly type: "list_committed_offsets_ok"; readonly offsets: Readonly<Record<string, number>> }
 > & {
-  /** True if the `offsets` of its reply are not what the node has sent, because a Jepsen history does not record them. */
+  /** True if the `offsets` that the node has sent are not known. A Jepsen history does not record them. */
   readonly lacksOffsets?: boolean
 }
 

@@ -96,7 +96,7 @@ export const valuesOf = (transmission: Transmission): ReadonlyArray<Value> => {
   return areValues(all) ? all : []
 }
 
-/** The keys of the values that a node is known to have had: it sent them to another node, or its last read shows them. */
+/** The keys of the values that a node has sent to another node, or that its last read shows. */
 const findKeptValues = ({ nodes, operations, transmissions }: History, node: NodeId): ReadonlySet<string> => {
   const isNode = new Set(nodes)
   const sent = transmissions.filter(({ dest, src, type }) => src === node && isNode.has(dest) && type !== "error")

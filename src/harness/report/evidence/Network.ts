@@ -95,10 +95,10 @@ const wasIgnored = ({ run }: Case, node: NodeId, at: number): boolean =>
 export const noteIgnoredNode = (found: Case): void => {
   const first = found.ignoredNode()
   if (first === undefined) return
-  const name = first.src === undefined ? `to ${first.dest}` : `as ${first.src}`
-  found.notes.push(
-    `the network ignored ${first.node} from ${ms(first.at)} on, when it wrote ${name}, a name that was not or no longer in use`
-  )
+  const { at, dest, node, src } = first
+  const isLate = found.run.history.operations.some(({ client, ending }) => client === dest && ending !== "ok")
+  const mistake = src === undefined && isLate ? `answered ${dest} too late` : `used the unknown name ${src ?? dest}`
+  found.notes.push(`the network ignored ${node} from ${ms(at)} on, because ${node} had ${mistake}`)
 }
 
 /** Whether a message is the reply to a server's call, or the first reply to a client's request. */
