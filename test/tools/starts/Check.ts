@@ -1,6 +1,15 @@
 /**
  * Runs one start, and holds what the nodes answer against what the world knows: their disks, the keys that they hold,
  * whom they have heard, and the fault.
+ *
+ * A node is healthy if the fault did not strike it, and its disk is readable. A start fails if a node:
+ *
+ * - answers "not found" for a key that it has yet to copy;
+ * - keeps refusing reads, although a healthy node has the data, or although there is no data to wait for;
+ * - is healthy and has the data, but for more than 10 s neither it nor another healthy node is ready;
+ * - stays ready for more than 5 s, although it lacks keys that an up-to-date peer has;
+ * - reports `current` for more than 5 s, although it lacks keys that a healthy peer has;
+ * - at the end, still lacks keys that were available, or does not report `current`.
  */
 import * as State from "../../../src/node/runtime/step/State.ts"
 import { isCurrent, isReady } from "../../../src/node/runtime/transport/Readiness.ts"
