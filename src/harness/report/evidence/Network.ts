@@ -98,7 +98,7 @@ export const noteIgnoredNode = (found: Case): void => {
   const { at, dest, node, src } = first
   const isLate = found.run.history.operations.some(({ client, ending }) => client === dest && ending !== "ok")
   const mistake = src === undefined && isLate ? `answered ${dest} too late` : `used the unknown name ${src ?? dest}`
-  found.notes.push(`the network ignored ${node} from ${ms(at)} on, because ${node} had ${mistake}`)
+  found.notes.push(`${node} ${mistake} at ${ms(at)}, so the network ignored ${node} from then on`)
 }
 
 /** Whether a message is the reply to a server's call, or the first reply to a client's request. */
