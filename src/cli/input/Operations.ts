@@ -6,6 +6,7 @@ import * as NodeStream from "@effect/platform-node/NodeStream"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
+import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import * as Predicate from "effect/Predicate"
 import * as Stdio from "effect/Stdio"
@@ -72,9 +73,9 @@ const openPath = Effect.fnUntraced(
     const fs = yield* FileSystem.FileSystem
     const { type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
     const isFolder = type === "Directory"
-    const file = isFolder ? yield* HistoryFile.find(path) : path
     // A run's history gets the same verdict whether the user names the file or its folder.
-    const usesFolder = isFolder || (yield* HistoryFile.isOfItsFolder(file))
+    const usesFolder = isFolder || (yield* HistoryFile.isOfItsFolder(path))
+    const file = usesFolder ? yield* HistoryFile.find(isFolder ? path : (yield* Path.Path).dirname(path)) : path
     const run = usesFolder ? yield* RunFolder.readRun(file, !isFolder) : undefined
     const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
     const input: Input = { source: file, bytes: streamFile(file), run, workload }

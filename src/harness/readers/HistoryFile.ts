@@ -50,16 +50,21 @@ const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
 })
 
 /**
- * The history file of a folder. Maelstrom's `store` and `store/<workload>` stand for their newest run, even if only
- * older runs have a history: their verdict would say nothing about the program that ran last.
+ * The history of the newest run in Maelstrom's `store` or `store/<workload>`. It fails even if older runs have a
+ * history: their verdict would say nothing about the program that ran last.
  */
-export const find = Effect.fnUntraced(function* (folder: string) {
-  const own = yield* historyIn(folder)
-  if (own !== undefined) return own
-  const [newest = folder, ...others] = yield* Store.findRuns(folder)
+const findNewest = Effect.fnUntraced(function* (store: string) {
+  const [newest = store, ...others] = yield* Store.findRuns(store)
   const file = yield* historyIn(newest)
   if (file !== undefined) return file
   const older = yield* findWithHistory(others)
   const advice = older === undefined ? "" : `; to judge the last run that has a history, name ${older}`
   return yield* new FolderError({ message: `${newest}: ${yield* explainNoHistory(newest)}${advice}` })
+})
+
+/** The history file of a folder. A store stands for its newest run, and its link `latest` must not hide that run. */
+export const find = Effect.fnUntraced(function* (folder: string) {
+  const store = yield* Store.ofLatestLink(folder)
+  if (store !== undefined) yield* findNewest(store)
+  return (yield* historyIn(folder)) ?? (yield* findNewest(folder))
 })

@@ -38,3 +38,13 @@ export const findRuns = Effect.fnUntraced(function* (folder: string) {
   )
   return Arr.sortWith(runs, ({ start }) => start, Order.flip(DateTime.Order)).map(({ run }) => run)
 })
+
+/** The folder that holds `folder`, if `folder` is the link `latest` to one of its runs. */
+export const ofLatestLink = Effect.fnUntraced(function* (folder: string) {
+  const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
+  if (path.basename(folder) !== "latest") return undefined
+  const target = yield* Effect.orElseSucceed(fs.realPath(folder), () => folder)
+  const store = path.dirname(folder)
+  const isOwnRun = (yield* findRuns(store)).some((run) => path.basename(run) === path.basename(target))
+  return isOwnRun ? store : undefined
+})

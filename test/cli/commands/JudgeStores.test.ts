@@ -80,11 +80,12 @@ describe("a store with several runs", () => {
     )
   )
 
-  it.live("a newer run without a history does not concern another workload, or the run that a link names", () =>
+  it.live("a newer run without a history concerns the store's link latest, but not another workload", () =>
     live(
       Effect.gen(function* () {
         const store = yield* storeWith({ "echo/20250120T110000.000Z/jepsen.log": "" })
-        assert.deepStrictEqual(yield* exitCodes(store, "", "echo", "lin-kv", "latest"), [2, 2, 0, 0])
+        assert.deepStrictEqual(yield* exitCodes(store, "", "echo", "latest", "latest/history.edn"), [2, 2, 2, 2])
+        assert.deepStrictEqual(yield* exitCodes(store, "lin-kv", "lin-kv/latest", older), [0, 0, 0])
       })
     )
   )
