@@ -247,6 +247,7 @@ it.live("a node that is not up to date evaluates the feature flags that it has, 
     yield* ask({ type: "set_flag", flag: "known", percent: 100 })
     assert.include(yield* ask({ type: "is_enabled", flag: "known", user: "u" }), { enabled: true })
     assert.include(yield* ask({ type: "is_enabled", flag: "other", user: "u" }), { type: "error", code: 11 })
+    assert.include(yield* ask({ type: "conflicts", flag: "other" }), { type: "error", code: 11 })
   })
 )
 

@@ -18,15 +18,17 @@ const Flag = Schema.Struct({ percent: Schema.Int.check(Schema.isBetween({ minimu
 
 const flags = Effect.map(ReplicatedMap.ReplicatedMap, (map) => ReplicatedMap.schema(map, Flag))
 
-/** A flag. If the node has none and is not current, the caller gets an error, and keeps the answer that it had. */
-const getFlag = Effect.fnUntraced(function* (flag: string) {
-  const map = yield* flags
-  const found = yield* map.get(`flag/${flag}`)
-  if (Option.isSome(found)) return found
+/**
+ * Fails if the node lacks a flag and is not current. The caller then gets an error, and keeps the answer that it had.
+ * A read would not do: it returns nothing at a stale node, and waits at a node in its initial sync.
+ */
+const requireKnown = Effect.fnUntraced(function* (flag: string) {
   // The prefix also matches flags with longer names. Without the schema, a malformed one of those does no harm.
   const events = (yield* ReplicatedMap.ReplicatedMap).mirror(`flag/${flag}`)
-  const synced = yield* Stream.runHead(Stream.filter(events, (event) => event.type === "synced"))
-  if (Option.exists(synced, ({ current }) => current === true)) return yield* map.get(`flag/${flag}`)
+  const first = yield* Stream.runHead(
+    Stream.filter(events, (event) => event.type === "synced" || event.key === `flag/${flag}`)
+  )
+  if (Option.exists(first, (event) => event.type !== "synced" || event.current === true)) return
   return yield* Effect.fail({
     code: Message.ErrorCode.temporarilyUnavailable,
     message: `this node is not current, and does not know the flag ${flag}`
@@ -50,7 +52,8 @@ const IsEnabled = Handler.layer({
   request: Message.body("is_enabled", { flag: Schema.String, user: Schema.String }),
   sends: [Message.body("is_enabled_ok", { enabled: Schema.Boolean })],
   handle: Effect.fnUntraced(function* ({ flag, user }, { reply }) {
-    const found = yield* getFlag(flag)
+    yield* requireKnown(flag)
+    const found = yield* (yield* flags).get(`flag/${flag}`)
     const enabled = Option.exists(found, ({ percent }) => bucketOf(flag, user) < percent)
     return [reply({ type: "is_enabled_ok", enabled })]
   })
@@ -60,6 +63,7 @@ const Conflicts = Handler.layer({
   request: Message.body("conflicts", { flag: Schema.String }),
   sends: [Message.body("conflicts_ok", { conflicts: Schema.Array(Flag) })],
   handle: Effect.fnUntraced(function* ({ flag }, { reply }) {
+    yield* requireKnown(flag)
     const [, ...others] = yield* (yield* flags).entries(`flag/${flag}`)
     return [reply({ type: "conflicts_ok", conflicts: others.map(({ value }) => value) })]
   })

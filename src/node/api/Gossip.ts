@@ -24,7 +24,9 @@ import type { Registry } from "../runtime/contract/Registry.ts"
 import type { Self } from "../runtime/loop/Self.ts"
 import type { NodeState } from "../runtime/step/State.ts"
 import * as Handover from "./Handover.ts"
+import * as InitialSyncWait from "./InitialSyncWait.ts"
 import * as LocalNode from "./LocalNode.ts"
+import { setIn } from "./Replicas.ts"
 import * as Status from "./Status.ts"
 import * as Configuration from "./Configuration.ts"
 
@@ -122,8 +124,9 @@ export class Gossip extends Context.Service<
      */
     readonly add: (value: Value) => Effect.Effect<void, InvalidValue>
     /**
-     * Copies of all values that the node knows, oldest first. In a node with a journal, it waits for the replay. A layer
-     * must then read it in a forked fiber, because the replay begins only after the layers are built.
+     * Copies of all values that the node knows, oldest first. It waits for the replay of the node's journal, and on NATS
+     * for the initial sync. A layer must then read it in a forked fiber, because both begin only after the layers are
+     * built.
      */
     readonly known: Effect.Effect<ReadonlyArray<Value>>
     /**
@@ -146,6 +149,8 @@ export class Gossip extends Context.Service<
     Effect.gen(function* () {
       const gossipComponent = make(yield* Settings.Settings, yield* Peers, yield* Options.read)
       const { ask, changes, state } = yield* Component.register(gossipComponent)
+      const initialSync = yield* InitialSyncWait.make(setIn)
+      const whole = Stream.fromEffect(initialSync.after("Gossip.known", state))
       const gossip = Gossip.of({
         add: Effect.fnUntraced(function* (value) {
           if (!areValues([value])) return yield* new InvalidValue({ value })
@@ -160,7 +165,7 @@ export class Gossip extends Context.Service<
             kind: kindOf(refusalCode)
           })
         }),
-        known: Stream.runCollect(Chunked.flatMap(Stream.fromEffect(state), ({ store }) => asGSet(store).valuesFrom(0))),
+        known: Stream.runCollect(Chunked.flatMap(whole, ({ store }) => asGSet(store).valuesFrom(0))),
         learned: Stream.suspend(() => {
           let seen = 0
           return Chunked.flatMap(changes, ({ store }) => {
@@ -170,7 +175,11 @@ export class Gossip extends Context.Service<
           })
         })
       })
-      return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Layer.fresh(Status.layer))
+      return Layer.mergeAll(
+        Layer.succeed(Gossip, gossip),
+        LocalNode.layer(state, initialSync),
+        Layer.fresh(Status.layer)
+      )
     })
   ).pipe(Configuration.refuseIgnored("Gossip"))
 

@@ -13,6 +13,7 @@ import type { NodeId } from "../protocol/Message.ts"
 import { areValues, type Value } from "../protocol/Value.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
 import type { State } from "../gossip/State.ts"
+import type { InitialSyncWait } from "./InitialSyncWait.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
 import { Journal } from "../runtime/persistence/Journal.ts"
 
@@ -74,7 +75,10 @@ export interface Status {
 export class LocalNode extends Context.Service<
   LocalNode,
   {
-    /** Whether the node knows a value that is equal to this one as JSON. */
+    /**
+     * Whether the node knows a value that is equal to this one as JSON. If the node lacks the value during its initial
+     * sync, `has` waits for the sync.
+     */
     readonly has: (value: Value) => Effect.Effect<boolean>
     /** The node's status. Waits until the node is awake, that is, has handled its first message other than `init`. */
     readonly status: Effect.Effect<Status>
@@ -87,7 +91,10 @@ export class LocalNode extends Context.Service<
 >()("maelstrom-gossip/gossip/LocalNode") {}
 
 /** Provides `LocalNode`. `getState` reads the state of the node's gossip component. */
-export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, never, NodeState | Self> =>
+export const layer = (
+  getState: Effect.Effect<State>,
+  initialSync: InitialSyncWait
+): Layer.Layer<LocalNode, never, NodeState | Self> =>
   Layer.effect(
     LocalNode,
     Effect.gen(function* () {
@@ -121,7 +128,10 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
         }
       })
       return {
-        has: (value) => Effect.map(getState, ({ store }) => areValues([value]) && asGSet(store).has(value)),
+        has: (value) => {
+          const lookup = Effect.map(getState, ({ store }) => areValues([value]) && asGSet(store).has(value))
+          return initialSync.unlessFound("LocalNode.has", lookup, (isFound) => isFound)
+        },
         status,
         ready: Effect.all(
           [

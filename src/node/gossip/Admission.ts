@@ -64,11 +64,24 @@ export const checkSize = (state: State, packed: Packed, maxBytes: number): Refus
   return refusal("too-large", `the value is too large to be spread: it has ${bytes} bytes as JSON, and ${limit}`)
 }
 
+const noRoomTopic = "no room"
+
 /** What to log about a refusal. Only `no-room` is logged, because only the memory limit concerns the operator. */
 export const notesOn = ({ kind, text }: Refusal): ReadonlyArray<Note> =>
-  kind === "no-room" ? [{ _tag: "Note", level: "Warn", topic: "no room", text: `a write was refused: ${text}` }] : []
+  kind === "no-room" ? [{ _tag: "Note", level: "Warn", topic: noRoomTopic, text: `a write was refused: ${text}` }] : []
 
 const formatMb = (bytes: number): string => `${(bytes / mebibyte).toFixed(1)} MB`
+
+/** At its limit, a busy map frees a little and fills up again all the time. So only a tenth of free memory is news. */
+const hasRoom = ({ options, store }: State): boolean => store.heapBytes <= 0.9 * options.maxHeapBytes
+
+/** Ends the warning of refused writes, if a step has freed enough memory. Only a map ever does. */
+export const noteOnRoom = (before: State, after: State): Note | undefined => {
+  if (hasRoom(before) || !hasRoom(after)) return undefined
+  const [held, limit] = [after.store.heapBytes, after.options.maxHeapBytes].map(formatMb)
+  const text = `the map accepts writes again: it holds ${held} of ${limit}`
+  return { _tag: "Note", topic: noRoomTopic, endsTopic: true, text }
+}
 
 /** Tells the operator how to free memory or raise the limit. */
 const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {

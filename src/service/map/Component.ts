@@ -4,6 +4,7 @@
  * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. That protocol provides
  * forwarding or publishing, gossip rounds, repair and acknowledgements. The map defines only what its deltas mean.
  */
+import * as Admission from "../../node/gossip/Admission.ts"
 import type { Configure } from "../../node/gossip/Messages.ts"
 import { mapName } from "../../node/api/Replicas.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
@@ -111,9 +112,11 @@ const advanceClocks = (before: State, env: Env): State => {
  */
 const runStep = (before: State, cluster: Env, transition: (state: State, env: Env) => Step, isTick = false): Step =>
   withParticipants(mapName, cluster, (env) => {
-    const flushed = andThen(transition(advanceClocks(before, env), env), (state) =>
-      lift(state, Protocol.flush(state.gossip, env))
-    )
+    const flushed = andThen(transition(advanceClocks(before, env), env), (state) => {
+      const step = lift(state, Protocol.flush(state.gossip, env))
+      const note = Admission.noteOnRoom(before.gossip, state.gossip)
+      return note === undefined ? step : [step[0], [...step[1], note]]
+    })
     return env.more === true ? flushed : andThen(flushed, (state) => Reads.answerDue(state, env.now, isTick))
   })
 

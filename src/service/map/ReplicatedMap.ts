@@ -6,6 +6,7 @@
  * @module
  * @since 0.3.0
  */
+import * as Arr from "effect/Array"
 import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Duration from "effect/Duration"
@@ -17,6 +18,8 @@ import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Handover from "../../node/api/Handover.ts"
+import * as InitialSyncWait from "../../node/api/InitialSyncWait.ts"
+import { mapIn } from "../../node/api/Replicas.ts"
 import type { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Options from "../../node/gossip/Options.ts"
@@ -184,6 +187,9 @@ export class MapError extends Data.TaggedError("MapError")<{
 /**
  * A map with values of the type `A`. `E` is the error type of its reads. Every value that a reader gets is a copy.
  *
+ * A node in its initial sync cannot know that a key does not exist. So `list` waits for the sync, and so does a read or
+ * a removal of a key that the node lacks. If the node stops first, the call dies with a `RequestError` of code 11.
+ *
  * @category models
  * @since 0.3.0
  */
@@ -307,6 +313,7 @@ const make = Effect.gen(function* () {
   const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read)
   const { ask } = yield* Component.register(made)
   const { follow, snapshot } = yield* Reader.make
+  const initialSync = yield* InitialSyncWait.make(mapIn)
 
   /** Sends a request to the component as if it came from a client, and returns the `version` of the reply. */
   const submit = (request: Messages.Request): Effect.Effect<string, MapError> =>
@@ -331,10 +338,20 @@ const make = Effect.gen(function* () {
       onLost: (error) => (onLost === undefined ? warnLost(key, error) : Effect.sync(() => onLost(error)))
     })
 
-  const entries = (key: string) => Effect.map(snapshot, (now) => Views.lookup(now, key).map(fromWire))
+  const entries = (key: string) => {
+    const lookup = Effect.map(snapshot, (now) => Views.lookup(now, key).map(fromWire))
+    return initialSync.unlessFound("a read of the map", lookup, Arr.isReadonlyArrayNonEmpty)
+  }
 
+  /** During the initial sync, the node refuses a removal that would remove nothing. So such a removal waits. */
   const remove: Api<Value>["remove"] = (key, { replaces = [] } = {}) =>
-    Effect.asVoid(write({ type: "map_remove", key, replaces }))
+    Effect.flatMap(requestOf({ type: "map_remove", key, replaces }), (request) => {
+      const removal = Effect.asVoid(submit(request))
+      if (initialSync.isDone()) return removal
+      return Effect.flatMap(snapshot, (now) =>
+        Views.removesAny(now, key, replaces) ? removal : initialSync.after("a removal from the map", removal)
+      )
+    })
 
   return ReplicatedMap.of({
     put: (key, value, options = {}) => {
@@ -351,7 +368,9 @@ const make = Effect.gen(function* () {
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
     entries,
     list: (prefix = "", { after } = {}) =>
-      Chunked.flatMap(Stream.fromEffect(snapshot), (now) => shownEntries(now, prefix, after)),
+      Chunked.flatMap(Stream.fromEffect(initialSync.after("a list of the map", snapshot)), (now) =>
+        shownEntries(now, prefix, after)
+      ),
     watch: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => changesIn(advance, prefix)),
     mirror: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => eventsIn(advance, prefix))
   })

@@ -24,7 +24,7 @@ it.effect(
       const { release, resumed } = yield* startBlocked(2)
       yield* TestClock.adjust("1 minute")
       yield* Effect.all([release, release, resumed])
-      assertEachMentions(log, ["1024", "lock", "Rpc.Waiting"])
+      assertEachMentions(log, ["1024", "lock", "Rpc.Waiting"], ["resuming"])
     }).pipe(Effect.provide(layerLog(log)))
   }
 )

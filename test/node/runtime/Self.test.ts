@@ -9,6 +9,7 @@ import type { Identity } from "../../../src/node/runtime/step/State.ts"
 import * as Self from "../../../src/node/runtime/loop/Self.ts"
 import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import * as Echo from "../../../docs/examples/echo.ts"
+import { assertEachMentions } from "../../Mentions.ts"
 import { init, layerLog, message } from "./Cluster.ts"
 
 it.effect("Self.identity completes when the node handles its first message other than init", () =>
@@ -51,6 +52,12 @@ it.effect.each([
       assert.deepStrictEqual(log, [])
       yield* TestClock.adjust("10 seconds").pipe(node, Effect.provide(layerLog(log)))
       assert.lengthOf(log, 1)
-      assert.include(log[0], `${caller} waits until the node wakes`)
+      assert.include(log.pop(), `${caller} waits until the node wakes`)
+      yield* Effect.gen(function* () {
+        const { send } = yield* TestNode
+        yield* Effect.all([send(init(1)), TestClock.adjust("2 seconds"), send(message({ type: "read" }))])
+        yield* TestClock.adjust("1 millis")
+      }).pipe(node, Effect.provide(layerLog(log)))
+      assertEachMentions(log, [caller, "waits"], [caller, "stopped waiting"])
     })
 )

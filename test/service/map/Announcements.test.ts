@@ -129,10 +129,12 @@ describe("the owner of announcements", () => {
       map.wait(5).map((sent) => [keysIn(sent), sent["omitted"]]),
       [[["a", "c"], [1_500_001]]]
     )
-    assertEachMentions(map.notes, ['"b"', "max_payload"])
     assert.deepStrictEqual(asked(map).map(keysIn), [["a", "b", "c"]])
+    // The node drops the first note, which ends no warning.
+    assertEachMentions(map.notes.splice(0), ["fit"], ['"b"', "max_payload"])
     map.update({ sharedMaxBytes: 1 << 20 })
     assert.deepStrictEqual(map.wait(5).map(keysIn), [["a", "b", "c"]])
+    assertEachMentions(map.notes, ["fit"])
   })
 })
 

@@ -21,6 +21,8 @@ describe("a pull", () => {
       ["old", undefined, "isolated"]
     )
     assert.isTrue(cluster.notes.some((note) => note.startsWith("b:") && note.includes('"key/1"')))
+    // So the log ends this warning with `this node is current`, however soon that is.
+    assert.isTrue(cluster.health("b").isReasonLogged)
   })
 })
 

@@ -83,6 +83,13 @@ export interface Note {
    * @since 0.4.0
    */
   readonly topic?: string
+  /**
+   * Whether the note says that the condition is over of which notes with its `topic` have warned. Such a note is logged
+   * only after a warning, and at a level that the log shows. Default: false.
+   *
+   * @since 0.9.0
+   */
+  readonly endsTopic?: boolean
 }
 
 /**

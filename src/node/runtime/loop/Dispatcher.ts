@@ -16,8 +16,10 @@ import type * as Scope from "effect/Scope"
 import * as Batcher from "./Batcher.ts"
 import type { RawBody } from "../../protocol/Wire.ts"
 import { BadReply, type CallError } from "../contract/CallError.ts"
+import { logEnd } from "../diagnostics/ConditionLog.ts"
 import { Defect, textOf } from "../diagnostics/Defect.ts"
 import * as Journal from "../persistence/Journal.ts"
+import * as Lifecycle from "./Lifecycle.ts"
 import { Observer } from "./Observer.ts"
 import type { Calling, Resolved } from "../contract/Registry.ts"
 import * as Rpc from "./Rpc.ts"
@@ -140,20 +142,21 @@ export const make = Effect.fnUntraced(function* (
       returnCall(calling, result)
     )
 
+  /** When each topic was last logged, unless it has ended since. */
   const loggedMs = new Map<string, number>()
-  const isSuppressed = ({ topic }: Log): boolean => {
-    if (topic === undefined) return false
-    if (nowMs() - (loggedMs.get(topic) ?? -Infinity) < topicIntervalMs) return true
-    loggedMs.set(topic, nowMs())
-    return false
+  const log = ({ endsTopic, level, text, topic }: Log): Effect.Effect<void> => {
+    if (topic !== undefined) {
+      if (endsTopic === true) return loggedMs.delete(topic) ? Effect.provideContext(logEnd(text), context) : Effect.void
+      if (nowMs() - (loggedMs.get(topic) ?? -Infinity) < topicIntervalMs) return Effect.void
+      loggedMs.set(topic, nowMs())
+    }
+    return Effect.provideContext(Effect.logWithLevel(level)(text), context)
   }
 
   const perform = (action: Action): Effect.Effect<unknown> => {
     switch (action._tag) {
       case "Log":
-        return isSuppressed(action)
-          ? Effect.void
-          : Effect.provideContext(Effect.logWithLevel(action.level)(action.text), context)
+        return log(action)
       case "SetupWarning":
         return Effect.provideContext(SetupLog.warn(action.text), context)
       case "Defect":
@@ -258,7 +261,7 @@ export const make = Effect.fnUntraced(function* (
 
   return {
     dispatch,
-    endOfInput: endAfter(awaitCallsWithTicks),
+    endOfInput: Effect.andThen(Lifecycle.beginStop, endAfter(awaitCallsWithTicks)),
     endOfShutdown: endAfter(Effect.andThen(timer.stop, tasks.awaitEmpty))
   }
 })

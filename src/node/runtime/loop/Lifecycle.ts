@@ -9,12 +9,15 @@ import * as Effect from "effect/Effect"
 import type * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
+import { logEnd } from "../diagnostics/ConditionLog.ts"
 import { refuse } from "../diagnostics/InvalidSetup.ts"
 
 /** The phase of one node. Mutable. */
 export class Lifecycle {
   /** Completed once the node's state has all that its journal holds. */
   readonly replayed = Deferred.makeUnsafe<void>()
+  /** Completed when the node's input has ended, or its graceful shutdown has begun. */
+  readonly stopping = Deferred.makeUnsafe<void>()
   /** The fibers that are building a layer. A fiber that a layer has forked is not among them, and so may wait. */
   readonly builders = new Set<Fiber.Fiber<unknown, unknown>>()
   hasStopped = false
@@ -26,6 +29,11 @@ export class Lifecycle {
 export const Current = Context.Reference<Lifecycle | undefined>("maelstrom-gossip/node/Lifecycle", {
   defaultValue: () => undefined
 })
+
+/** Ends the waits that a stopping node must not wait for in turn, such as a handler's wait for the initial sync. */
+export const beginStop: Effect.Effect<void> = Current.use((lifecycle) =>
+  lifecycle === undefined ? Effect.void : Effect.asVoid(Deferred.succeed(lifecycle.stopping, undefined))
+)
 
 /** How long a caller waits for the node before a warning is logged. */
 const warningDelay = "1 second"
@@ -45,10 +53,8 @@ export const awaitEvent = <A>(deferred: Deferred.Deferred<A>, what: string, even
       `${what} waits until ${event}. A node starts only after its layers are built, so a layer must not wait for ` +
       "that while it is being built: use Effect.forkScoped"
     if (lifecycle?.builders.has(fiber) === true) return refuse(text)
-    return Effect.timeoutOrElse(result, {
-      duration: warningDelay,
-      orElse: () => Effect.andThen(Effect.logWarning(text), result)
-    })
+    const logged = Effect.tap(Effect.andThen(Effect.logWarning(text), result), logEnd(`${what} has stopped waiting`))
+    return Effect.timeoutOrElse(result, { duration: warningDelay, orElse: () => logged })
   })
 
 /** A new memo map that keeps the set of builders. Effect builds each `Layer.effect` through the memo map. */

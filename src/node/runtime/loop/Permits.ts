@@ -2,6 +2,7 @@
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Semaphore from "effect/Semaphore"
+import { logEnd } from "../diagnostics/ConditionLog.ts"
 import * as SetupLog from "../diagnostics/SetupLog.ts"
 
 /**
@@ -42,15 +43,24 @@ export const make: Effect.Effect<Permits> = Effect.map(Semaphore.make(maxConcurr
     releaseCount++
     return semaphore.release(1)
   })
+  let stall: "none" | "logged" | "over" = "none"
   // A long queue of handlers that resume one after another is backpressure, and no stall.
   const warnOfStall: Effect.Effect<void> = Effect.suspend(() => {
     const before = releaseCount
-    return Effect.flatMap(Effect.sleep(stallMs), () =>
-      releaseCount === before ? SetupLog.warn(stallWarning) : warnOfStall
-    )
+    return Effect.flatMap(Effect.sleep(stallMs), () => {
+      if (releaseCount !== before) return warnOfStall
+      if (stall === "none") stall = "logged"
+      return SetupLog.warn(stallWarning)
+    })
+  })
+  // The warning is logged only once, and so is its end.
+  const endStall = Effect.suspend(() => {
+    if (stall !== "logged") return Effect.void
+    stall = "over"
+    return logEnd("the handlers that had to wait are resuming")
   })
   const takeOrWarn = Effect.flatMap(Effect.forkChild(warnOfStall), (watchdog) =>
-    Effect.andThen(take, Fiber.interrupt(watchdog))
+    take.pipe(Effect.andThen(Fiber.interrupt(watchdog)), Effect.andThen(endStall))
   )
   const resume = Effect.suspend((): Effect.Effect<unknown> => (demand < maxConcurrentHandlers ? take : takeOrWarn))
   return {

@@ -10,6 +10,7 @@ import * as Fiber from "effect/Fiber"
 import * as Ref from "effect/Ref"
 import type { Dispatcher } from "./Dispatcher.ts"
 import * as Journal from "../persistence/Journal.ts"
+import * as Lifecycle from "./Lifecycle.ts"
 import { NodeState } from "../step/State.ts"
 import type { Stepper } from "./Stepper.ts"
 
@@ -49,6 +50,7 @@ export const gracefully = Effect.fnUntraced(function* <E>(
   const state = yield* NodeState
   const isDurable = (yield* Journal.Journal) !== Journal.none
   const drain = Effect.gen(function* () {
+    yield* Lifecycle.beginStop
     yield* dispatch({ _tag: "Drain", isDurable })
     while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
   })

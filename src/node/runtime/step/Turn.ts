@@ -25,6 +25,7 @@ export interface Log {
   readonly level: "Warn" | "Info" | "Debug"
   readonly text: string
   readonly topic?: string
+  readonly endsTopic?: boolean
 }
 
 /** Logs a mistake in a user's program with `SetupLog.warn`, which tests and simulations do not hide. */

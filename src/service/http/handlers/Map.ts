@@ -126,13 +126,12 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
     get: ({ params: { key } }) => lookUp(key, valueOf),
 
     remove: Effect.fnUntraced(function* ({ params: { key }, query: { replaces = [] } }) {
-      const snapshot = yield* reader.snapshot
+      const [snapshot, versions] = [yield* reader.snapshot, replaces.map(versionOf)]
       const owners = Views.visibleVersions(snapshot, key).map(({ owner }) => owner)
       // `map.remove` would wait for the initial sync. The gate turns this 404 into a 503 instead.
-      const removesNothing = replaces.length + Views.heldVersions(snapshot, key).length === 0
-      if (removesNothing && !gate.getAvailability().isInitialSyncDone) return noSuchKey
+      if (!Views.removesAny(snapshot, key, versions) && !gate.getAvailability().isInitialSyncDone) return noSuchKey
       // Remove even a key without a visible value, because it may have expired or masked versions.
-      yield* Problems.mapRefusal(map.remove(key, { replaces: replaces.map(versionOf) }))
+      yield* Problems.mapRefusal(map.remove(key, { replaces: versions }))
       if (replaces.length > 0 || owners.includes(undefined)) return empty(204)
       return owners[0] === undefined ? noSuchKey : yield* announcedAt(owners[0])
     }),

@@ -58,6 +58,10 @@ const omittedFrom = (
   return omitted
 }
 
+const tooLargeTopic = "announcement too large"
+
+const allFit: Note = { _tag: "Note", topic: tooLargeTopic, endsTopic: true, text: "map: all announcements fit again" }
+
 /** Sends all entries in one message. Entries that do not fit are listed in `omitted`, and logged. */
 const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = roomBytes(state)): Step[1] => {
   const { revision, versions } = state.announcements.own
@@ -67,9 +71,11 @@ const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = 
   const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries, ...named }
   const notes = omitted.map(({ key }): Note => {
     const text = `map: no message can carry the announcement of ${JSON.stringify(key)}: ${tooLargeAdvice}`
-    return { _tag: "Note", level: "Warn", topic: "announcement too large", text }
+    return { _tag: "Note", level: "Warn", topic: tooLargeTopic, text }
   })
-  return [...receivers.map((to) => send(to, body)), ...notes]
+  // One peer may have a higher limit than the others.
+  const fitsForAll = omitted.length === 0 && maxBytes <= roomBytes(state)
+  return [...receivers.map((to) => send(to, body)), ...(fitsForAll ? [allFit] : notes)]
 }
 
 /** Revisions follow the wall clock, so that a process that was restored from a snapshot does not reuse a number. */

@@ -1,0 +1,152 @@
+/** The Effect library at a node in its initial sync. */
+import { assert, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import type * as Cause from "effect/Cause"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as Fiber from "effect/Fiber"
+import * as Layer from "effect/Layer"
+import * as Option from "effect/Option"
+import * as Queue from "effect/Queue"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as TestClock from "effect/testing/TestClock"
+import { Gossip } from "../../../src/node/api/Gossip.ts"
+import { LocalNode } from "../../../src/node/api/LocalNode.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
+import type { WireBody } from "../../../src/node/protocol/Message.ts"
+import * as Node from "../../../src/node/runtime/loop/Node.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
+import type { Identity } from "../../../src/node/runtime/step/State.ts"
+import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
+import { removePrefix, ReplicatedMap, schema } from "../../../src/service/map/ReplicatedMap.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { layerLog } from "../../node/runtime/Cluster.ts"
+
+/** Each call, for the key or value "k". Its result is true if it has found that. */
+const calls = {
+  get: ReplicatedMap.use((map) => Effect.map(map.get("k"), Option.isSome)),
+  "a typed get": ReplicatedMap.use((map) => Effect.map(schema(map, Schema.Int).get("k"), Option.isSome)),
+  entries: ReplicatedMap.use((map) => Effect.map(map.entries("k"), ({ length }) => length > 0)),
+  list: ReplicatedMap.use((map) => Effect.map(Stream.runCount(map.list("k")), (count) => count > 0)),
+  removePrefix: ReplicatedMap.use((map) => Effect.map(removePrefix(map, "k"), (count) => count > 0)),
+  remove: ReplicatedMap.use((map) => Effect.as(map.remove("k"), true)),
+  has: LocalNode.use(({ has }) => has("k")),
+  known: Gossip.use(({ known }) => Effect.map(known, (values) => values.includes("k")))
+} satisfies Record<string, Effect.Effect<boolean, unknown, Gossip | LocalNode | ReplicatedMap>>
+
+type Call = keyof typeof calls
+
+const replicas = Layer.merge(Gossip.layer, ReplicatedMap.layer)
+
+const caller = Handler.layer({
+  request: Message.body("call", { name: Schema.String }),
+  sends: [Message.body("call_ok", { found: Schema.Boolean })],
+  handle: ({ name }, { reply }) =>
+    Effect.map(Effect.orDie<boolean, unknown, Gossip | LocalNode | ReplicatedMap>(calls[name as Call]), (found) => [
+      reply({ type: "call_ok", found })
+    ])
+})
+
+const identityOf = (isDiscovered: boolean): Identity => ({
+  self: "n0",
+  nodes: ["n0"],
+  link: { isConnected: true, connects: 1, isDiscovered, hasLostPeers: false, all: undefined, maxBytes: 1 << 20 }
+})
+
+/** A node whose initial sync lasts until `finishSync` ends its discovery. */
+const joining = Effect.fnUntraced(function* (
+  parts: Layer.Layer<never, never, Gossip | LocalNode | ReplicatedMap | Node.Provided> = caller,
+  shutsDownGracefully = false
+) {
+  const [incoming, members] = [yield* Queue.unbounded<string, Cause.Done>(), yield* Queue.unbounded<Identity>()]
+  const [replies, log] = [new Array<WireBody>(), new Array<string>()]
+  const transport = Transport.of({
+    incoming: Stream.fromQueue(incoming),
+    members: Stream.fromQueue(members),
+    send: (messages) => Effect.sync(() => void replies.push(...messages.map(({ body }) => body))),
+    ...(shutsDownGracefully && { farewell: "1 second" })
+  })
+  const node = yield* Node.run(Layer.provide(parts, replicas)).pipe(
+    Effect.provideService(Transport, transport),
+    Effect.provide(layerLog(log)),
+    Effect.forkChild
+  )
+  /** Lets the node work, and returns its replies since the last call. */
+  const settle = Effect.map(Effect.replicateEffect(TestClock.adjust(5), 100), () => replies.splice(0))
+  const send = (...bodies: ReadonlyArray<object>) => {
+    const lines = bodies.map((body, msg_id) => JSON.stringify({ src: "c1", dest: "n0", body: { ...body, msg_id } }))
+    return Effect.andThen(Queue.offerAll(incoming, lines), settle)
+  }
+  yield* Queue.offer(members, identityOf(false))
+  const finishSync = Effect.andThen(Queue.offer(members, identityOf(true)), settle)
+  return { endInput: Queue.end(incoming), finishSync, log, node, send, settle }
+})
+
+const writes = [
+  { type: "map_put", key: "k", value: 1 },
+  { type: "broadcast", message: "k" }
+]
+
+it.effect.each(Object.keys(calls))("%s waits for the initial sync, and then sees what has arrived meanwhile", (name) =>
+  Effect.gen(function* () {
+    const { finishSync, send } = yield* joining()
+    assert.isEmpty(yield* send({ type: "call", name }))
+    assert.lengthOf(yield* send(...writes), 2)
+    assert.deepStrictEqual(yield* finishSync, [{ type: "call_ok", found: true }])
+    const [{ entry } = assert.fail()] = yield* send({ type: "map_get", key: "k" })
+    assert.strictEqual(entry === null, name.startsWith("remove"))
+  })
+)
+
+it.effect.each(["get", "entries", "remove", "has"])("%s does not wait for what the node already has", (name) =>
+  Effect.gen(function* () {
+    const { send } = yield* joining()
+    yield* send(...writes)
+    assert.deepStrictEqual(yield* send({ type: "call", name }), [{ type: "call_ok", found: true }])
+  })
+)
+
+it.effect.each(["get", "list", "has"])("after the initial sync, %s says at once that nothing is there", (name) =>
+  Effect.gen(function* () {
+    const { finishSync, send } = yield* joining()
+    yield* finishSync
+    assert.deepStrictEqual(yield* send({ type: "call", name }), [{ type: "call_ok", found: false }])
+  })
+)
+
+const manyCalls = Arr.makeBy(3000, (index) => ({ type: "call", name: ["get", "list", "has"][index % 3] }))
+
+it.effect("a node goes on reading its input while 3,000 handlers wait for the initial sync", () =>
+  Effect.gen(function* () {
+    const { finishSync, log, send } = yield* joining()
+    assert.isEmpty(yield* send(...manyCalls))
+    assert.lengthOf(yield* send(...writes), 2)
+    const replies = yield* finishSync
+    assert.strictEqual(replies.filter(({ found }) => found === true).length, 3000)
+    assert.notMatch(log.join(), /deadlock|defect/)
+  })
+)
+
+it.effect.each(["a shutdown", "the end of the input"])("at %s, 3,000 waiting handlers answer with error 11", (end) =>
+  Effect.gen(function* () {
+    const { endInput, log, node, send, settle } = yield* joining(caller, end === "a shutdown")
+    yield* send(...manyCalls)
+    yield* end === "a shutdown" ? Effect.sync(() => node.interruptUnsafe()) : endInput
+    assert.strictEqual((yield* settle).filter(({ code }) => code === 11).length, 3000)
+    yield* Effect.all([TestClock.adjust("10 seconds"), Fiber.await(node)])
+    assert.notMatch(log.join(), /defect/)
+  })
+)
+
+it.effect.each<Call>(["get", "has", "known"])(
+  "a layer that waits for %s while it is built fails with the cause",
+  (name) =>
+    Effect.gen(function* () {
+      const { node } = yield* joining(
+        Layer.effectDiscard(Effect.orDie<boolean, unknown, Gossip | LocalNode | ReplicatedMap>(calls[name]))
+      )
+      const exit = yield* Fiber.await(node)
+      assertMentions(Exit.isFailure(exit) ? String(exit.cause) : "", "Effect.forkScoped")
+    })
+)

@@ -1,0 +1,28 @@
+/** What a node logs about its memory limit. */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as TestClock from "effect/testing/TestClock"
+import * as Settings from "../../../src/node/gossip/Settings.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { layerLogFrom } from "../../node/runtime/Levels.ts"
+import { startMap } from "./StandaloneMap.ts"
+
+it.effect("a log of warnings says when a map that has refused a write has room again, and only then", () =>
+  Effect.gen(function* () {
+    const log: Array<string> = []
+    const map = yield* startMap.pipe(
+      Effect.provideService(Settings.MaxMemoryMb, 1),
+      Effect.provide(layerLogFrom("Warn", log))
+    )
+    const fill = (count: number) =>
+      Effect.forEach("abcdefghijklmnopqrstuvwxyz".slice(0, count), (key) =>
+        Effect.ignore(map.put(key, "x".repeat(50_000), { ttl: "1 second" }))
+      )
+    yield* Effect.andThen(fill(20), TestClock.adjust("3 seconds"))
+    assert.isEmpty(log)
+    for (let round = 0; round < 2; round++) {
+      yield* Effect.andThen(fill(26), TestClock.adjust("3 seconds"))
+      assertEachMentions(log.splice(0), ["refused", "no room"], ["accepts writes again"])
+    }
+  })
+)
