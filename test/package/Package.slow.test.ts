@@ -458,8 +458,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         "--testTimeout",
         "600000"
       ]
-      const { stderr } = yield* succeed(folder, ["node_modules/vitest/vitest.mjs", "run", ...options, ...tests])
-      assert.notInclude(stderr, "layerNoDeps")
+      yield* succeed(folder, ["node_modules/vitest/vitest.mjs", "run", ...options, ...tests])
     })
   )
 
@@ -506,14 +505,13 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         request("c1", "n1", { type: "broadcast", msg_id: 2, message: 42 }),
         request("c1", "n1", { type: "has", msg_id: 3, message: 42 })
       ]
-      const { stderr, stdout } = yield* succeed(
+      const { stdout } = yield* succeed(
         alone,
         ["env", "MAELSTROM_GOSSIP_FANOUT=3", "./node.cjs"],
         `${input.join("\n")}\n`
       )
       assert.include(stdout, `"type": "has_ok", "found": true`)
       assert.lengthOf(stdout.slice(0, stdout.indexOf("broadcast_ok")).match(/"type": "gossip"/g) ?? [], 3)
-      assert.notInclude(stderr, "layerNoDeps")
     })
   )
 })

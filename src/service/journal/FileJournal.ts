@@ -90,19 +90,14 @@ const nodePlatform: Omit<Writer.Platform, "dirname"> = {
  * ```ts
  * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
  * import * as NodeServices from "@effect/platform-node/NodeServices"
- * import * as Cause from "effect/Cause"
  * import * as Effect from "effect/Effect"
- * import * as Logger from "effect/Logger"
  * import { FileJournal, Gossip, Node, StdioTransport } from "maelstrom-gossip"
- *
- * // Standard output is for messages, so the logs and a fatal error go to standard error.
- * const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
  *
  * Node.run(Gossip.Gossip.layer).pipe(
  *   FileJournal.keepIn({ folder: "data" }),
+ *   Effect.tapCause(Effect.logFatal),
  *   Effect.provide(StdioTransport.layer),
- *   Effect.tapCause((cause) => (Cause.hasInterruptsOnly(cause) ? Effect.void : Effect.logFatal(cause))),
- *   Effect.provide([NodeServices.layer, logger]),
+ *   Effect.provide(NodeServices.layer),
  *   NodeRuntime.runMain({ disableErrorReporting: true })
  * )
  * ```

@@ -156,4 +156,6 @@ const layerLogToStderr: Layer.Layer<never> = Layer.effectContext(
  * @category layers
  * @since 0.1.0
  */
-export const layer: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.merge(layerTransport, layerLogToStderr)
+export const layer: Layer.Layer<Transport, never, Stdio.Stdio> =
+  // Not `Layer.merge`, which runs finalizers in fibers of their own: a signal must reach the wait for the last flush.
+  Layer.provideMerge(layerTransport, layerLogToStderr)

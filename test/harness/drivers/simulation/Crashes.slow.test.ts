@@ -32,18 +32,18 @@ const run = Effect.fnUntraced(function* (fault: Scenario.FaultKind, changes: Pic
 const set = sharedSet(500)
 
 describe("the state of a user's component", () => {
-  it.live("without `recover`, a component's state survives a crash in full", () =>
+  it.live("a component's state survives a crash if its `recover` keeps it", () =>
     Effect.gen(function* () {
-      const { verdict } = yield* run("crash")
+      const { verdict } = yield* run("crash", { recover: (state) => state })
       assert.strictEqual(verdict.valid, true)
       assert.isTrue(verdict.complete)
       assert.strictEqual(verdict.set.lost_count, 0)
     })
   )
 
-  it.live("with `recover`, a component loses in a crash what that function drops", () =>
+  it.live("without `recover`, a component loses its state in a crash", () =>
     Effect.gen(function* () {
-      const { forgotten, verdict } = yield* run("crash", { recover: () => set.initial })
+      const { forgotten, verdict } = yield* run("crash")
       assert.strictEqual(verdict.valid, false)
       assert.isAbove(verdict.set.lost_count, 2)
       // The checker excuses only losses from amnesia, not state that a component dropped itself.

@@ -63,6 +63,7 @@ export const counter = Component.layer({
   sends: Sent,
   initial: { counts: {}, sentAt: 0 },
   step,
+  recover: (state) => state,
   due: ({ sentAt }, awake) => Math.max(awake, sentAt) + 200
 })
 
