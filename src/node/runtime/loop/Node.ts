@@ -174,6 +174,7 @@ const start = <A, E, R>(state: Layer.Layer<NodeState>, parts: Layer.Layer<A, E, 
  * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
  * import * as NodeStdio from "@effect/platform-node/NodeStdio"
  * import * as Effect from "effect/Effect"
+ * import * as Layer from "effect/Layer"
  * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
  *
  * // `runMain` would report a fatal error on standard output, which is for messages.
