@@ -57,23 +57,26 @@ describe.concurrent("readiness and delivery", () => {
       )
   )
 
-  it.live("with data a node starts while NATS is down, reports that, and is ready once it has caught up", () =>
-    live(
-      Effect.gen(function* () {
-        const nats = yield* server()
-        const other = yield* member(nats.url, "other")
-        yield* Effect.promise(() => other.add("theirs"))
-        yield* nats.kill
-        const offline = yield* member(nats.url, "offline", yield* emptyFolder)
-        yield* Effect.promise(() => offline.add("ours"))
-        assert.include(yield* statusOf(offline), { connected: false, current: false, unconfirmed: 1 })
-        yield* nats.start
-        yield* Effect.promise(() => offline.ready())
-        assert.include(yield* statusOf(offline), { connected: true, current: true })
-        yield* until(statusOf(offline), ({ unconfirmed, values }) => unconfirmed === 0 && values === 2)
-        assert.isTrue(yield* Effect.promise(() => other.has("ours")))
-      })
-    )
+  it.live(
+    "with a synced folder a node starts while NATS is down, reports that, and is ready once it has caught up",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const nats = yield* server()
+          const [other, data] = [yield* member(nats.url, "other"), yield* emptyFolder]
+          yield* Effect.scoped(member(nats.url, "offline", data))
+          yield* Effect.promise(() => other.add("theirs"))
+          yield* nats.kill
+          const offline = yield* member(nats.url, "offline", data)
+          yield* Effect.promise(() => offline.add("ours"))
+          assert.include(yield* statusOf(offline), { connected: false, current: false, unconfirmed: 1 })
+          yield* nats.start
+          yield* Effect.promise(() => offline.ready())
+          assert.include(yield* statusOf(offline), { connected: true, current: true })
+          yield* until(statusOf(offline), ({ unconfirmed, values }) => unconfirmed === 0 && values === 2)
+          assert.isTrue(yield* Effect.promise(() => other.has("ours")))
+        })
+      )
   )
 
   it.live("close rejects if a write is on no disk and no peer can be reached, and resolves if it is on disk", () =>

@@ -3,8 +3,10 @@
  */
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
+import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import { mapIn, setIn } from "../../node/api/Replicas.ts"
+import { logEnd } from "../../node/runtime/diagnostics/ConditionLog.ts"
 import * as RunningTime from "../../node/runtime/environment/RunningTime.ts"
 import { changesOf, Self } from "../../node/runtime/loop/Self.ts"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
@@ -35,14 +37,16 @@ const progressOf = (node: State): string => {
  * Waits until the node has caught up or is stuck. A node that is stuck fails, unless its journal has finished the
  * initial sync: its data may then be stale, but it answers "not found" for no key that it has yet to copy.
  */
-export const awaitData: Effect.Effect<void, NatsError, NodeState | Self> = Effect.gen(function* () {
+export const awaitData: Effect.Effect<void, NatsError, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
   const [getNode, journal] = [Ref.get(yield* NodeState), yield* Journal.Journal]
   const getAvailability = Effect.map(getNode, availability)
   const hasCopy = ({ isInitialSyncDone }: Availability): boolean => journal !== Journal.none && isInitialSyncDone
-  const settled = yield* changesOf(yield* Self).pipe(
+  const availabilities = changesOf(yield* Self).pipe(
     Stream.mapEffect(() => getNode),
     Stream.changesWith((before, after) => progressOf(before) === progressOf(after)),
-    Stream.map((node) => availability(node)),
+    Stream.map((node) => availability(node))
+  )
+  const settled = yield* availabilities.pipe(
     Stream.switchMap((found) =>
       hasCaughtUp(found)
         ? Stream.succeed(found)
@@ -54,5 +58,11 @@ export const awaitData: Effect.Effect<void, NatsError, NodeState | Self> = Effec
   const found = settled._tag === "Some" ? settled.value : yield* getAvailability
   if (hasCaughtUp(found)) return
   const message = `this node has not caught up with its cluster (${found.assessed.reason})`
-  yield* hasCopy(found) ? Effect.logWarning(message) : new NatsError({ message })
+  if (!hasCopy(found)) return yield* new NatsError({ message })
+  yield* Effect.logWarning(message)
+  yield* Stream.filter(availabilities, hasCaughtUp).pipe(
+    Stream.take(1),
+    Stream.runForEach(() => logEnd("this node has caught up with its cluster")),
+    Effect.forkScoped
+  )
 })

@@ -10,6 +10,8 @@ import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 import { awaitData } from "../../../src/service/promises/Startup.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { layerLogFrom } from "../../node/runtime/Levels.ts"
 
 const link = { isConnected: false, connects: 0, isDiscovered: false, hasLostPeers: false, all: "all", maxBytes: 1e6 }
 
@@ -49,5 +51,22 @@ it.effect.each([
     for (; seconds < 60 && !(yield* Deferred.isDone(started)); seconds++) yield* TestClock.adjust("1 second")
     assert.closeTo(seconds, expected.seconds, 1)
     assert.strictEqual((yield* Effect.exit(Deferred.await(started)))._tag, expected.outcome)
+  })
+)
+
+it.effect("the log of a node that has started without a connection also says when the node has caught up", () =>
+  Effect.gen(function* () {
+    const log: Array<string> = []
+    const online = { self: "a", nodes: ["a"], link: { ...link, isConnected: true, connects: 1, isDiscovered: true } }
+    const later = Stream.fromEffect(Effect.as(Effect.sleep("5 seconds"), online))
+    const members = Stream.concat(Stream.succeed({ ...online, link }), later)
+    yield* Node.run(Layer.provide(Layer.effectDiscard(Effect.forkScoped(awaitData)), Gossip.layer)).pipe(
+      Effect.provideService(Transport, { ...offline, members }),
+      Effect.provideService(Journal.Journal, journalOf(record)),
+      Effect.provide(layerLogFrom("Warn", log)),
+      Effect.forkScoped
+    )
+    yield* Effect.replicateEffect(TestClock.adjust("1 second"), 10)
+    assertEachMentions(log, ["has not caught up"], ["has caught up"])
   })
 )
