@@ -8,13 +8,19 @@ import { Printed } from "./JsonText.ts"
 /** Deep enough for a message around the deepest value that a node accepts, and shallow enough to be printed. */
 const maxDepth = 2000
 
+/** Whether `JSON.rawJSON` has made an object. Node 20 lacks that function. */
+const isRawJson = (object: object): boolean =>
+  "isRawJSON" in JSON && typeof JSON.isRawJSON === "function" && JSON.isRawJSON(object) === true
+
 /**
  * Whether an object is plain, and not an instance of a class. A plain object from another realm, such as a `vm`
- * context, has a different `Object.prototype`, so any prototype that ends the chain is accepted.
+ * context, has a different `Object.prototype`, so any prototype that ends the chain is accepted. A `JSON.rawJSON` has
+ * no prototype either, but stands for its text, and not for an object with the field `rawJSON`.
  */
 export const isPlain = (object: object): boolean => {
   const prototype = Object.getPrototypeOf(object)
-  return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null
+  if (prototype === null) return !isRawJson(object)
+  return prototype === Object.prototype || Object.getPrototypeOf(prototype) === null
 }
 
 /** A value that JSON cannot hold, and where it is. */
@@ -54,6 +60,7 @@ const find = (value: unknown, depth: number): Flaw | undefined => {
   if (depth === maxDepth) return tooDeep
   if (Array.isArray(value)) return findInArray(value, depth + 1)
   if (isPlain(value)) return findInObject(value, depth + 1)
+  if (isRawJson(value)) return { path: [], what: "a JSON.rawJSON unaltered" }
   return value instanceof Printed ? undefined : { path: [], what: `an instance of ${value.constructor.name}` }
 }
 

@@ -4,7 +4,6 @@
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Option from "effect/Option"
-import * as Predicate from "effect/Predicate"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import {
@@ -18,8 +17,10 @@ import {
   type Synced
 } from "../map/ReplicatedMap.ts"
 import * as Ttl from "../map/Ttl.ts"
+import * as WriteOptions from "../map/WriteOptions.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import { areValues, type Value } from "../../node/protocol/Value.ts"
+import * as UnknownOption from "./UnknownOption.ts"
 
 /**
  * The options of a put.
@@ -131,18 +132,17 @@ const checkText = (name: string, text: unknown): Effect.Effect<string, MapError>
 const isValue = (value: unknown): value is Value => areValues([value])
 
 const checkValue = (value: unknown): Effect.Effect<Value, MapError> =>
-  isValue(value) ? Effect.succeed(value) : invalid("value: must be JSON, with finite numbers and nothing undefined")
+  isValue(value)
+    ? Effect.succeed(value)
+    : invalid("value: must be JSON, with finite numbers, no JSON.rawJSON and nothing undefined")
 
 /** A misspelt option must not be ignored: with a misspelt `ttl`, the key would never expire. */
 const checkOptions = <A extends object>(
   options: A,
   names: ReadonlyArray<keyof A & string>
 ): Effect.Effect<A, MapError> => {
-  if (!Predicate.isObject(options)) return invalid("options: must be an object")
-  const unknown = Object.keys(options).find((key) => !names.some((name) => name === key))
-  return unknown === undefined
-    ? Effect.succeed(options)
-    : invalid(`options.${unknown}: is unknown; use ${names.join(" or ")}`)
+  const problem = WriteOptions.problemOf(options) ?? UnknownOption.find("options", options, names)
+  return problem === undefined ? Effect.succeed(options) : invalid(problem)
 }
 
 const ttlMsOf = (ttl: PutOptions["ttl"]): Effect.Effect<number | undefined, MapError> => {
@@ -156,7 +156,6 @@ export const make = (map: Api<Value>, { iterate, run }: Runner): NodeMap => ({
   put: (key, value, options = {}) =>
     run(
       Effect.gen(function* () {
-        if (Predicate.isDate(options)) return yield* invalid(Ttl.dateAsOptionsMessage)
         const { replaces, ttl } = yield* checkOptions(options, ["ttl", "replaces"])
         return yield* map.put(key, yield* checkValue(value), { replaces, ttl: yield* ttlMsOf(ttl) })
       })

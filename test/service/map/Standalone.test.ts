@@ -3,7 +3,9 @@
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
+import { runInNewContext } from "node:vm"
 import { assert, describe, expect, it, vi } from "@effect/vitest"
+import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
@@ -229,13 +231,24 @@ describe("the map with promises", () => {
     ["a ttl with only years", { ttl: { years: 1 } }, /months.*days/],
     ["a ttl with negative months", { ttl: { months: -1, days: 40 } }, /months.*days/],
     ["a ttl that inherits its months, as in Temporal", { ttl: Object.create({ months: 1, days: 1 }) }, /months.*days/],
-    ["a Date as its options", new Date(), /Date.*ttl/]
+    ["a Date as its options", new Date(), /Date.*ttl/],
+    ["a duration as its options", Duration.hours(1), /plain object.*ttl/],
+    ["a Map as its options", new Map([["ttl", 1000]]), /plain object/],
+    ["a list as its options", [], /plain object/],
+    ["null as its options", null, /plain object/]
   ])("a put with %s rejects with advice, and writes nothing", (_, options, advice) =>
     withNode({}, async ({ map }) => {
       await expect(map.put("k", 1, options as object)).rejects.toThrow(advice)
       assert.isUndefined(await map.get("k"))
     })
   )
+
+  it("a put takes options without a prototype, and options from another realm", () =>
+    withNode({}, async ({ map }) => {
+      await map.put("a", 1, Object.assign(Object.create(null), { ttl: "1h" }))
+      await map.put("b", 1, runInNewContext('({ ttl: "1h" })'))
+      for (const { ttlMs } of await map.list()) assert.isAbove(ttlMs ?? 0, 0)
+    }))
 
   it.each([{ days: 1 }, { years: 0, months: -0, days: 1 }, { years: null, months: undefined, hours: 24, sign: 1 }])(
     "a ttl of %j lasts one day",
