@@ -3,7 +3,6 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { freePort } from "../nats/Servers.ts"
 import { live } from "../process/Executable.ts"
-import { omitJsonParseWarning } from "../process/JsonParseWarning.ts"
 import { serve } from "../service/http/Sidecar.ts"
 
 describe("settings as people have them", () => {
@@ -22,9 +21,7 @@ describe("settings as people have them", () => {
         const node = yield* serve([], { env })
         assert.containSubset((yield* node.get("/v1/status")).json, { settings: { fanout: 7 } })
         yield* node.signal("SIGTERM")
-        const warnings = omitJsonParseWarning(yield* node.log)
-          .split("\n")
-          .filter((line) => JSON.parse(line).level === "WARN")
+        const warnings = (yield* node.log).split("\n").filter((line) => JSON.parse(line).level === "WARN")
         assert.isEmpty(warnings)
       })
     )

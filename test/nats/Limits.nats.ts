@@ -6,7 +6,6 @@ import * as Queue from "effect/Queue"
 import * as Schema from "effect/Schema"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { dist, emptyFolder, linesOf, live } from "../process/Executable.ts"
-import { isJsonParseWarning } from "../process/JsonParseWarning.ts"
 import { client, cluster, configured, node, pollSchedule, server } from "./Servers.ts"
 
 /** Starts a node through a shell command, which runs it as `"$@"`. */
@@ -17,7 +16,7 @@ const nodeViaShell = Effect.fnUntraced(function* (command: string, folder: strin
     ["-c", command, "sh", ...program, "--nats", url, "--cluster", cluster, "--data", data],
     { forceKillAfter: "1 second" }
   )
-  const nextLog = Effect.repeat(Queue.take(yield* linesOf(child.stderr)), { while: isJsonParseWarning })
+  const nextLog = Queue.take(yield* linesOf(child.stderr))
   return { exitCode: Effect.map(child.exitCode, Number), nextLog }
 })
 

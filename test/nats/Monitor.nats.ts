@@ -5,7 +5,6 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Queue from "effect/Queue"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { omitJsonParseWarning } from "../process/JsonParseWarning.ts"
 import { client, freePort, node, pollSchedule, run, server } from "./Servers.ts"
 
 /** Scrapes the metrics at a port, as Prometheus does. */
@@ -129,7 +128,7 @@ describe.concurrent("the metrics of a node", () => {
         assert.deepStrictEqual(yield* listening(port), ["0100007F"])
         const { exitCode, stderr } = yield* run(url, "serve", "--node", "b", "--metrics-port", `${port}`)
         assert.strictEqual(exitCode, 2)
-        assert.match(omitJsonParseWarning(stderr), /^maelstrom-gossip: --metrics-port \d+: .*in use.*\n$/)
+        assert.match(stderr, /^maelstrom-gossip: --metrics-port \d+: .*in use.*\n$/)
       })
     )
   )

@@ -8,7 +8,6 @@ import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import { BroadcastOk } from "../../src/node/protocol/Broadcast.ts"
 import { emptyFolder, live, start } from "../process/Executable.ts"
-import { omitJsonParseWarning } from "../process/JsonParseWarning.ts"
 import { client, cluster, configurationFile, node, run, server } from "./Servers.ts"
 
 /** Two nodes that know each other, and a client. */
@@ -131,10 +130,7 @@ describe.concurrent("a node on NATS", () => {
         const { caller, url } = yield* pair
         const { exitCode, stderr } = yield* run(url, "serve", "--node", "a")
         assert.strictEqual(exitCode, 1)
-        assert.match(
-          omitJsonParseWarning(stderr),
-          /^maelstrom-gossip: the cluster shop has a node named a already: .* --node\n$/
-        )
+        assert.match(stderr, /^maelstrom-gossip: the cluster shop has a node named a already: .* --node\n$/)
         yield* caller.add("x", "a")
       })
     )

@@ -19,7 +19,6 @@ import * as CommandLine from "../CommandLine.ts"
 import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as ServeFlags from "../flags/ServeFlags.ts"
-import * as JsonParseProbe from "../node/JsonParseProbe.ts"
 import * as Node from "../node/Node.ts"
 import * as Sidecar from "../flags/Sidecar.ts"
 import * as Storage from "../node/Storage.ts"
@@ -77,14 +76,13 @@ const serve = Command.withHandler(
     const name = node ?? (flags.standalone ? StandaloneTransport.defaultName : hostname())
     const identity = { ...(cluster !== undefined && { cluster }), node: name, version: manifest.version }
     yield* Effect.annotateLogs(Effect.logInfo("starting"), identity)
-    yield* JsonParseProbe.warnIfFaulty
     if (flags.standalone && http === undefined)
       yield* Effect.logWarning("without --http-port, no client reaches this node")
     yield* disableInspectorSignal
     const api = http === undefined ? Layer.empty : Layer.effectDiscard(Http.serve(http))
     // Exit with 1 if the shutdown loses writes. No message is needed here, because the node has logged their number.
     const markIfUndelivered = Effect.catch(Service.checkDelivered(options), () => Process.markFailed)
-    yield* Monitor.withMetrics({ host: metricsHost, port: metricsPort }, name, (monitor) =>
+    yield* Monitor.withMetrics({ cluster, host: metricsHost, port: metricsPort }, name, (monitor) =>
       Node.withReports(
         options.gossip,
         Effect.onInterrupt(Service.run(options, Layer.merge(api, monitor)), () => markIfUndelivered)

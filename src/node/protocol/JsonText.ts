@@ -4,6 +4,7 @@
  * ours, refuses such an integer if it is written in plain digits.
  */
 import * as Predicate from "effect/Predicate"
+import * as JsonParse from "./JsonParse.ts"
 
 /**
  * A lazily serialized part of a message, for data that its sender can print faster than value by value, such as the
@@ -26,7 +27,7 @@ const parsedLengths = new WeakMap<object, number>()
 /** Converts a {@link Printed} part to plain data. */
 export const parsePrinted = (part: Printed): unknown => {
   const text = part.print()
-  const value: unknown = JSON.parse(text)
+  const value = JsonParse.parse(text)
   if (Array.isArray(value)) parsedLengths.set(value, text.length)
   return value
 }

@@ -11,6 +11,7 @@ import * as Result from "effect/Result"
 import type * as Schema from "effect/Schema"
 import { nestsWithin } from "./Depth.ts"
 import * as Issue from "./Issue.ts"
+import * as JsonParse from "./JsonParse.ts"
 import { maxDepth } from "./Value.ts"
 
 /**
@@ -179,7 +180,7 @@ export const findFlaw = (text: string, body: { readonly [name: string]: unknown 
  * exactly, it fails with the description from {@link findFlaw}, in which the value is called `name`.
  */
 export const readValue = (text: string, name: string, hint: string): Result.Result<Schema.Json, string> =>
-  Result.flatMap(Result.try({ try: (): Schema.Json => JSON.parse(text), catch: () => hint }), (value) => {
+  Result.flatMap(Result.try({ try: () => JsonParse.parse(text), catch: () => hint }), (value) => {
     const flaw = findFlaw(`{"body":{"${name}":${text}}}`, { [name]: value })
     return flaw === undefined ? Result.succeed(value) : Result.fail(flaw)
   })

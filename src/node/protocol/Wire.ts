@@ -15,6 +15,7 @@ import { minCallId } from "./CallIds.ts"
 import * as Compiled from "./Compiled.ts"
 import * as Issue from "./Issue.ts"
 import { assertJson } from "./JsonCheck.ts"
+import * as JsonParse from "./JsonParse.ts"
 import { print, printOpen } from "./JsonText.ts"
 import { type Line, Unreadable } from "./Lines.ts"
 import { findFlaw } from "./Literals.ts"
@@ -163,7 +164,7 @@ const describeBadEnvelope = (json: unknown): string =>
 /** Parses a line as an envelope, without checking its body. */
 const parseEnvelope = (line: string): Envelope | Unreadable => {
   try {
-    const json: unknown = JSON.parse(line)
+    const json: unknown = JsonParse.parse(line)
     return isEnvelope(json) ? json : new Unreadable(`not an envelope: ${describeBadEnvelope(json)}`)
   } catch (thrown) {
     return new Unreadable(line.trim() === "" ? "" : `not JSON: ${thrown instanceof Error ? thrown.message : thrown}`)

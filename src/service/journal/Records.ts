@@ -5,6 +5,7 @@
  * line), which says that everything before it has reached the disk.
  */
 import * as Predicate from "effect/Predicate"
+import * as JsonParse from "../../node/protocol/JsonParse.ts"
 import type { Entry } from "../../node/runtime/persistence/Journal.ts"
 
 const format = "maelstrom-gossip"
@@ -72,7 +73,7 @@ export const isIntact = (line: Uint8Array): boolean => {
 
 const parse = (line: Uint8Array): unknown => {
   try {
-    return isIntact(line) ? JSON.parse(decoder.decode(line.subarray(checksumBytes))) : undefined
+    return isIntact(line) ? JsonParse.parse(decoder.decode(line.subarray(checksumBytes))) : undefined
   } catch {
     // Not UTF-8, or not JSON.
     return undefined

@@ -5,7 +5,6 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { freePort } from "../../nats/Servers.ts"
 import { assertRefused, dist, emptyFolder, live, run } from "../../process/Executable.ts"
-import { omitJsonParseWarning } from "../../process/JsonParseWarning.ts"
 import { assertProblem, serve, standalone, tokenFile } from "./Sidecar.ts"
 
 /** A port that the test listens on. A node that got past its checks could not listen there. */
@@ -197,7 +196,7 @@ describe.concurrent("access to the HTTP port", () => {
         const start = (...args: ReadonlyArray<string>) =>
           run("", { args: ["serve", "--standalone", "--log-level", "warn", "--http-port", `${port}`, ...args] })
         const taken = yield* start()
-        assertRefused({ ...taken, stderr: omitJsonParseWarning(taken.stderr) }, `--http-port ${port}`, "EADDRINUSE")
+        assertRefused(taken, `--http-port ${port}`, "EADDRINUSE")
         assertRefused(yield* start("--http-host", "0.0.0.0"), "--http-token-file")
         assertRefused(yield* start("--http-host", "", "--http-token-file", yield* tokenFile("t")), "--http-host")
         assertRefused(yield* start("--http-token-file", yield* tokenFile(" \r\n")), "empty")

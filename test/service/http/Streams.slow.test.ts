@@ -7,7 +7,6 @@ import * as Queue from "effect/Queue"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { limits } from "../../../src/service/http/Limits.ts"
 import { linesOf, live } from "../../process/Executable.ts"
-import { omitJsonParseWarning } from "../../process/JsonParseWarning.ts"
 import { assertProblem, bare, head, standalone, until } from "./Sidecar.ts"
 
 /** It reconnects when a stream ends, but never after another status than 200. */
@@ -213,7 +212,7 @@ describe.concurrent("event streams", () => {
         assert.strictEqual(yield* Effect.timeout(exitCode, limits.displaceAfterMs - 1000), 130)
         // The node may still tell its watchers that it is no longer current.
         for (const { rest } of streams) assert.isEmpty((yield* rest).filter(({ current }) => current !== false))
-        assert.notMatch(omitJsonParseWarning(yield* log), /level=(WARN|ERROR|FATAL)/)
+        assert.notMatch(yield* log, /level=(WARN|ERROR|FATAL)/)
       })
     )
   )

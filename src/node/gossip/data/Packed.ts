@@ -3,6 +3,7 @@
  *
  * Text takes half the memory of a parsed object, and every reader gets a copy of its own.
  */
+import * as JsonParse from "../../protocol/JsonParse.ts"
 import { print, printCompact } from "../../protocol/JsonText.ts"
 import { isComposite, key, type Value } from "../../protocol/Value.ts"
 import * as Digest from "./Digest.ts"
@@ -38,7 +39,7 @@ export const hash = (packed: Packed, value: Value): number =>
 export const textOf = (packed: Packed): string => (typeof packed === "string" ? packed : print(packed))
 
 /** A new copy of the value. */
-export const unpack = (packed: Packed): Value => (typeof packed === "string" ? JSON.parse(packed) : packed)
+export const unpack = (packed: Packed): Value => (typeof packed === "string" ? JsonParse.parse(packed) : packed)
 
 /** Whether two values are equal as JSON. Their texts may have the keys of an object in different orders. */
 export const equals = (a: Packed, b: Packed): boolean => a === b || key(unpack(a)) === key(unpack(b))
