@@ -57,6 +57,8 @@ export const make = Effect.fnUntraced(function* (time: VirtualTime): Effect.fn.R
     const fiber = type === suspension ? undefined : Fiber.getCurrent()
     if (fiber?.getRef(Scheduler.Scheduler) !== scheduler || suspects.has(fiber)) return
     suspects.set(fiber, errorOf(type))
+    // A promise that no fiber awaits may still complete a `Deferred`. So let it settle before virtual time advances.
+    if (type === "PROMISE") time.block(Effect.yieldNow)
     time.soon(() => {
       const error = suspects.get(fiber)
       suspects.delete(fiber)

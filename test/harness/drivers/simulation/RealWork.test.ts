@@ -1,5 +1,6 @@
 /** A simulation ends with an error if a node waits for a promise or for real I/O. */
 import { assert, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
@@ -32,10 +33,15 @@ it.effect.each<[string, Parts, string]>([
   Effect.map(defectOf(simulate(parts)), (defect) => assertMentions(defect, cause, "virtual time", "Effect.sleep"))
 )
 
+const throughDeferred = Effect.flatMap(Deferred.make<void>(), (done) => {
+  void Promise.resolve().then(() => Deferred.doneUnsafe(done, Effect.void))
+  return Deferred.await(done)
+})
 const unawaited = Effect.sync(() => void Promise.resolve().then(() => {}))
 
 it.effect.each<[string, Effect.Effect<unknown>]>([
   ["sleeps", Effect.sleep(10)],
+  ["waits for a Deferred that a resolved promise completes", throughDeferred],
   ["starts a promise, and then sleeps", Effect.andThen(unawaited, Effect.sleep(10))],
   ["starts a promise in a fiber that then ends", Effect.andThen(Effect.forkChild(unawaited), Effect.sleep(10))]
 ])("a handler that %s is simulated, also while the process waits for other promises", ([, work]) =>
