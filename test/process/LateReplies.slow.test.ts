@@ -16,8 +16,11 @@ it.live("a node that replies after six seconds is ignored from then on, exit cod
   live(
     Effect.gen(function* () {
       const { exitCode, stdout } = yield* test("late.cjs", "-w echo --node-count 1 --rate 20 --time-limit 7 -- 6000")
-      assert.include(stdout, "no request echo succeeded")
-      assert.match(stdout, /^n0 wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer/m)
+      assert.match(stdout, /^never-succeeded.*: no echo succeeded/m)
+      assert.match(
+        stdout,
+        /^warning, misaddressed: n0 wrote echo_ok to c\d+, who had left at [\d,]+ ms\s+without an answer/m
+      )
       assert.notInclude(stdout, "answered too late")
       assert.match(stdout, /^verdict +NOT VALID/m)
       assert.strictEqual(exitCode, 1)

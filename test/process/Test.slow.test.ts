@@ -110,7 +110,10 @@ describe("the test command", () => {
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* test("nobody.cjs", "-w echo --nodes a --runs 2 --seed 7")
-        assert.match(stdout, /^2 runs: valid 0 of 2, complete 0 of 2\n\necho: 1 node, .*, seed 7\n\na did not start: /m)
+        assert.match(
+          stdout,
+          /^2 runs: valid 0 of 2, complete 0 of 2\n\necho: 1 node, .*, seed 7\n\nnode-failed: a did not start: /m
+        )
         assert.strictEqual(exitCode, 3)
       })
     )

@@ -420,5 +420,6 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),
     ...entry("verdict       ", verdictOf(verdict.valid, verdict.complete) + whyUnknown(report, shown))
   ]
-  return lines.map(Terminal.line)
+  // An empty section would leave two blank lines in a row.
+  return lines.filter((line, index) => line !== "" || lines[index - 1] !== "").map(Terminal.line)
 }
