@@ -126,6 +126,7 @@ export const writeOverview = Effect.fnUntraced(function* (
     command,
     columns,
     legend: RunTable.legend(outlines),
+    notes: RunTable.notes(outlines),
     rows: outlines.map(({ complete, seed, valid }, index) => ({
       seed,
       page: `seed-${seed}/index.html`,

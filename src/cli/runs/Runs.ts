@@ -121,8 +121,9 @@ const printer = (
       const outlines = printed.map(({ outline }) => outline)
       if (runs === 1 || printed.length === 0) return Effect.void
       if (isJson) return json({ summary: summarise(outlines) })
-      const report = printed.find(isFailed)?.report
-      return print([...RunTable.footer(outlines, runs), ...(report === undefined ? [] : ["", ...report])])
+      const failed = printed.find(isFailed)
+      if (failed?.report === undefined) return print(RunTable.footer(outlines, runs))
+      return print([...RunTable.footer(outlines, runs, failed.outline), "", ...failed.report])
     },
     /** Prints which files were written. */
     files: (printed: ReadonlyArray<PrintedRun>) => {

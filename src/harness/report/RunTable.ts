@@ -4,6 +4,10 @@
  */
 import * as Arr from "effect/Array"
 import * as Columns from "../../node/text/Columns.ts"
+import * as Finding from "../checker/Finding.ts"
+import * as StormWarning from "../checker/storm/StormWarning.ts"
+import * as Kinds from "./Kinds.ts"
+import { shortenSentence } from "./PlainText.ts"
 import * as TextReport from "./TextReport.ts"
 import { type Figure, type FigurePath, type Outline, type Summary, summarise, withoutEarlyCoverage } from "./Summary.ts"
 import * as Figures from "./Figures.ts"
@@ -192,16 +196,42 @@ export const row = (outline: Outline): string => {
   )
 }
 
-/** A warning for each reason why a fault had no effect, with the number of runs. */
-const warnings = (outlines: ReadonlyArray<Outline>): ReadonlyArray<string> => {
-  const all = outlines.flatMap(({ ineffective_faults = [] }) => ineffective_faults)
-  return Object.entries(Arr.groupBy(all, ({ text }) => text)).flatMap(([text, { length }]) =>
-    Terminal.entry("warning: ", `in ${Words.plural(length, "run", "runs")}, ${text}`)
+/**
+ * The kinds of warning of a run that passed. The warnings' own sentences cite requests, which a table does not show. A
+ * message storm is left out, because it is logged as soon as its run ends.
+ */
+const formatWarnings = ({ complete, findings = [], valid }: Outline): ReadonlyArray<string> => {
+  const names = valid === true && complete ? findings.map(Finding.nameOf) : []
+  return Arr.difference(Arr.dedupe(names), [StormWarning.kind]).map((name) =>
+    [name, ...Arr.fromNullishOr(Kinds.meaning(name))].join(": ")
   )
 }
 
-/** The lines below the rows. `runs` is the number requested; if there are fewer outlines, the runs were interrupted. */
-export const footer = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyArray<string> => {
+/**
+ * What the rows have no room for: why a verdict is unknown, the warnings of runs that passed, and faults that had no
+ * effect. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
+ */
+export const notes = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
+  const all = outlines.flatMap((outline) => {
+    const { ineffective_faults = [], seed, unknown_reason: reason } = outline
+    const isUntold = reason !== undefined && reason !== shown?.unknown_reason
+    const texts = [
+      ...(isUntold ? [`the validity is unknown: ${shortenSentence(reason)}`] : []),
+      ...formatWarnings(outline),
+      ...ineffective_faults.map(({ text }) => text)
+    ]
+    return texts.map((text) => ({ seed, text }))
+  })
+  return Object.entries(Arr.groupBy(all, ({ text }) => text)).map(
+    ([text, same]) => `in ${Words.plural(same.length, "run", "runs")}, ${text} (first with seed ${same[0].seed})`
+  )
+}
+
+/**
+ * The lines below the rows. `runs` is the number requested; if there are fewer outlines, the runs were interrupted.
+ * `shown` is a run whose whole report follows.
+ */
+export const footer = (outlines: ReadonlyArray<Outline>, runs: number, shown?: Outline): ReadonlyArray<string> => {
   const [first] = outlines
   if (first === undefined) return []
   const columns = columnsOf(first)
@@ -220,7 +250,7 @@ export const footer = (outlines: ReadonlyArray<Outline>, runs: number): Readonly
     formatCells("max", "", columns, cellsOf(summary, columns, "max")),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
-    ...warnings(outlines),
+    ...notes(outlines, shown).flatMap((note) => Terminal.entry("warning: ", note)),
     `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
   ]
 }

@@ -9,6 +9,7 @@ import type { Operation } from "../../../src/harness/history/History.ts"
 import type { Checker, Judgement } from "../../../src/harness/checker/Verdict.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
+import { inOneLine } from "../../cli/CommandLine.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const nodes = ["n0", "n1"]
@@ -76,6 +77,22 @@ describe("the table of several runs", () => {
     ])
     assertMentions(footer.slice(4, -1).join(" "), "Stable latency", "Coverage")
     assertMentions(footer.at(-1), "3 runs", "valid 2", "complete 2")
+  })
+
+  it("the table of several runs says why verdicts are unknown, unless the report that follows says so", () => {
+    const idle = (seed: number) => outline(assess(history([], { nodes }), { ...Scenario.defaults, seed }))
+    const runs = [first, idle(8), idle(9)]
+    assertMentions(inOneLine(RunTable.footer(runs, 3).join("\n")), "in 2 runs", "no value was added", "seed 8")
+    assert.notInclude(RunTable.footer(runs, 3, runs[1]).join("\n"), "warning")
+  })
+
+  it("the table of several runs names the warnings of the runs that passed", () => {
+    const madeUp = (seed: number) => {
+      const operations = [broadcast(1, [0, 0]), ...nodes.map((node) => read([1, 77, 78], 9, { node, final: true }))]
+      return outline(assess(history(operations, { nodes }), { ...Scenario.defaults, seed }))
+    }
+    const footer = inOneLine(RunTable.footer([first, madeUp(8), madeUp(9)], 3).join("\n"))
+    assertMentions(footer, "warning: in 2 runs, unexpected", "no client added", "seed 8", "valid 3 of 3")
   })
 
   it("the table of several runs says so if not all runs were made", () => {

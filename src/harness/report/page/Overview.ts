@@ -34,6 +34,8 @@ export interface OverviewData {
   readonly columns: ReadonlyArray<Column>
   /** What the columns mean. */
   readonly legend: string
+  /** What the rows have no room for, such as the reason why a verdict is unknown. Default: nothing. */
+  readonly notes?: ReadonlyArray<string>
   readonly rows: ReadonlyArray<Row>
 }
 
@@ -90,7 +92,7 @@ const row = ({ isComplete, isValid, numbers, page, seed }: Row, columns: Readonl
 }
 
 /** The page as HTML. */
-export const overview = ({ columns, command, legend, rows, scenario }: OverviewData): string => {
+export const overview = ({ columns, command, legend, notes = [], rows, scenario }: OverviewData): string => {
   const good = rows.filter(({ isComplete, isValid }) => isValid === true && isComplete).length
   const heads = ["seed", "verdict", ...columns.map(({ name }) => name)]
   return document(
@@ -99,6 +101,7 @@ export const overview = ({ columns, command, legend, rows, scenario }: OverviewD
 <h1>${number(rows.length)} runs <span class="verdict">${badge(good === rows.length, `${number(good)} of ${number(rows.length)} valid and complete`)}</span></h1>
 <p>${sentence(scenario)}</p>
 <pre>${escape(command)}</pre>
+${notes.map((note) => `<p><strong>Warning:</strong> ${escape(note)}.</p>`).join("")}
 </header>
 <dl>
 ${columns

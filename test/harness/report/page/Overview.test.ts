@@ -45,6 +45,10 @@ describe("the overview page", () => {
     assert.include(none, "<dt>stable, median</dt><dd>—</dd>")
   })
 
+  it("the overview page has the notes of the table, such as the reason why a verdict is unknown", () => {
+    assertMentions(overview({ ...data, notes: ["in 1 run, no <value> was added"] }), "no &lt;value&gt; was added")
+  })
+
   it("the overview page shows what comes from a run as text, never as HTML", () => {
     assert.notInclude(overview({ ...data, command: "<script>alert(1)" }), "<script>alert")
   })
