@@ -205,8 +205,9 @@ export const make = Effect.fnUntraced(function* (
   const notes = run === undefined ? Verdict.troubles(history, 0).map((one) => `this would fail a run: ${one}`) : []
   const satisfies = (model: Models.Name): boolean =>
     (models.join() === model ? judgement : check(loaded, history, [model])).valid === true
-  // The weaker models let a made-up value pass only because Elle does not look for one.
-  const comparesModels = isTransactional(workload) && judgement.valid !== "unknown" && !hasGarbageRead(judgement)
+  // Every model passes a history without a commit, and the weaker models pass a made-up value. Neither proves anything.
+  const comparesModels =
+    isTransactional(workload) && judgement.valid !== "unknown" && judgement.complete && !hasGarbageRead(judgement)
   const output = json
     ? JSON.stringify({ workload, ...verdict })
     : [

@@ -238,6 +238,14 @@ describe("judge on Maelstrom's histories", () => {
     )
   )
 
+  it.live("judge names no satisfied model if no transaction has committed", () =>
+    live(
+      Effect.map(judge("-w txn-rw-register", "{:type :invoke, :f :txn, :value [[:w 6 1]], :process 0}"), ({ stdout }) =>
+        assert.deepStrictEqual([stdout.includes("verdict"), stdout.includes("satisfies")], [true, false])
+      )
+    )
+  )
+
   it.live("a counter without final reads is unknown, and the verdict says why", () =>
     live(
       Effect.map(judge("", ok(0, "add", "1") + ok(0, "read", "nil", "1")), ({ stdout }) =>

@@ -177,12 +177,13 @@ const problemTables = ({ problems, values, verdict }: PageData): string => {
 }
 
 /** Says what the verdict means for this run. If it is not valid, the findings say so. */
-const terms = ({ hasFinalRequests, values, verdict: { complete, valid } }: PageData): string => {
+const terms = ({ hasFinalRequests, values, verdict: { complete, findings = [], valid } }: PageData): string => {
   if (valid !== true) return ""
   if (!complete) return "<p>The run passes Maelstrom's rules, but something is missing at the end.</p>"
-  return values === undefined
-    ? `<p>The rules of the workload were kept${hasFinalRequests ? ", and every final request was answered in full" : ""}.</p>`
-    : "<p>No value was lost, and every final read shows every acknowledged value.</p>"
+  if (values !== undefined) return "<p>No value was lost, and every final read shows every acknowledged value.</p>"
+  // A warning may be about a wrong answer that the checker lets pass, such as a value that nobody wrote.
+  if (findings.length > 0) return "<p>The checker accepts the run, but see the warnings.</p>"
+  return `<p>The rules of the workload were kept${hasFinalRequests ? ", and every final request was answered in full" : ""}.</p>`
 }
 
 /** The page's budget for compressed message texts. */

@@ -1,6 +1,7 @@
 /** A read of a value that nobody wrote is reported under every consistency model. */
 import { assert, it } from "@effect/vitest"
 import type * as Models from "../../../../src/harness/checker/txn/Models.ts"
+import { page } from "../../../../src/harness/report/RunPage.ts"
 import * as Workloads from "../../../../src/harness/workload/Workloads.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { Script } from "../../report/evidence/Script.ts"
@@ -56,4 +57,13 @@ it("a cycle that two of the checked models forbid is reported once", () => {
     ]
   ]
   assert.deepStrictEqual(judge("txn-rw-register", ["read-committed", "serializable"], history), [false, "G1c true"])
+})
+
+it.each([0, null])("if a new register is read as %j, the page says that the rules were kept only for null", (read) => {
+  const txn: Steps = [["r", 6, read]]
+  const script = new Script().ask("n0", { type: "txn", txn }, { type: "txn_ok", txn }, [10, 11])
+  const html = Workloads.workloads["txn-rw-register"]((make) =>
+    page(script.report(make({ consistencyModels: ["read-committed"] })))
+  )
+  assert.strictEqual(html.includes("rules of the workload were kept"), read === null)
 })
