@@ -43,6 +43,21 @@ export interface Run<Op extends Operation, E> {
 /** After this many events, the run yields to the other fibers of the process. */
 const eventsPerSlice = 1000
 
+/**
+ * Interrupts a fiber in virtual time, and dies if a finalizer does. A finalizer may sleep or await a promise, so time
+ * goes on, but without the events of the run, which would alter its history. A finalizer that never ends is left behind.
+ */
+const stop = Effect.fnUntraced(function* (time: VirtualTime, fiber: Fiber.Fiber<never, unknown>) {
+  time.dropEvents()
+  fiber.interruptUnsafe()
+  time.settle()
+  for (let count = 0; count < eventsPerSlice && fiber.pollUnsafe() === undefined; count++) {
+    yield* Effect.yieldNow
+    time.step()
+  }
+  yield* rethrowDefect(fiber.pollUnsafe())
+})
+
 /** Forks a fiber on the clock and scheduler of virtual time. It logs only setup warnings, and ends with the scope. */
 const forkInVirtualTime = Effect.fnUntraced(function* <E, R>(time: VirtualTime, effect: Effect.Effect<never, E, R>) {
   const fiber = yield* effect.pipe(
@@ -51,16 +66,8 @@ const forkInVirtualTime = Effect.fnUntraced(function* <E, R>(time: VirtualTime, 
     SetupLog.muteOtherLogs,
     Effect.forkDetach({ startImmediately: true })
   )
-  // The fiber runs only on the virtual scheduler, so its finalizers need a `settle` after the interrupt.
-  yield* Effect.addFinalizer(() =>
-    Effect.suspend(() => {
-      // If the fiber has ended earlier, `advance` has reported its failure.
-      if (fiber.pollUnsafe() !== undefined) return Effect.void
-      fiber.interruptUnsafe()
-      time.settle()
-      return rethrowDefect(fiber.pollUnsafe())
-    })
-  )
+  // If the fiber has ended earlier, `advance` has reported its failure.
+  yield* Effect.addFinalizer(() => (fiber.pollUnsafe() === undefined ? stop(time, fiber) : Effect.void))
   time.settle()
   return fiber
 })

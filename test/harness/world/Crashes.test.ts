@@ -85,6 +85,9 @@ it.effect.each([false, true])(
 
 const scenario = { ...Scenario.defaults, time_limit: 200 }
 
+const withFinalizer = (finalizer: Effect.Effect<void>, parts = ids()) =>
+  Layer.merge(parts, Layer.effectDiscard(Effect.addFinalizer(() => finalizer)))
+
 it.effect.each<[string, (parts: Parts) => Effect.Effect<unknown, Error>]>([
   ["a TestNode", (parts) => Effect.provide(Effect.void, TestNode.layer(parts, { seed: 1 }))],
   ["a TestCluster", (parts) => Effect.provide(Effect.void, TestCluster.layer(parts, { nodes: 2, seed: 1 }))],
@@ -100,9 +103,32 @@ it.effect.each<[string, (parts: Parts) => Effect.Effect<unknown, Error>]>([
   ["a simulation with disks", (parts) => Simulation.simulate({ scenario, parts, workload: uniqueIds, disks: true })]
 ])("an exception in a layer's finalizer fails %s", ([, run]) =>
   Effect.gen(function* () {
-    const withFinalizer = (finalizer: Effect.Effect<void>) =>
-      Layer.merge(ids(), Layer.effectDiscard(Effect.addFinalizer(() => finalizer)))
     assertMentions(yield* defectOf(run(withFinalizer(Effect.die(new Error("leak"))))), "leak")
     assert.isUndefined(yield* defectOf(run(withFinalizer(Effect.void))))
   })
+)
+
+it.effect.each<[string, Effect.Effect<void>, Partial<Scenario.Scenario>]>([
+  ["sleeps", Effect.sleep(10), {}],
+  ["awaits a promise", Effect.promise(() => Promise.resolve()), {}],
+  ["belongs to a node on a broker", Effect.void, { publish: true }],
+  [
+    "belongs to a node that waits for its disk",
+    Effect.void,
+    { disks: true, sync_time: 500, rate: 100, max_messages: 50 }
+  ]
+])("a simulation runs a finalizer that %s to its end", ([, wait, changes]) =>
+  Effect.gen(function* () {
+    const simulate = (end: Effect.Effect<void>) =>
+      Simulation.simulate({
+        scenario: { ...Scenario.defaults, time_limit: 1000, ...changes },
+        parts: withFinalizer(Effect.andThen(wait, end), Gossip.layer)
+      })
+    assertMentions(yield* defectOf(simulate(Effect.die(new Error("leak")))), "leak")
+    assert.isUndefined(yield* defectOf(simulate(Effect.void)))
+  })
+)
+
+it.effect("a finalizer that never ends does not hang a simulation", () =>
+  Simulation.simulate({ scenario, parts: withFinalizer(Effect.never), workload: uniqueIds })
 )

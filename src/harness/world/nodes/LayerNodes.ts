@@ -217,6 +217,15 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   })
   const fibers = yield* FiberSet.make<void, Effect.Error<ReturnType<typeof run>>>()
   const fork = yield* FiberSet.runtime(fibers)<Effect.Services<ReturnType<typeof run>>>()
+  /** The function that kills each running process. */
+  const running = new Set<() => void>()
+  // An interrupt would not end a node that shuts down gracefully or waits for its disk, because time has stopped.
+  yield* Effect.addFinalizer(() =>
+    Effect.suspend(() => {
+      for (const halt of running) halt()
+      return FiberSet.awaitEmpty(fibers)
+    })
+  )
   const get = (node: NodeId): NodeRecord => {
     const record = records.get(node)
     if (record === undefined) throw new Error(`${node} is not a node of this cluster`)
@@ -249,18 +258,23 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
         fiber.addObserver(() => time.soon(onExit))
         fiber.interruptUnsafe()
       }
+      const halt = () => {
+        running.delete(halt)
+        connection?.client.close()
+        if (connection !== undefined) Deferred.doneUnsafe(connection.killed, Effect.fail(killed))
+        disk?.cutPower()
+        // A node on a broker would treat an interrupt as a graceful shutdown, so `killed` stops it instead.
+        if (connection === undefined) fiber.interruptUnsafe()
+      }
+      running.add(halt)
       return {
         write: (message) => {
           record.writers.add(message.src)
           if (connection?.setup.take(message) !== true) input.write(message)
         },
         kill: () => {
-          connection?.client.close()
-          if (connection !== undefined) Deferred.doneUnsafe(connection.killed, Effect.fail(killed))
-          disk?.cutPower()
           input.end()
-          // A node on a broker would treat an interrupt as a graceful shutdown, so `killed` stops it instead.
-          if (connection === undefined) fiber.interruptUnsafe()
+          halt()
         },
         ...(connection === undefined ? {} : { stop })
       }

@@ -88,6 +88,12 @@ export class VirtualTime extends Time {
     return this.#blockers.shift()
   }
 
+  /** Drops all scheduled events, so that later steps run only what is scheduled from now on. */
+  dropEvents(): void {
+    this.#present.length = 0
+    for (const queue of [this.#future, this.#actions]) while (queue.size > 0) queue.pop()
+  }
+
   /** Runs tasks until none is runnable. */
   settle(): void {
     for (let task = this.#tasks.shift(); task !== undefined; task = this.#tasks.shift()) task()
