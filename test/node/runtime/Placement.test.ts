@@ -132,6 +132,21 @@ it.effect("a node refuses parts with different Journals", () =>
   })
 )
 
+it.effect("a node refuses a Journal of its parts beside another one around it, but not a copy or a wrapper", () =>
+  Effect.gen(function* () {
+    const make = () => Layer.unwrap(Effect.sync(() => Layer.succeed(Journal.Journal, { ...Journal.none })))
+    const outer = make()
+    const wrapper = Layer.effect(
+      Journal.Journal,
+      Journal.Journal.useSync((inner) => ({ ...inner }))
+    )
+    const refusalWith = (parts: Parts) => Effect.provide(refusalOf(parts), outer)
+    assertMentions(yield* refusalWith(Layer.provide(Gossip.layer, make())), "Journals", "around the node")
+    assert.isUndefined(yield* refusalWith(Layer.provide(Gossip.layer, outer)))
+    assert.isUndefined(yield* refusalWith(Layer.merge(Gossip.layer, wrapper)))
+  })
+)
+
 const [Go, Ok] = [body("go", {}), body("ok", {})]
 const go = { type: "go" }
 
@@ -144,6 +159,12 @@ it.effect("LatestReply takes effect wherever all parts have it, and is refused i
     assert.strictEqual(yield* codeOf(Layer.merge(slow, deadline)), "0")
     assertMentions(yield* refusalOf(Layer.merge(Layer.provide(slow, deadline), Gossip.layer)), "LatestReply")
   })
+)
+
+it.effect.each(["4s" as never, Number.NaN, { seconds: Number.NaN }])("a node refuses the LatestReply %o", (deadline) =>
+  Effect.map(refusalOf(Layer.merge(Gossip.layer, Layer.succeed(Node.LatestReply, deadline))), (refusal) =>
+    assertMentions(refusal, "LatestReply", "2 seconds")
+  )
 )
 
 const timeout = (ms: number) => Layer.succeed(Rpc.CallTimeout, ms)

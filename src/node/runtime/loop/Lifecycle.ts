@@ -20,6 +20,8 @@ export class Lifecycle {
   readonly stopping = Deferred.makeUnsafe<void>()
   /** The fibers that are building a layer. A fiber that a layer has forked is not among them, and so may wait. */
   readonly builders = new Set<Fiber.Fiber<unknown, unknown>>()
+  /** Whether a layer of the parts was also provided around the node. The node builds its own copy of such a layer. */
+  repeatsOuterLayer = false
   hasStopped = false
   /** The latest caller that has needed the node after it had stopped. */
   lateCaller: string | undefined
@@ -58,11 +60,13 @@ export const awaitEvent = <A>(deferred: Deferred.Deferred<A>, what: string, even
   })
 
 /** A new memo map that keeps the set of builders. Effect builds each `Layer.effect` through the memo map. */
-const trackBuilders = ({ builders }: Lifecycle): Layer.MemoMap => {
+const trackBuilders = (lifecycle: Lifecycle, outer: Layer.MemoMap | undefined): Layer.MemoMap => {
+  const { builders } = lifecycle
   const memoMap = Layer.makeMemoMapUnsafe()
   const getOrElseMemoize = memoMap.getOrElseMemoize.bind(memoMap)
   const tracked: Layer.MemoMap["getOrElseMemoize"] = (layer, scope, build) =>
     Effect.withFiber((fiber) => {
+      lifecycle.repeatsOuterLayer ||= outer?.get(layer, scope) !== undefined
       const built = getOrElseMemoize(layer, scope, build)
       if (builders.has(fiber)) return built
       builders.add(fiber)
@@ -88,12 +92,13 @@ export const provide = <E, R, ROut, E2, RIn>(
   loop: Effect.Effect<void, E, R>,
   layers: Layer.Layer<ROut, E2, RIn>
 ): Effect.Effect<void, E | E2, RIn | Exclude<R, ROut>> =>
-  Effect.suspend(() => {
+  Effect.contextWith((aroundNode: Context.Context<never>) => {
     const lifecycle = new Lifecycle()
+    const memoMap = trackBuilders(lifecycle, Context.getOrUndefined(aroundNode, Layer.CurrentMemoMap))
     return Effect.acquireUseRelease(
       Scope.make(),
       (scope) =>
-        Effect.flatMap(Layer.buildWithMemoMap(layers, trackBuilders(lifecycle), scope), (services) =>
+        Effect.flatMap(Layer.buildWithMemoMap(layers, memoMap, scope), (services) =>
           Effect.provideContext(loop, services)
         ),
       (scope, exit) => {

@@ -18,6 +18,7 @@ import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import type { Line } from "../../protocol/Lines.ts"
+import { parseTimeout } from "../contract/CallTimeout.ts"
 import * as Dispatcher from "./Dispatcher.ts"
 import * as EffectCopies from "../diagnostics/EffectCopies.ts"
 import { refuse } from "../diagnostics/InvalidSetup.ts"
@@ -69,22 +70,26 @@ export const LatestReply = Context.Reference<Duration.Input>("maelstrom-gossip/n
   defaultValue: () => Duration.infinity
 })
 
-/** The node's journal. If it has none, it takes the journal that was provided to its parts. */
-const adoptJournal = ({ ofLayers, ofNode }: Placement.Places): Effect.Effect<Journal.Keeper> => {
-  const own = Context.get(ofNode, Journal.Journal)
-  if (own !== Journal.none) return Effect.succeed(own)
-  const seen = new Set(ofLayers.map(({ services }) => Context.get(services, Journal.Journal)))
+/** The only journal of the node, whether it was provided around the node or to its parts. */
+const adoptJournal = Effect.fnUntraced(function* ({ aroundNode, ofLayers, ofNode }: Placement.Places) {
+  const [outer, own] = [Context.get(aroundNode, Journal.Journal), Context.get(ofNode, Journal.Journal)]
+  // A merged journal may wrap the journal that the parts see. And one layer in both places builds two journals.
+  const mayBeSame = own !== outer || (yield* Lifecycle.Current)?.repeatsOuterLayer === true
+  if (own !== Journal.none && mayBeSame) return own
+  const seen = new Set([own, ...ofLayers.map(({ services }) => Context.get(services, Journal.Journal))])
   const [journal = own, ...others] = [...seen].filter((one) => one !== Journal.none)
-  return others.length === 0
-    ? Effect.succeed(journal)
-    : refuse("the parts have different Journals, but a node has only one: provide one Journal around the node")
-}
+  if (others.length === 0) return journal
+  return yield* refuse(
+    "this node has different Journals, but can use only one: provide one Journal around the node, and none to its " +
+      "parts. A simulation with disks provides its own"
+  )
+})
 
 /** The reply deadline that was provided to all parts, or else the node's. */
 const adoptLatestReply = ({ aroundNode, ofLayers, ofNode }: Placement.Places): Effect.Effect<Duration.Input> => {
   const [inherited, own] = [Context.get(aroundNode, LatestReply), Context.get(ofNode, LatestReply)]
   const seen = ofLayers.map(({ services }) => Context.get(services, LatestReply))
-  const deadlines = seen.map((one) => Duration.fromInputUnsafe(one === inherited ? own : one))
+  const deadlines = seen.map((one) => parseTimeout(one === inherited ? own : one, "LatestReply"))
   const [deadline = own, ...others] = Arr.dedupe(deadlines)
   return others.length === 0
     ? Effect.succeed(deadline)
@@ -103,7 +108,7 @@ const loop = Effect.gen(function* () {
   const { awake } = yield* Self
   const { closed, farewell, incoming, members } = yield* Transport
   const hasJournal = (yield* Journal.Journal) !== Journal.none
-  const latestReply = Duration.fromInputUnsafe(yield* LatestReply)
+  const latestReply = parseTimeout(yield* LatestReply, "LatestReply")
   const stepper = yield* Stepper.make(parts, Duration.toMillis(latestReply))
   const dispatcher = yield* Dispatcher.make(parts, stepper, latestReply)
 
