@@ -4,9 +4,11 @@
  * Some releases of Node 24 and 26 alter field names (nodejs/node#63785). V8 reuses the name of an earlier object's
  * field if that name matches the beginning of the new name's escaped text: after `{"\\":1}`, it reads `{"\n":1}` as the
  * same object. The earlier object may be anything that the process has parsed, such as a peer's value or the
- * application's own data. So on such a release, no field name reaches V8 with an escape in it.
+ * application's own data. So on such a release, a text with an escape in a field name is parsed a second time, with its
+ * names percent-encoded.
  */
 import type * as Schema from "effect/Schema"
+import { codeOf, Scanner } from "./Scanner.ts"
 
 /** V8 compares only objects whose earlier fields are the same. So the first field keeps other objects out of this. */
 const altersFieldNames = (): boolean => {
@@ -15,8 +17,23 @@ const altersFieldNames = (): boolean => {
   return Object.keys(first)[1] === Object.keys(second)[1]
 }
 
-/** A string, with the colon that makes it a field name. */
-const stringToken = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g
+const [quote, colon] = [codeOf('"'), codeOf(":")]
+
+/** Splits valid JSON into its quoted field names, at the odd indexes, and the texts around them. */
+const splitAtNames = (text: string): ReadonlyArray<string> => {
+  const [scanner, parts] = [new Scanner(), new Array<string>()]
+  let [partStart, stringStart] = [0, 0]
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (!scanner.scan(code)) continue
+    if (code === quote) stringStart = at
+    if (code !== colon) continue
+    parts.push(text.slice(partStart, stringStart), text.slice(stringStart, at))
+    partStart = at
+  }
+  parts.push(text.slice(partStart))
+  return parts
+}
 
 /** Percent-encodes the characters that JSON must escape. Equal names stay equal, so the last duplicate still wins. */
 const encodeName = (name: string): string => name.replaceAll(/[\p{Control}"%\\]/gu, encodeURIComponent)
@@ -29,18 +46,15 @@ const decodeNames = (value: Schema.Json): Schema.Json => {
   )
 }
 
-/** Parses a text without showing V8 an escape in a field name. */
+/** Parses a text rightly, with the bug or without. */
 export const parseAroundBug = (text: string): Schema.Json => {
-  // This also rejects an invalid text, on which the pattern could take quadratic time.
+  // This also rejects an invalid text, which could not be split.
   const parsed: Schema.Json = JSON.parse(text)
   if (!text.includes("\\")) return parsed
-  let hasEscapedName = false
-  const encoded = text.replaceAll(stringToken, (token, quoted: string, colon: string | undefined) => {
-    if (colon === undefined) return token
-    hasEscapedName ||= quoted.includes("\\")
-    return `"${encodeName(JSON.parse(quoted))}":`
-  })
-  return hasEscapedName ? decodeNames(JSON.parse(encoded)) : parsed
+  const parts = splitAtNames(text)
+  if (!parts.some((part, index) => index % 2 === 1 && part.includes("\\"))) return parsed
+  const encoded = parts.map((part, index) => (index % 2 === 1 ? `"${encodeName(JSON.parse(part))}"` : part))
+  return decodeNames(JSON.parse(encoded.join("")))
 }
 
 /** Parses JSON. It throws as `JSON.parse` does. */

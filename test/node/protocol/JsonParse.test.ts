@@ -36,3 +36,8 @@ it("the last duplicate of a field wins however it is spelt, so that no payload c
 it.each([String.raw`{"\x":1}`, String.raw`{"\n":1`, '{"a\n\\n":1}'])("invalid JSON is refused: %j", (text) => {
   assert.throws(() => parseAroundBug(text), SyntaxError)
 })
+
+it("a string with millions of escapes is parsed", () => {
+  const text = JSON.stringify({ "\n": "\n".repeat(4_000_000) })
+  assert.isTrue(JSON.stringify(parseAroundBug(text)) === text)
+})
