@@ -8,9 +8,10 @@ const mebibyte = 2 ** 20
 const line = (fields: string) => `{"src":"c1","dest":"n1","body":{${fields}}}\n`
 
 /** Broadcasts a value, and then asks for the statistics. Returns the types of the replies, and the log. */
-const broadcast = Effect.fnUntraced(function* (value: string) {
+const broadcast = Effect.fnUntraced(function* (value: string, earlierLines = "") {
   const input =
     line('"type":"init","node_id":"n1","node_ids":["n1"]') +
+    earlierLines +
     line(`"type":"broadcast","msg_id":1,"message":${value}`) +
     line('"type":"gossip_stats","msg_id":2')
   const { exitCode, lines, stderr } = yield* run(input, { execArgv: ["--max-old-space-size=320"] })
@@ -38,5 +39,17 @@ it.live(
     Effect.map(broadcast(`"${"a".repeat(20 * mebibyte)}"`), ({ types }) =>
       assert.deepStrictEqual(types, ["broadcast_ok", "gossip_stats_ok"])
     ),
+  60_000
+)
+
+it.live.each([37, 47])(
+  "a node with a heap of 320 MB and a full set answers the request after a string of %i MB",
+  (sizeMb) => {
+    const fill = (_: unknown, index: number) => line(`"type":"broadcast","message":"${index}${"a".repeat(10_000)}"`)
+    return Effect.map(
+      broadcast(`"${"a".repeat(sizeMb * mebibyte)}"`, Array.from({ length: 6000 }, fill).join("")),
+      ({ types }) => assert.strictEqual(types.at(-1), "gossip_stats_ok")
+    )
+  },
   60_000
 )

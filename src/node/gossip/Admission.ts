@@ -8,9 +8,9 @@ import { ErrorCode } from "../protocol/Message.ts"
 import { byteLength, print } from "../protocol/JsonText.ts"
 import type { Note } from "../runtime/contract/Output.ts"
 import type { Readiness } from "../runtime/transport/Readiness.ts"
+import { mebibyte } from "../runtime/environment/HeapLimit.ts"
 import * as Batches from "./data/Batches.ts"
 import { type Packed, textOf, unpack } from "./data/Packed.ts"
-import { mebibyte } from "./Options.ts"
 import { maxSharedBytes, type State } from "./State.ts"
 
 /** The error code of each kind of refusal. All are definite: the write had no effect. */
@@ -64,23 +64,26 @@ export const checkSize = (state: State, packed: Packed, maxBytes: number): Refus
   return refusal("too-large", `the value is too large to be spread: it has ${bytes} bytes as JSON, and ${limit}`)
 }
 
-const noRoomTopic = "no room"
+/** The set and the map have a limit each, so neither may end or suppress the other's warning. */
+const topicOf = (replica: "set" | "map"): string => `${replica} at its memory limit`
 
 /** What to log about a refusal. Only `no-room` is logged, because only the memory limit concerns the operator. */
-export const notesOn = ({ kind, text }: Refusal): ReadonlyArray<Note> =>
-  kind === "no-room" ? [{ _tag: "Note", level: "Warn", topic: noRoomTopic, text: `a write was refused: ${text}` }] : []
+export const notesOn = (replica: "set" | "map", { kind, text }: Refusal): ReadonlyArray<Note> =>
+  kind === "no-room"
+    ? [{ _tag: "Note", level: "Warn", topic: topicOf(replica), text: `a write was refused: ${text}` }]
+    : []
 
 const formatMb = (bytes: number): string => `${(bytes / mebibyte).toFixed(1)} MB`
 
-/** At its limit, a busy map frees a little and fills up again all the time. So only a tenth of free memory is news. */
+/** Hysteresis: a busy map at its limit frees a little memory and fills it again all the time. */
 const hasRoom = ({ options, store }: State): boolean => store.heapBytes <= 0.9 * options.maxHeapBytes
 
 /** Ends the warning of refused writes, if a step has freed enough memory. Only a map ever does. */
-export const noteOnRoom = (before: State, after: State): Note | undefined => {
+export const noteIfMemoryFreed = (before: State, after: State): Note | undefined => {
   if (hasRoom(before) || !hasRoom(after)) return undefined
   const [held, limit] = [after.store.heapBytes, after.options.maxHeapBytes].map(formatMb)
   const text = `the map accepts writes again: it holds ${held} of ${limit}`
-  return { _tag: "Note", topic: noRoomTopic, endsTopic: true, text }
+  return { _tag: "Note", topic: topicOf("map"), endsTopic: true, text }
 }
 
 /** Tells the operator how to free memory or raise the limit. */

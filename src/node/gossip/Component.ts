@@ -37,7 +37,10 @@ const broadcastOk = [reply({ type: "broadcast_ok" })]
 const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.Env): Step => {
   const refusal = refusalOf(state, value)
   if (refusal !== undefined) {
-    return [state, [reply({ type: "error", code: refusal.code, text: refusal.text }), ...Admission.notesOn(refusal)]]
+    return [
+      state,
+      [reply({ type: "error", code: refusal.code, text: refusal.text }), ...Admission.notesOn("set", refusal)]
+    ]
   }
   // A peer may forward values by `broadcast`. That does not count as a client operation.
   const isPeer = from !== env.self && env.nodes.includes(from)

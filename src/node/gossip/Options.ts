@@ -4,14 +4,11 @@
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
-import * as HeapLimit from "../runtime/environment/HeapLimit.ts"
+import { current as currentHeapLimit, mebibyte } from "../runtime/environment/HeapLimit.ts"
 import * as Journal from "../runtime/persistence/Journal.ts"
 import { Transport } from "../runtime/transport/Transport.ts"
 import * as Settings from "./Settings.ts"
 import type { Options } from "./State.ts"
-
-/** The "MB" of `--max-memory-mb`, as in Node's own flags. */
-export const mebibyte = 1024 * 1024
 
 /**
  * Two parts of V8's heap limit are not available for values: the young generation, and the memory that a node needs
@@ -27,7 +24,7 @@ const baselineBytes = 96 * mebibyte
  * garbage collector. In a browser there is no limit.
  */
 const defaultMaxHeapBytes = (): number => {
-  const { oldBytes, totalBytes } = HeapLimit.current()
+  const { oldBytes, totalBytes } = currentHeapLimit()
   const heapBytes = Math.min(totalBytes - youngGenerationBytes, oldBytes)
   return Math.max(2, Math.floor((heapBytes - baselineBytes) / 4 / mebibyte)) * mebibyte
 }

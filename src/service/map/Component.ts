@@ -114,7 +114,7 @@ const runStep = (before: State, cluster: Env, transition: (state: State, env: En
   withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) => {
       const step = lift(state, Protocol.flush(state.gossip, env))
-      const note = Admission.noteOnRoom(before.gossip, state.gossip)
+      const note = Admission.noteIfMemoryFreed(before.gossip, state.gossip)
       return note === undefined ? step : [step[0], [...step[1], note]]
     })
     return env.more === true ? flushed : andThen(flushed, (state) => Reads.answerDue(state, env.now, isTick))

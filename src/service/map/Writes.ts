@@ -23,7 +23,7 @@ import { takeDot } from "./Writer.ts"
 /** Answers with an error, and changes nothing. */
 export const refuse = (state: State, refusal: Admission.Refusal): Step => [
   state,
-  [reply({ type: "error", ...refusal }), ...Admission.notesOn(refusal)]
+  [reply({ type: "error", ...refusal }), ...Admission.notesOn("map", refusal)]
 ]
 
 /**

@@ -11,17 +11,8 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Scheduler from "effect/Scheduler"
 import type * as Scope from "effect/Scope"
+import { findHost } from "../../../node/runtime/environment/Host.ts"
 import type { VirtualTime } from "../../world/time/VirtualTime.ts"
-
-/** The part of Node's `process` that is used here. A browser has no `process`, and so no such check. */
-interface Host {
-  readonly getBuiltinModule?: (name: "node:async_hooks") => {
-    readonly createHook: (callbacks: { readonly init: (id: number, type: string) => void }) => {
-      readonly enable: () => void
-      readonly disable: () => void
-    }
-  }
-}
 
 /** The type of the resource that Effect makes whenever a fiber suspends, whatever the fiber waits for. */
 const suspension = "effect/Fiber"
@@ -65,8 +56,8 @@ export const make = Effect.fnUntraced(function* (time: VirtualTime): Effect.fn.R
       if (error !== undefined && fiber.pollUnsafe() === undefined) Deferred.doneUnsafe(failure, Effect.die(error))
     })
   }
-  const host: Host | undefined = Reflect.get(globalThis, "process")
-  const hook = host?.getBuiltinModule?.("node:async_hooks").createHook({ init })
+  // A browser has no async hooks, and so no such check.
+  const hook = findHost()?.getBuiltinModule("node:async_hooks").createHook({ init })
   yield* Effect.acquireRelease(
     Effect.sync(() => hook?.enable()),
     () => Effect.sync(() => hook?.disable())

@@ -7,23 +7,11 @@ import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
-
-/**
- * The part of Node's `process` that is used here. It is declared by hand, because a browser has neither `process` nor
- * its types.
- */
-interface Host {
-  readonly getBuiltinModule?: (name: "node:fs") => {
-    readonly openSync: (path: string, flags: "r") => number
-    readonly readSync: (fd: number, buffer: Uint32Array) => number
-    readonly closeSync: (fd: number) => void
-  }
-}
+import { findHost } from "./Host.ts"
 
 const drawUint32 = (): number => {
   const words = crypto.getRandomValues(new Uint32Array(1))
-  const host: Host | undefined = Reflect.get(globalThis, "process")
-  const fs = host?.getBuiltinModule?.("node:fs")
+  const fs = findHost()?.getBuiltinModule("node:fs")
   try {
     const fd = fs?.openSync("/dev/urandom", "r")
     if (fd !== undefined) {

@@ -7,30 +7,10 @@
  */
 import { memoize } from "effect/Function"
 import * as Predicate from "effect/Predicate"
+import { findHost, type Host } from "./Host.ts"
 
-const mebibyte = 1024 * 1024
-
-interface Modules {
-  readonly "node:os": { readonly totalmem: () => number }
-  readonly "node:v8": { readonly getHeapStatistics: () => { readonly heap_size_limit: number } }
-  readonly "node:worker_threads": {
-    readonly resourceLimits: {
-      readonly maxOldGenerationSizeMb?: number | undefined
-      readonly maxYoungGenerationSizeMb?: number | undefined
-    }
-  }
-}
-
-/**
- * The part of Node's `process` that is used here. It is declared here because a browser has neither `process` nor
- * Node's types.
- */
-interface Host {
-  readonly env: Readonly<Record<string, string | undefined>>
-  readonly execArgv: ReadonlyArray<string>
-  readonly constrainedMemory: () => number | undefined
-  readonly getBuiltinModule: <Name extends keyof Modules>(name: Name) => Modules[Name]
-}
+/** The "MB" of `--max-memory-mb`, as in Node's own flags. */
+export const mebibyte = 1024 * 1024
 
 /** The limits of a thread's heap. */
 export interface HeapLimit {
@@ -79,12 +59,10 @@ const limitOf = memoize((host: Host): HeapLimit => {
   return { totalBytes, oldBytes: Math.min(totalBytes, oldBytesOf(host, totalBytes)) }
 })
 
-const isNode = (host: Partial<Host> | undefined): host is Host => host?.getBuiltinModule !== undefined
-
 /** The limits of this thread. A browser has none. */
 export const current = (): HeapLimit => {
-  const host: Partial<Host> | undefined = Reflect.get(globalThis, "process")
-  return isNode(host) ? limitOf(host) : { totalBytes: Infinity, oldBytes: Infinity }
+  const host = findHost()
+  return host === undefined ? { totalBytes: Infinity, oldBytes: Infinity } : limitOf(host)
 }
 
 /** Whether a worker's `error` event says that the worker reached its heap limit. */

@@ -1,12 +1,10 @@
 /**
  * Skips a line that the heap could not hold once it is parsed. V8 would abort the process, and the length of a line says
- * little: 14 MB of nested arrays fill a heap of 320 MB, in which a string of 40 MB fits.
+ * little: 14 MB of nested arrays fill a heap of 320 MB, in which a string of 35 MB fits.
  */
 import * as Lines from "../../protocol/Lines.ts"
 import { codeOf, Scanner } from "../../protocol/Scanner.ts"
-import * as HeapLimit from "../environment/HeapLimit.ts"
-
-const mebibyte = 1024 * 1024
+import { current as currentHeapLimit, mebibyte } from "../environment/HeapLimit.ts"
 
 /** What a node takes of the heap to handle each part of a line, in bytes, with all copies that it makes of that part. */
 const costs = {
@@ -28,8 +26,11 @@ const maxCostPerCharacter = 128
 /** How many field names the estimate remembers. Every other name counts as new. */
 const maxNames = 1024
 
-/** How much of the heap one line may take. An empty node needs 32 MiB, and its data a quarter of the rest. */
-const budgetBytes = (): number => Math.max(8 * mebibyte, 0.75 * (HeapLimit.current().oldBytes - 32 * mebibyte))
+/**
+ * How much of the heap one line may take. An empty node needs 32 MiB. Its set may take a quarter of the rest, and with
+ * the values of its peers 1.5 times as much.
+ */
+const budgetBytes = (): number => Math.max(8 * mebibyte, 0.6 * (currentHeapLimit().oldBytes - 32 * mebibyte))
 
 const [quote, comma, colon, bracket, brace] = ['"', ",", ":", "[", "{"].map(codeOf)
 const numberMarks = new Set([".", "e", "E", "-"].map(codeOf))
