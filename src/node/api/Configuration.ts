@@ -22,7 +22,7 @@ const Defaults = Context.Reference<Placement.Services>("maelstrom-gossip/gossip/
 
 /** Checks that every value which the program has provided for a service is used by the set or by the map. */
 const checkService =
-  <I, S>(service: string, key: Context.Key<I, S>): Placement.Check =>
+  <I, S>(service: string, key: Context.Key<I, S>, { isComparable = true } = {}): Placement.Check =>
   ({ aroundNode, ofLayers, ofNode }) => {
     const valueIn = (services: Placement.Services): unknown => Context.getOrUndefined(services, key)
     const hasOwn = (services: Placement.Services): boolean =>
@@ -42,7 +42,7 @@ const checkService =
       }
     }
     // One layer may be both around the node and beside its parts. Its two `Peers` would then differ in their functions.
-    const isInBothPlaces = service === "Peers" && valueIn(aroundNode) !== undefined
+    const isInBothPlaces = !isComparable && valueIn(aroundNode) !== undefined
     const isMerged = valueIn(ofNode) !== valueIn(aroundNode) && !isInBothPlaces
     return isMerged && !built.every(hasOwn) && !built.some((services) => uses(services, ofNode))
       ? refuse(
@@ -54,7 +54,7 @@ const checkService =
 
 const checks = [
   checkService("Settings", Settings),
-  checkService("Peers", Peers),
+  checkService("Peers", Peers, { isComparable: false }),
   checkService("Publish", Publish),
   checkService("Configurable", Configurable),
   checkService("MaxMemoryMb", MaxMemoryMb)

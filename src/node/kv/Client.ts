@@ -8,10 +8,10 @@ import * as Rpc from "../runtime/loop/Rpc.ts"
  * the call gets it too, unless the caller was provided one of its own.
  */
 export const bindRpc: Effect.Effect<<A, E>(call: Effect.Effect<A, E, Rpc.Rpc>) => Effect.Effect<A, E>, never, Rpc.Rpc> =
-  Effect.zipWith(Rpc.Rpc, Placement.provided(Rpc.CallTimeout), (rpc, ofClient) => (call) => {
+  Effect.zipWith(Rpc.Rpc, Placement.findProvided(Rpc.CallTimeout), (rpc, ofClient) => (call) => {
     const bound = Effect.provideService(call, Rpc.Rpc, rpc)
     if (ofClient === undefined) return bound
-    return Effect.flatMap(Placement.provided(Rpc.CallTimeout), (ofCaller) =>
+    return Effect.flatMap(Placement.findProvided(Rpc.CallTimeout), (ofCaller) =>
       Effect.provideService(bound, Rpc.CallTimeout, ofCaller ?? ofClient)
     )
   })

@@ -60,7 +60,7 @@ const find = (value: unknown, depth: number): Flaw | undefined => {
   if (depth === maxDepth) return tooDeep
   if (Array.isArray(value)) return findInArray(value, depth + 1)
   if (isPlain(value)) return findInObject(value, depth + 1)
-  if (isRawJson(value)) return { path: [], what: "a JSON.rawJSON unaltered" }
+  if (isRawJson(value)) return { path: [], what: "a JSON.rawJSON" }
   return value instanceof Printed ? undefined : { path: [], what: `an instance of ${value.constructor.name}` }
 }
 
@@ -68,6 +68,6 @@ const find = (value: unknown, depth: number): Flaw | undefined => {
 export const assertJson = (value: unknown, name: string): void => {
   const flaw = find(value, 0)
   if (flaw === undefined) return
-  const advice = "use plain JSON, or a schema that converts the value, such as Schema.ReadonlySet or Schema.toCodecJson"
+  const advice = "use plain JSON, or give the field a schema that converts it, such as Schema.ReadonlySet for a Set"
   throw new TypeError(Issue.withPath([name, ...flaw.path], `JSON cannot hold ${flaw.what}; ${advice}`))
 }

@@ -120,3 +120,31 @@ it.effect.each<[string, Component.Persistence<number>, ReadonlyArray<string>]>([
     assert.deepStrictEqual(yield* store(deltas), { defect: undefined, count: 1 })
   })
 )
+
+it.effect("a node refuses a layer's read of a component that cannot see the journal beside the parts", () =>
+  Effect.gen(function* () {
+    const reader = Layer.provideMerge(Layer.effectDiscard(Gossip.use((gossip) => gossip.known)), Gossip.layer)
+    const journal = Layer.succeed(Journal.Journal, { ...Journal.none })
+    assertMentions(yield* defectOf(run(Layer.merge(reader, journal))), "gossip", "replayed", "around the node")
+    assert.isUndefined(yield* defectOf(run(Layer.merge(Gossip.layer, journal))))
+  })
+)
+
+it.effect("a node starts with a persistence whose `added` compares equal contents by reference", () =>
+  Effect.gen(function* () {
+    const list = Component.layer({
+      name: "list",
+      requests: union(Add),
+      sends: union(Ok),
+      initial: { items: [] as Array<number>, isFresh: true },
+      step: (state) => [state, []],
+      persistence: {
+        perStep: false,
+        added: (before, { items }) => (before.items === items ? [] : [{ kind: "items", at: 0, items }]),
+        restore: (state, { items }) => ({ ...state, items: items as Array<number> }),
+        without: () => ({ items: [], isFresh: false })
+      }
+    })
+    assert.isUndefined(yield* Effect.provideService(defectOf(run(list)), Journal.Journal, { ...Journal.none }))
+  })
+)

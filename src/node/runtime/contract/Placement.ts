@@ -58,7 +58,7 @@ export const declare = (name: string, check?: Check): Effect.Effect<void> =>
   })
 
 /** The value that was provided to the current layer or fiber. Undefined if it only inherits the value of its node. */
-export const provided = <A>(reference: Context.Reference<A>): Effect.Effect<A | undefined> =>
+export const findProvided = <A>(reference: Context.Reference<A>): Effect.Effect<A | undefined> =>
   Effect.map(Effect.context<never>(), (services) => {
     const value = Context.get(services, reference)
     const aroundNode = Context.get(services, Placement)?.aroundNode ?? Context.empty()
@@ -69,7 +69,7 @@ export const provided = <A>(reference: Context.Reference<A>): Effect.Effect<A | 
  * Returns a function that reads the value of the node's loop, which is known only when all layers are built. Until
  * then, the function returns the value that the current layer sees.
  */
-export const ofNode = <A>(reference: Context.Reference<A>): Effect.Effect<() => A> =>
+export const bindLate = <A>(reference: Context.Reference<A>): Effect.Effect<() => A> =>
   Effect.map(Effect.context<never>(), (services) => {
     const [placement, seen] = [Context.get(services, Placement), Context.get(services, reference)]
     return () => (placement && Context.getOrUndefined(placement.ofNode, reference)) ?? seen
@@ -85,7 +85,7 @@ export const settle = Effect.fnUntraced(function* (
   const [placement, services] = [yield* Placement, yield* Effect.context<never>()]
   if (placement === undefined) return services
   const places = { ...placement, ofNode: services }
-  for (const check of placement.checks) yield* check(places)
   placement.ofNode = Context.merge(services, yield* adopt(places))
+  for (const check of placement.checks) yield* check(places)
   return placement.ofNode
 })

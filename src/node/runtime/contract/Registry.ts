@@ -385,8 +385,10 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
       if (part.isOverridable === true && overrides.has(type)) continue
       const owner = owners.get(type)
       const problem = findSharingProblem(part, type, owner)
-      if (problem !== undefined)
-        return refuse(`the component "${part.name}" has "${type}" in \`shares\`, but ${problem}`)
+      if (problem !== undefined) {
+        const hint = part.isOverridable === true ? `. To take "${type}" away from it, add \`override: true\`` : ""
+        return refuse(`the component "${part.name}" has "${type}" in \`shares\`, but ${problem}${hint}`)
+      }
       owners.set(type, owner === undefined ? part : chain(owner, part))
     }
   }

@@ -428,15 +428,19 @@ export const register = Effect.fnUntraced(function* <
 >(component: Component<State, Request, Body, Reply>, { override = false }: { readonly override?: boolean } = {}) {
   const ref = yield* NodeState
   const self = yield* Self
-  const journal = yield* Placement.ofNode(Journal)
+  const journal = yield* Placement.bindLate(Journal)
   const { initial, name, persistence, recover = identity<State>, requests, returns, sends } = component
   yield* EffectCopies.check([requests, sends, returns])
-  if (persistence !== undefined) yield* PersistenceCheck.check(component, persistence, journal() !== none)
-  yield* Placement.declare(`component ${name}`)
+  const isJournaled = (): boolean => persistence !== undefined && journal() !== none
+  let wasReadWithoutJournal = false
+  // Whether the node has a journal is certain only when all its layers are built.
+  yield* Placement.declare(
+    `component ${name}`,
+    persistence && (() => PersistenceCheck.check(component, persistence, isJournaled(), wasReadWithoutJournal))
+  )
   const slot = { name, initial, survivesCrash: persistence !== undefined || component.recover !== undefined }
   const onRegister = yield* OnRegister
   onRegister(slot)
-  const isJournaled = (): boolean => persistence !== undefined && journal() !== none
   // A slot that is already filled dates from an earlier process. Its persistent part is dropped here and replayed from
   // the journal.
   const recovered = (slices: Slices.Slices): State => {
@@ -446,23 +450,21 @@ export const register = Effect.fnUntraced(function* <
   }
   yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, slot, recovered(node.slices)) }))
   const [providedTimeout, timeoutOfNode] = [
-    yield* Placement.provided(Rpc.CallTimeout),
-    yield* Placement.ofNode(Rpc.CallTimeout)
+    yield* Placement.findProvided(Rpc.CallTimeout),
+    yield* Placement.bindLate(Rpc.CallTimeout)
   ]
   const callTimeout = () => providedTimeout ?? timeoutOfNode()
-  const part = toPart(component, slot, override, callTimeout, yield* Placement.provided(Random.Random))
+  const part = toPart(component, slot, override, callTimeout, yield* Placement.findProvided(Random.Random))
   yield* Registry.use(({ register: add }) => add(part))
 
   const synced = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal().synced, Slices.get(slices, slot)))
   const lifecycle = yield* Lifecycle.Current
-  const state = Effect.suspend(() =>
-    lifecycle === undefined || !isJournaled()
-      ? synced
-      : Effect.andThen(
-          Lifecycle.awaitEvent(lifecycle.replayed, `a read of ${name}`, "the node has replayed its journal"),
-          synced
-        )
-  )
+  const state = Effect.suspend(() => {
+    wasReadWithoutJournal ||= !isJournaled()
+    if (lifecycle === undefined || !isJournaled()) return synced
+    const replayed = Lifecycle.awaitEvent(lifecycle.replayed, `a read of ${name}`, "the node has replayed its journal")
+    return Effect.andThen(replayed, synced)
+  })
   // A change is announced before the loop applies the effects of its step, so yield to the loop first.
   const latest = Effect.andThen(Effect.yieldNow, synced)
   const changes = Stream.transformPull(changesOf(self), (notice) =>

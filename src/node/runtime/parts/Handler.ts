@@ -108,7 +108,7 @@ export const layer = <
     Effect.gen(function* () {
       const { handle, override = false, request, sends = [] } = options
       const services = yield* Effect.context<R>()
-      const providedRandom = yield* Placement.provided(Random.Random)
+      const providedRandom = yield* Placement.findProvided(Random.Random)
       const type = typeOf(request)
       const name = `handler of ${type}`
       yield* EffectCopies.check([request, ...sends])

@@ -15,19 +15,30 @@ const disagreesWithInitial = <State>(persistence: Persistence<State>, initial: S
   Result.try(() => {
     const blank = persistence.without(initial)
     if (Equal.equals(blank, initial)) return false
-    return !Equal.equals(persistence.added(blank, initial), persistence.added(blank, blank))
+    const records = persistence.added(blank, initial)
+    if (Equal.equals(records, persistence.added(blank, blank))) return false
+    // An `added` that compares by reference makes records even for equal contents. These records restore nothing.
+    const restored = records.reduce((state, record) => persistence.restore(state, record), blank)
+    return !Equal.equals(restored, blank)
   }).pipe(Result.getOrElse(() => false))
 
 /** Dies if the persistence of a component is unsound. The type has `perStep`, but a program may be plain JavaScript. */
 export const check = <State>(
   { initial, name }: Slot<State>,
   persistence: Persistence<State>,
-  hasJournal: boolean
+  hasJournal: boolean,
+  wasReadWithoutJournal: boolean
 ): Effect.Effect<void> => {
   if (!Predicate.isBoolean(persistence.perStep)) {
     return refuse(
       `the persistence of the component "${name}" must have the field perStep. Write \`perStep: true\` if \`added\` ` +
         "journals the latest event, or `perStep: false` if it journals the whole difference between two states"
+    )
+  }
+  if (hasJournal && wasReadWithoutJournal) {
+    return refuse(
+      `a layer has read the component "${name}" before its journal was replayed, because that component cannot see ` +
+        "the Journal. Provide the Journal around the node, and read in a fiber from Effect.forkScoped"
     )
   }
   return hasJournal && disagreesWithInitial(persistence, initial)

@@ -140,18 +140,22 @@ const layerTransport = Layer.effect(
   })
 )
 
+/** The methods of a console that write to standard output. */
+const stdoutMethods = "count debug dir dirxml group groupCollapsed info log table timeEnd timeLog".split(" ")
+
 /** Effect's default logger obeys `LogToStderr`. Others, such as `Logger.consoleJson`, always call `Console.log`. */
 const layerLogToStderr: Layer.Layer<never> = Layer.effectContext(
   Effect.map(Console.Console, (output) => {
     const error = output.error.bind(output)
-    const redirected: Console.Console = Object.assign(Object.create(output), { debug: error, info: error, log: error })
+    const methods = Object.fromEntries(stdoutMethods.map((name) => [name, error]))
+    const redirected: Console.Console = Object.assign(Object.create(output), methods)
     return Context.make(References.LogToStderr, true).pipe(Context.add(Console.Console, redirected))
   })
 )
 
 /**
  * The transport on standard input and output. Standard output is for messages, so this layer also sends Effect's log
- * and `Console.log` to standard error.
+ * and its `Console` to standard error.
  *
  * @category layers
  * @since 0.1.0
