@@ -3,6 +3,9 @@
  * stack.
  */
 
+/** How deep arrays and objects may nest in one value. */
+export const maxDepth = 1000
+
 /**
  * Whether arrays and objects nest at most `depth` deep in a value: `[]` has depth 1. The check itself recurses no
  * deeper than that.

@@ -2,7 +2,7 @@
  * Tracks the strings and brackets of JSON that arrives in chunks, so that a reader can find where a value ends without
  * parsing it. The scanner checks nothing: the reader parses each value, and decides how to go on after an error.
  */
-import { maxDepth } from "./Value.ts"
+import { maxDepth } from "./Depth.ts"
 
 /** The code of an ASCII character, which is the same as a byte of UTF-8 and as a unit of a string. */
 export const codeOf = (character: string): number => character.charCodeAt(0)

@@ -10,6 +10,7 @@
  * @since 0.1.0
  */
 import * as Schema from "effect/Schema"
+import * as Depth from "./Depth.ts"
 import { isPlain } from "./JsonCheck.ts"
 
 /**
@@ -26,7 +27,7 @@ export type Value = Schema.Json
  * @category constants
  * @since 0.1.0
  */
-export const maxDepth = 1000
+export const maxDepth: 1000 = Depth.maxDepth
 
 /**
  * An array or an object.
