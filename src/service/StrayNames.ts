@@ -8,6 +8,7 @@ import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Stray from "../node/text/Stray.ts"
 import * as Connection from "./nats/Connection.ts"
+import type { NatsError } from "./nats/NatsError.ts"
 import type * as NatsTransport from "./nats/NatsTransport.ts"
 import { findsPeer } from "./nats/PeerSearch.ts"
 import * as StandaloneTransport from "./StandaloneTransport.ts"
@@ -25,15 +26,20 @@ export interface Subject<R> {
 }
 
 /** Runs before the node creates a journal, which would let its next start pass this check. */
-export const check = Effect.fnUntraced(function* <R>({ cluster = "", hasJournal, nats, node }: Subject<R>) {
+export const check = Effect.fnUntraced(function* <R>({
+  cluster = "",
+  hasJournal,
+  nats,
+  node
+}: Subject<R>): Effect.fn.Return<void, StrayName | NatsError, R> {
   const isNodeStray = Stray.isIn(node ?? "")
   if (!isNodeStray && !Stray.isIn(cluster)) return
   const name = isNodeStray ? `the node's name ${JSON.stringify(node)}` : `the cluster's name ${JSON.stringify(cluster)}`
   const refuse = (reason: string) =>
-    new StrayName({ message: `${name} has ${Stray.description}, and ${reason}: remove them` })
+    new StrayName({ message: `${name} has ${Stray.description}, and ${reason}: remove these characters` })
   const self = node ?? (nats === undefined ? StandaloneTransport.defaultName : (yield* Connection.client).host())
   if (hasJournal !== undefined && (yield* hasJournal(self))) return
-  if (nats === undefined || (isNodeStray && hasJournal !== undefined)) return yield* refuse("no journal has that name")
+  if (nats === undefined || (isNodeStray && hasJournal !== undefined)) return yield* refuse("no data has that name")
   const hasPeer = yield* Effect.mapError(findsPeer(nats, cluster, self), ({ message }) =>
     refuse(`no running node was found (${message})`)
   )

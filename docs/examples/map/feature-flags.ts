@@ -20,7 +20,7 @@ const flags = Effect.map(ReplicatedMap.ReplicatedMap, (map) => ReplicatedMap.sch
 
 /**
  * Fails if the node lacks a flag and is not current. The caller then gets an error, and keeps the answer that it had.
- * A read would not do: it returns nothing at a stale node, and waits at a node in its initial sync.
+ * It uses `mirror`, because `get` returns nothing at a stale node, and waits at a node in its initial sync.
  */
 const requireKnown = Effect.fnUntraced(function* (flag: string) {
   // The prefix also matches flags with longer names. Without the schema, a malformed one of those does no harm.

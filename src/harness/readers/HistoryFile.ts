@@ -2,6 +2,7 @@
  * Finds the history file in a folder that the user has named, or says why there is none.
  */
 import * as Effect from "effect/Effect"
+import type * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as Path from "effect/Path"
 import * as JepsenCrash from "./JepsenCrash.ts"
@@ -22,7 +23,9 @@ const historyIn = Effect.fnUntraced(function* (folder: string) {
 })
 
 /** Whether a file is the history of its folder, and not, for example, an excerpt that the user has saved there. */
-export const isOfItsFolder = Effect.fnUntraced(function* (file: string) {
+export const isOfItsFolder = Effect.fnUntraced(function* (
+  file: string
+): Effect.fn.Return<boolean, never, FileSystem.FileSystem | Path.Path> {
   const path = yield* Path.Path
   return (yield* historyIn(path.dirname(file))) === path.normalize(file)
 })

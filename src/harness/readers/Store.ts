@@ -25,11 +25,13 @@ export const startOf = (name: string): Option.Option<DateTime.Utc> => {
 }
 
 /** The names in a folder; none if it is no folder. */
-export const list = (folder: string) =>
+export const list = (folder: string): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
   FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readDirectory(folder), (): Array<string> => []))
 
 /** The folders of the runs in `store` or `store/<workload>`, the newest first. Empty for any other folder. */
-export const findRuns = Effect.fnUntraced(function* (folder: string) {
+export const findRuns = Effect.fnUntraced(function* (
+  folder: string
+): Effect.fn.Return<ReadonlyArray<string>, never, FileSystem.FileSystem | Path.Path> {
   const path = yield* Path.Path
   const pathsIn = (parent: string) => Effect.map(list(parent), (names) => names.map((name) => path.join(parent, name)))
   const children = yield* pathsIn(folder)
@@ -40,7 +42,9 @@ export const findRuns = Effect.fnUntraced(function* (folder: string) {
 })
 
 /** The folder that holds `folder`, if `folder` is the link `latest` to one of its runs. */
-export const ofLatestLink = Effect.fnUntraced(function* (folder: string) {
+export const ofLatestLink = Effect.fnUntraced(function* (
+  folder: string
+): Effect.fn.Return<string | undefined, never, FileSystem.FileSystem | Path.Path> {
   const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
   if (path.basename(folder) !== "latest") return undefined
   const target = yield* Effect.orElseSucceed(fs.realPath(folder), () => folder)

@@ -11,7 +11,7 @@ import { asGSet } from "./data/GSet.ts"
 import * as LongPolls from "./LongPolls.ts"
 import { type Read, reply, type Sent } from "./Messages.ts"
 import { boundsOf, maxMessageBytes, type Reader, type State, type Step, update } from "./State.ts"
-import { refuseRead } from "./transitions/Assessment.ts"
+import { refuseDuringInitialSync } from "./transitions/Assessment.ts"
 
 interface Page {
   readonly texts: ReadonlyArray<string>
@@ -69,7 +69,7 @@ const readAll = (state: State): Sent => {
 
 /** `read`: answers at once, or registers a long poll. */
 export const onRead = (state: State, { after, limit, wait_ms }: typeof Read.Type, request: Header, env: Env): Step => {
-  if (!state.initialSync.isDone) return [state, [reply(refuseRead(state))]]
+  if (!state.initialSync.isDone) return [state, [reply(refuseDuringInitialSync(state))]]
   if (after === undefined && limit === undefined && wait_ms === undefined) return [state, [reply(readAll(state))]]
   const deadlineMs = LongPolls.deadlineOf(request, wait_ms ?? 0, env)
   const from = after ?? 0

@@ -9,7 +9,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import { quote } from "../../node/text/Shell.ts"
 import * as Stray from "../../node/text/Stray.ts"
 import * as Words from "../../node/text/Words.ts"
-import { refusal } from "./JournalError.ts"
+import { type JournalError, refusal } from "./JournalError.ts"
 import * as Lock from "./lock/Lock.ts"
 import * as NodeFolder from "./NodeFolder.ts"
 
@@ -21,7 +21,9 @@ export const hasJournal = (parent: string, node: NodeId): Effect.Effect<boolean,
   exists(`${parent}/${NodeFolder.nameOf(node)}/journal`)
 
 /** Refuses a data folder that has stray characters around its path, unless it exists under exactly that path. */
-export const checkPath = Effect.fnUntraced(function* (folder: string) {
+export const checkPath = Effect.fnUntraced(function* (
+  folder: string
+): Effect.fn.Return<void, JournalError, FileSystem.FileSystem> {
   if (!Stray.isIn(folder) || (yield* exists(folder))) return
   return yield* refusal(
     `the data folder ${JSON.stringify(folder)} has ${Stray.description}, and does not exist: ` +
@@ -50,7 +52,10 @@ const stoppedNodesIn = Effect.fnUntraced(function* (parent: string) {
  * For a node with a default name, such as the host name, which changes whenever a container is created anew. Refuses to
  * create the node's folder beside the journal of a stopped node, which is probably this node under an earlier name.
  */
-export const checkDefaultName = Effect.fnUntraced(function* (parent: string, node: NodeId) {
+export const checkDefaultName = Effect.fnUntraced(function* (
+  parent: string,
+  node: NodeId
+): Effect.fn.Return<void, JournalError, FileSystem.FileSystem> {
   if (yield* exists(`${parent}/${NodeFolder.nameOf(node)}`)) return
   const flags = (yield* stoppedNodesIn(parent)).map((name) => `--node ${quote(name)}`)
   if (flags.length === 0) return

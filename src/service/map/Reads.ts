@@ -5,7 +5,7 @@ import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as LongPolls from "../../node/gossip/LongPolls.ts"
 import { boundsOf, maxMessageBytes } from "../../node/gossip/State.ts"
-import { refuseRead } from "../../node/gossip/transitions/Assessment.ts"
+import { refuseDuringInitialSync } from "../../node/gossip/transitions/Assessment.ts"
 import { tooLargeLabels } from "../../node/gossip/transitions/Currency.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { byteLength, print, printCompact, Printed } from "../../node/protocol/JsonText.ts"
@@ -79,7 +79,7 @@ export const parseCursor = (cursor: string): { readonly process: string; readonl
 }
 
 /** Whether a reply may report a key as not found. During the initial sync, it may only with `partial`. */
-const mayDeny = ({ gossip }: State, partial = false): boolean => gossip.initialSync.isDone || partial
+const mayAnswerNotFound = ({ gossip }: State, partial = false): boolean => gossip.initialSync.isDone || partial
 
 /** `map_get`. */
 export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => {
@@ -88,7 +88,7 @@ export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => 
   const page = new Page<Views.Entry>(state, print(versions).length)
   const [shown, ...others] = Views.visibleVersions(table, key)
   if (shown !== undefined) page.add(Views.entryOf(shown, table.uptimeMs))
-  else if (!mayDeny(state, partial)) return [state, [reply(refuseRead(state.gossip))]]
+  else if (!mayAnswerNotFound(state, partial)) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
@@ -104,7 +104,7 @@ export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => 
 /** `map_list`. */
 export const onList = (state: State, list: typeof List.Type): Step => {
   const { after, limit = limits.pageSize, partial, prefix = "" } = list
-  if (!mayDeny(state, partial)) return [state, [reply(refuseRead(state.gossip))]]
+  if (!mayAnswerNotFound(state, partial)) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   const table = tableOf(state)
   const page = new Page<Views.Entry>(state)
   const body = {

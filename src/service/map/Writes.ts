@@ -8,7 +8,7 @@ import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
 import { boundsOf, maxSharedBytes } from "../../node/gossip/State.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
-import { refuseRead } from "../../node/gossip/transitions/Assessment.ts"
+import { refuseDuringInitialSync } from "../../node/gossip/transitions/Assessment.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
@@ -117,14 +117,15 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
 export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Type, env: Env): Step => {
   const replaced = replacedDots(state, key, replaces)
   if (typeof replaced === "string") return refuseVersion(state, replaced)
-  if (replaced.length === 0 && !state.gossip.initialSync.isDone) return [state, [reply(refuseRead(state.gossip))]]
+  if (replaced.length === 0 && !state.gossip.initialSync.isDone)
+    return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   const addedBytes = growthByReplacing(state, key, replaced)
   return commit(state, state, removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
 }
 
 /** Handles `map_remove_prefix`. A page ends after `limits.pageSize` keys, or when the reply is full. */
 export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePrefix.Type, env: Env): Step => {
-  if (!state.gossip.initialSync.isDone) return [state, [reply(refuseRead(state.gossip))]]
+  if (!state.gossip.initialSync.isDone) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   const table = tableOf(state)
   const [keys, deltas]: [Array<string>, Array<Deltas.Delta>] = [[], []]
   let [scanned, leftBytes] = [0, Batches.roomBytes(boundsOf(state.gossip))]

@@ -268,7 +268,7 @@ export class Clients<Op extends Operation> {
       }
       this.#performAt(slot, "final", asked, (operation) => {
         const skips = skipsLeft > 0 && asked.skipsInterval?.(operation) === true
-        // Virtual time still advances, because the tester takes many steps in one instant for a livelock.
+        // Virtual time still advances, because the tester treats many steps at one instant as a livelock.
         const intervalMs = skips ? finalStaggerMs : (asked.intervalMs ?? finalIntervalMs)
         this.#time.at(startedAt + intervalMs, () => askFinal(slot, skipsLeft - Number(skips)))
       })

@@ -29,7 +29,7 @@ export const assess = (state: State): Readiness.Readiness => {
  * The error for a read that cannot be answered before the initial sync is done, because the answer could wrongly say
  * that something does not exist.
  */
-export const refuseRead = (state: State): typeof ErrorReply.Type => ({
+export const refuseDuringInitialSync = (state: State): typeof ErrorReply.Type => ({
   type: "error",
   code: ErrorCode.temporarilyUnavailable,
   text: describeRefusal(assess(state))

@@ -76,7 +76,8 @@ export const Message = Schema.Union([
   Here,
   /**
    * With `from`, the sender introduces itself, and asks all nodes for a heartbeat. With `starting` and `ask`, it has
-   * not joined yet, and only asks whether another process has its name.
+   * not joined yet, and only asks whether another process has its name. No node of this release reads `starting`, but
+   * without it a node of 0.8.17 answers with a heartbeat to all nodes.
    */
   Schema.Struct({
     type: Schema.tag("who"),
