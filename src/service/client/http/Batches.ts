@@ -10,9 +10,7 @@ import { limits as mapLimits } from "../../map/Messages.ts"
 import { type Outcome, type Write, written } from "../Client.ts"
 import { type HttpError, isRefusal, type Requests } from "./Requests.ts"
 
-const Reply = Schema.fromJsonString(
-  Schema.Struct({ refused: Schema.Array(Schema.Struct({ index: Schema.Int, detail: Schema.String })) })
-)
+const Reply = Schema.Struct({ refused: Schema.Array(Schema.Struct({ index: Schema.Int, detail: Schema.String })) })
 
 const bodyOf = (entries: ReadonlyArray<string>): string => `{"entries":[${entries.join()}]}`
 

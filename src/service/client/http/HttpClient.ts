@@ -18,12 +18,10 @@ import * as Requests from "./Requests.ts"
 import { hasStatus, HttpError, isRefusal } from "./Requests.ts"
 import * as Watch from "./Watch.ts"
 
-const json = <Fields extends Schema.Struct.Fields>(fields: Fields) => Schema.fromJsonString(Schema.Struct(fields))
-
-const Members = json({ node: Schema.String, members: Schema.Array(Schema.String) })
-const Entries = json({ entries: Schema.Array(Entry), next: Schema.optionalKey(Schema.String) })
-const Removed = json({ removed: Schema.Int })
-const StatusBody = json(Struct.omit(GossipStatusOk.fields, ["type"]))
+const Members = Schema.Struct({ node: Schema.String, members: Schema.Array(Schema.String) })
+const Entries = Schema.Struct({ entries: Schema.Array(Entry), next: Schema.optionalKey(Schema.String) })
+const Removed = Schema.Struct({ removed: Schema.Int })
+const StatusBody = Schema.Struct(Struct.omit(GossipStatusOk.fields, ["type"]))
 
 const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
 

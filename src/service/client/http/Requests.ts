@@ -15,6 +15,7 @@ import * as Schedule from "effect/Schedule"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../../node/protocol/Issue.ts"
+import * as JsonParse from "../../../node/protocol/JsonParse.ts"
 import { reasonOf } from "../../nats/NatsError.ts"
 
 /** A request has failed. */
@@ -172,13 +173,12 @@ export const make = Effect.fnUntraced(function* (
 
   const send = (request: Request) => Effect.retry(sendOnce(request), whileStarting)
 
-  /** Decodes JSON that the node has sent. */
-  const decode = <A>(schema: Schema.Codec<A, string>, text: string): Effect.Effect<A, HttpError> =>
-    Effect.fromResult(
-      Result.mapError(
-        Schema.decodeResult(schema)(text),
-        ({ issue }) => new HttpError({ message: `${name} does not answer as a node does: ${Issue.format(issue)}` })
-      )
+  /** Decodes JSON that the node has sent. It may have users' values, which `Schema.fromJsonString` can alter. */
+  const decode = <A>(schema: Schema.Codec<A, unknown>, text: string): Effect.Effect<A, HttpError> =>
+    Result.try({ try: () => JsonParse.parse(text), catch: () => "not JSON" }).pipe(
+      Result.flatMap((json) => Result.mapError(Schema.decodeResult(schema)(json), ({ issue }) => Issue.format(issue))),
+      Result.mapError((reason) => new HttpError({ message: `${name} does not answer as a node does: ${reason}` })),
+      Effect.fromResult
     )
 
   return {
@@ -187,7 +187,7 @@ export const make = Effect.fnUntraced(function* (
     send,
     decode,
     /** Sends a request, and decodes the body of its response. */
-    json: <A>(schema: Schema.Codec<A, string>, request: Request) =>
+    json: <A>(schema: Schema.Codec<A, unknown>, request: Request) =>
       Effect.flatMap(send(request), ({ text }) => decode(schema, text)),
     /** The body of a response as it arrives. It fails if the node falls silent. */
     stream: (request: Request): Stream.Stream<string, HttpError> =>

@@ -14,7 +14,7 @@ import { assertEachMentions } from "../../../Mentions.ts"
 const stub = (fields: object) =>
   ({
     name: "the stub",
-    decode: (schema: Schema.Codec<unknown, string>, text: string) => Schema.decodeEffect(schema)(text),
+    decode: (schema: Schema.Codec<unknown>, text: string) => Schema.decodeEffect(Schema.fromJsonString(schema))(text),
     ...fields
   }) as unknown as Requests
 
