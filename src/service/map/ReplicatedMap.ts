@@ -13,7 +13,6 @@ import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
-import * as Predicate from "effect/Predicate"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
@@ -45,6 +44,7 @@ import * as Messages from "./Messages.ts"
 import * as Reader from "./Reader.ts"
 import * as Ttl from "./Ttl.ts"
 import * as Watchers from "./Watchers.ts"
+import * as WriteOptions from "./WriteOptions.ts"
 import * as Configuration from "../../node/api/Configuration.ts"
 
 /**
@@ -295,9 +295,7 @@ const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void>
     ? Effect.void
     : Effect.logWarning(`an announcement of ${JSON.stringify(key)} has ended early (${message})`)
 
-const ttlField = (options: PutOptions): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
-  if (Predicate.isDate(options)) return Effect.fail(invalid(Ttl.dateAsOptionsMessage))
-  const { ttl } = options
+const ttlField = (ttl: PutOptions["ttl"]): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
   if (ttl === undefined) return Effect.succeed({})
   if (Ttl.hasMonthsOrYears(ttl))
     return Effect.fail(
@@ -355,8 +353,10 @@ const make = Effect.gen(function* () {
 
   return ReplicatedMap.of({
     put: (key, value, options = {}) => {
-      const { replaces = [] } = options
-      return Effect.flatMap(ttlField(options), (field) => write({ type: "map_put", key, value, replaces, ...field }))
+      const problem = WriteOptions.problemOf(options)
+      if (problem !== undefined) return Effect.fail(invalid(problem))
+      const { replaces = [], ttl } = options
+      return Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field }))
     },
     remove,
     announce: (key, value, { onLost } = {}) =>

@@ -23,10 +23,6 @@ export const parseMs = (text: string): number | undefined => {
 export const hasMonthsOrYears = (ttl: unknown): boolean =>
   Predicate.isObject(ttl) && [ttl["months"], ttl["years"]].some((count) => Number(count ?? 0) !== 0)
 
-/** The error for `put(key, value, date)`. A `Date` would count as empty options, so the key would never expire. */
-export const dateAsOptionsMessage =
-  "options: must not be a Date; to let the key expire at a date, pass { ttl: date.getTime() - Date.now() }"
-
 /**
  * Refuses an entry with `ttl_ms: 0`, which some clients mean as "never expires", and which Go sends for an unset field.
  * With a version, the entry is from a listing of 0.8.17, which has 0 for a key in its last ms. Its reader skips it.

@@ -266,10 +266,10 @@ describe("the map with promises", () => {
 })
 
 describe("the map as a service", () => {
-  it.effect("the service refuses a ttl with months, and a Date as the options of a put", () =>
+  it.effect("the service refuses a ttl with months, and options of a put that are no plain object", () =>
     Effect.gen(function* () {
       const map = yield* startMap
-      for (const options of [{ ttl: { months: 1, days: 1 } }, new Date()])
+      for (const options of [{ ttl: { months: 1, days: 1 } }, new Date(), Duration.hours(1), "1 hour", 5000])
         assert.include(yield* Effect.flip(map.put("k", 1, options as object)), { code: 12, kind: "invalid" })
     })
   )
