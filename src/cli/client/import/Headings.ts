@@ -44,7 +44,11 @@ const allow = oneOf(
     "excluded?|ignored?|skip|bypass|trusted|safe|benign|falsepositive|disabled|erlaubt"
 )
 /** These may ask whether to block, or may head names, counts or dates. */
-const mayBlock = oneOf("(?:black|block|deny)list|listed|enabled?|active|malicious|included?|apply|enforced?|approved")
+const mayBlock = oneOf(
+  "(?:ban|black|block|deny)list|listed|enabled?|active|malicious|included?|apply|enforced?|approved"
+)
+/** After these words, the question is still about the address, as in `Blocked at firewall` or `Deny access`. */
+const aboutAddress = oneOf("in|on|at|from|traffic|access|request|connection|user|client|sender|visitor|entry")
 const negation = oneOf("not|dont|never|no")
 const filler = oneOf("is|are|should|be|to|do|we|it|this|the|or|currently|now|ip|address|domain|host|status|state|flag")
 
@@ -54,7 +58,7 @@ const wordsOf = (heading: string): ReadonlyArray<string> =>
     .replaceAll(/(?<=\p{Ll})(?=\p{Lu})/gu, " ")
     .toLowerCase()
     .replaceAll(/\(.*\)|\b(?:y|yes|true)\/(?:n|no|false)\b|['’]/g, "")
-    .replaceAll(/\b(false|white|black|block|deny|allow|safe)[\s_-](positive|list)/g, "$1$2")
+    .replaceAll(/\b(false|white|ban|black|block|deny|allow|safe)[\s_-](positive|list)/g, "$1$2")
     .split(/\P{L}+/u)
     .filter((word) => word !== "" && !filler.test(word))
 
@@ -70,7 +74,7 @@ export const meaningOf = (heading: string): Meaning => {
   const index = words.findIndex((word) => block.test(word) || allow.test(word) || mayBlock.test(word))
   const [word, next] = words.slice(index)
   // With an object, as in Mastodon's `reject_media`, the question is not about the address.
-  const hasObject = next !== undefined && !/^(?:in|on|at|from)$/.test(next) && !mayBlock.test(next)
+  const hasObject = next !== undefined && !aboutAddress.test(next) && !mayBlock.test(next)
   if (index === -1 || word === undefined || hasObject) return certainly(undefined)
   const isNegated = words.length < all.length
   return {

@@ -76,7 +76,7 @@ interface Tally {
 }
 
 const areAnswers = (values: ReadonlySet<string>): boolean =>
-  [...values].some((value) => Actions.isYes(value) || Actions.isNo(value) || value === "x") ||
+  [...values].some((value) => Actions.isYes(value) || Actions.isNo(value) || value === "x" || value === "off") ||
   [...values].every((value) => value === "0" || value === "1")
 
 const hasActions = ({ actionCount, filledCount, hasCommand, values }: Tally): boolean =>

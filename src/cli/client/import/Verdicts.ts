@@ -15,7 +15,8 @@ import * as Columns from "./table/Columns.ts"
 type Verdict = "block" | "allow" | "unknown" | "nothing"
 
 /** A date, a count or a duration in a column such as `Blocked` says when or how often, and so implies "yes". */
-const impliesYes = /^(?:0*[1-9]|(?:on|active|enabled|permanent|temporary|malicious)$)/i
+const impliesYes =
+  /^(?:0*[1-9]|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\w*\.? \d|(?:on|active|enabled|permanent|temporary|malicious)$)/i
 
 /** What a cell of a deciding column says. An empty action is the default action, but an empty `Blocked` means no. */
 const verdictOf = (topic: Deciding, { action, text }: Cell, { isListOfActions }: Policy): Verdict => {
