@@ -20,6 +20,9 @@ const Defaults = Context.Reference<Placement.Services>("maelstrom-gossip/gossip/
   defaultValue: Context.empty
 })
 
+/** Whether a layer was provided the output of a reader, and so is built on gossip. */
+const UsesGossip = Context.Reference<boolean>("maelstrom-gossip/gossip/UsesGossip", { defaultValue: () => false })
+
 /** Checks that every value which the program has provided for a service is used by the set or by the map. */
 const checkService =
   <I, S>(service: string, key: Context.Key<I, S>, { isComparable = true } = {}): Placement.Check =>
@@ -42,12 +45,17 @@ const checkService =
       }
     }
     // One layer may be both around the node and beside its parts. Its two `Peers` would then differ in their functions.
-    const isInBothPlaces = !isComparable && valueIn(aroundNode) !== undefined
-    const isMerged = valueIn(ofNode) !== valueIn(aroundNode) && !isInBothPlaces
-    return isMerged && !built.every(hasOwn) && !built.some((services) => uses(services, ofNode))
+    if (!isComparable && valueIn(aroundNode) !== undefined) return Effect.void
+    const isMerged = valueIn(ofNode) !== valueIn(aroundNode)
+    // A part that is not built on gossip may have `Settings` or `Peers` for its own use.
+    const ofParts = ofLayers
+      .map(({ services }) => services)
+      .filter((services) => hasOwn(services) && (Context.isReference(key) || Context.get(services, UsesGossip)))
+    const isIgnored = (other: Placement.Services): boolean => !built.some((services) => uses(services, other))
+    return !built.every(hasOwn) && (isMerged ? [ofNode, ...ofParts] : ofParts).some(isIgnored)
       ? refuse(
-          `gossip cannot see the ${service} that you have merged beside the parts: ` +
-            "use Layer.provide(parts, layer) instead of Layer.merge"
+          `gossip cannot see the ${service} that you have merged beside it, or provided to another part: ` +
+            "provide that layer to gossip, as in Layer.provide(Gossip.layer, layer)"
         )
       : Effect.void
   }
@@ -67,7 +75,10 @@ export const refuseIgnored =
   (reader: (typeof readers)[number]) =>
   <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, R> =>
     Layer.fromBuild((memoMap, scope) =>
-      Effect.andThen(Placement.declare(reader, checkAll), Layer.buildWithMemoMap(layerNoDeps, memoMap, scope))
+      Placement.declare(reader, checkAll).pipe(
+        Effect.andThen(Layer.buildWithMemoMap(layerNoDeps, memoMap, scope)),
+        Effect.map(Context.add(UsesGossip, true))
+      )
     )
 
 /**

@@ -55,6 +55,7 @@ const whereSeen = <A, E, R>(parts: Parts, service: Layer.Layer<never>, use: (par
     use(Layer.merge(Layer.provide(parts, service), parts))
   ]).pipe(Effect.map((results) => [...new Set(results)]))
 
+const idle = Handler.layer({ request: body("idle", {}), handle: () => Effect.void })
 const three = Settings.layer({ fanout: 3 })
 const onlyOne = Layer.sync(Peers, () => {
   const selection: Peers["Service"] = { take: () => [["n5"], selection], withTopology: () => selection }
@@ -83,6 +84,8 @@ describe.each<[string, Parts, RawBody]>([
     Effect.gen(function* () {
       assertMentions(yield* refusalOf(Layer.merge(parts, service)), name, "Layer.provide")
       assertMentions(yield* refusalOf(Layer.merge(parts, Layer.provide(parts, service))), "twice", name)
+      assertMentions(yield* refusalOf(Layer.provide(idle, [parts, service])), name, "Layer.provide")
+      assert.isUndefined(yield* refusalOf(Layer.provide(idle, Layer.provideMerge(parts, service))))
       assert.deepStrictEqual(yield* whereSeen(parts, service, refusalOf), [undefined])
     })
   )
@@ -94,6 +97,14 @@ it.effect("a node starts if a merged service equals the default, or is meant for
     assert.strictEqual(yield* fanoutOf(Layer.merge(Gossip.layer, defaults)), 2)
     assert.strictEqual(yield* fanoutOf(Layer.merge(Gossip.layer, Layer.provideMerge(ReplicatedMap.layer, three))), 2)
     assert.strictEqual(yield* fanoutOf(Layer.merge(ReplicatedMap.layer, Layer.provide(Gossip.layer, three))), 3)
+  })
+)
+
+it.effect("a part that is not built on gossip may have Settings of its own, but no Configurable", () =>
+  Effect.gen(function* () {
+    const beside = (service: Layer.Layer<never>) => Layer.merge(Gossip.layer, Layer.provide(idle, service))
+    assert.strictEqual(yield* fanoutOf(beside(three)), 2)
+    assertMentions(yield* refusalOf(beside(Layer.succeed(Configurable, false))), "Configurable")
   })
 )
 
