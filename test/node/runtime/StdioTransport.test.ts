@@ -86,3 +86,18 @@ it.effect.each([Logger.defaultLogger, Logger.consoleJson, Logger.consolePretty()
       assert.match((yield* TestConsole.errorLines).join(), /logged.*printed/s)
     })
 )
+
+it.effect("the log goes to standard error also if a transport wraps this one", () =>
+  Effect.gen(function* () {
+    const wrapper = Layer.effect(
+      Transport,
+      Transport.useSync((stdio) => ({ ...stdio }))
+    )
+    yield* Node.run(Layer.effectDiscard(Effect.log("logged"))).pipe(
+      Effect.provide(wrapper.pipe(Layer.provide(StdioTransport.layer), Layer.provide(Stdio.layerTest({})))),
+      Effect.provideService(Logger.CurrentLoggers, new Set([Logger.defaultLogger]))
+    )
+    assert.isEmpty(yield* TestConsole.logLines)
+    assert.include((yield* TestConsole.errorLines).join(), "logged")
+  })
+)

@@ -22,6 +22,7 @@ import { parseTimeout } from "../contract/CallTimeout.ts"
 import * as Dispatcher from "./Dispatcher.ts"
 import * as EffectCopies from "../diagnostics/EffectCopies.ts"
 import { refuse } from "../diagnostics/InvalidSetup.ts"
+import * as LogToStderr from "../diagnostics/LogToStderr.ts"
 import * as Lifecycle from "./Lifecycle.ts"
 import * as Journal from "../persistence/Journal.ts"
 import { type Conflict, Registry } from "../contract/Registry.ts"
@@ -158,6 +159,10 @@ export type Provided = Registry | NodeState | Self | Rpc.Rpc
 export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provided> =>
   Layer.mergeAll(Registry.layer, Placement.layer, state, Layer.provideMerge(Rpc.Rpc.layer, Self.layer))
 
+/** A transport that wraps `StdioTransport` hides the services with which that layer redirects the log. */
+const keepLogOffProtocol = <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E, R | Transport> =>
+  Transport.use(({ usesStdout }) => (usesStdout === true ? Effect.provide(node, LogToStderr.layer) : node))
+
 const start = <A, E, R>(state: Layer.Layer<NodeState>, parts: Layer.Layer<A, E, R>) =>
   Effect.andThen(
     EffectCopies.checkRuntime,
@@ -165,7 +170,7 @@ const start = <A, E, R>(state: Layer.Layer<NodeState>, parts: Layer.Layer<A, E, 
       Effect.flatMap(Placement.settle(adopt), (services) => Effect.provideContext(loop, services)),
       Layer.provideMerge(parts, layerProvided(state))
     )
-  )
+  ).pipe(keepLogOffProtocol)
 
 /**
  * Runs a node until its input ends. `parts` is a layer of components and handlers. You provide a `Transport` and the

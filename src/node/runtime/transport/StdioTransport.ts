@@ -8,21 +8,19 @@
  * @since 0.1.0
  */
 import * as Cause from "effect/Cause"
-import * as Console from "effect/Console"
-import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
-import * as References from "effect/References"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as Lines from "../../protocol/Lines.ts"
 import { ErrorCode, ErrorReply } from "../../protocol/Message.ts"
 import { type Outgoing, printer } from "../../protocol/Wire.ts"
 import { textOf } from "../diagnostics/Defect.ts"
+import * as LogToStderr from "../diagnostics/LogToStderr.ts"
 import * as Metrics from "../diagnostics/Metrics.ts"
 import { InputFailed, OutputClosed, Transport } from "./Transport.ts"
 import * as LongLines from "./LongLines.ts"
@@ -135,21 +133,9 @@ const layerTransport = Layer.effect(
           failures.length === 0 ? Effect.void : Effect.logError("a message cannot be printed", Cause.die(failures[0]))
         )
       }),
-      closed: Fiber.join(writer)
+      closed: Fiber.join(writer),
+      usesStdout: true
     })
-  })
-)
-
-/** The methods of a console that write to standard output. */
-const stdoutMethods = "count debug dir dirxml group groupCollapsed info log table timeEnd timeLog".split(" ")
-
-/** Effect's default logger obeys `LogToStderr`. Others, such as `Logger.consoleJson`, always call `Console.log`. */
-const layerLogToStderr: Layer.Layer<never> = Layer.effectContext(
-  Effect.map(Console.Console, (output) => {
-    const error = output.error.bind(output)
-    const methods = Object.fromEntries(stdoutMethods.map((name) => [name, error]))
-    const redirected: Console.Console = Object.assign(Object.create(output), methods)
-    return Context.make(References.LogToStderr, true).pipe(Context.add(Console.Console, redirected))
   })
 )
 
@@ -162,4 +148,4 @@ const layerLogToStderr: Layer.Layer<never> = Layer.effectContext(
  */
 export const layer: Layer.Layer<Transport, never, Stdio.Stdio> =
   // Not `Layer.merge`, which runs finalizers in fibers of their own: a signal must reach the wait for the last flush.
-  Layer.provideMerge(layerTransport, layerLogToStderr)
+  Layer.provideMerge(layerTransport, LogToStderr.layer)

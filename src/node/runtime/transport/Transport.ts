@@ -90,6 +90,12 @@ export class Transport extends Context.Service<
     readonly members?: Stream.Stream<Identity>
     /** Fails when the output is closed. Default: never. */
     readonly closed?: Effect.Effect<void, OutputClosed>
+    /**
+     * Whether `send` writes to standard output. The node then sends its log to standard error. Default: false.
+     *
+     * @since 0.9.0
+     */
+    readonly usesStdout?: boolean
     /** The size limit for a serialized message body. Default: none. */
     readonly maxBytes?: number
     /**
