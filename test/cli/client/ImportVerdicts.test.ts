@@ -37,6 +37,11 @@ describe("a column that says whether to block", () => {
     ["Ban list", "yes", "no"],
     ["Auto block", "on", "off"],
     ["block_enabled", "1", "0"],
+    ["block_connections", "true", "false"],
+    ["Blocked by firewall", "yes", "no"],
+    ["on_allow_list", "false", "true"],
+    ["action_name", "block", "monitor"],
+    ["Active", "active", "inactive"],
     ["Whitelisted", "no", "yes"],
     ["Do not block", "", "x"],
     ["False positive", "false", "true"],
@@ -88,6 +93,8 @@ describe("a column that says whether to block", () => {
     ["Times blocked", "1", "0"],
     ["Blocked since", "2026-03-04", ""],
     ["Blocked by", "ann", "fail2ban"],
+    ["Blocked requests", "12", "0"],
+    ["Blocked country", "NO", "DE"],
     ["Previously blocked", "yes", "no"]
   ])("the column %j with %j and %j is imported without a warning", (column) =>
     Effect.gen(function* () {
@@ -102,6 +109,7 @@ describe("a column that says whether to block", () => {
   it.live.each([
     ["only no", "IP,Blocked\n@1,no\n@2,no"],
     ["words of another language", "IP;Gesperrt\n@1;ja\n@2;nein"],
+    ["a placeholder among 1 and 0", "IP,Enabled\n@1,1\n@2,0\n@3,n/a"],
     ["no header", "@1,yes\n@2,no\n@3,yes"],
     ["a late row", `IP,Blocked\n${rows(250, (at) => `@${at},yes`)}@251,no`],
     ["a # in an earlier cell", "IP,Ticket,Blocked\n@1,#7,yes\n@2,#8,no"],
@@ -131,6 +139,7 @@ describe("a remark that speaks against a block", () => {
     "IP,Reason\n@1,scanner\n@2,false positive\n@3,spam",
     "IP,Comment\n@1,scanner\n@2,OK\n@3,spam",
     "IP,Comment,Action\n@1,scanner,block\n@2,don't block,block\n@3,spam,block",
+    "IP,Status\n@1,listed\n@2,removed\n@3,listed",
     "@1\n@2 trusted\n@3 spam",
     '["@1", "@2 never ban", "@3"]'
   ])("the row is invalid, and --skip-invalid leaves it out: %j", (input) =>

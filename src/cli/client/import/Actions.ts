@@ -39,7 +39,7 @@ const objection = new RegExp(
 
 const harmless = new RegExp(
   String.raw`^(?:${vagueAllowWords}|accepted|exempted|excluded?|ignored?|bypass|noop|nomatch|` +
-    String.raw`trusted|safe|benign|harmless|legitimate|delisted|disabled)\W*$`,
+    String.raw`trusted|safe|benign|harmless|legitimate|delisted|removed|disabled)\W*$`,
   "i"
 )
 

@@ -24,14 +24,19 @@ export interface Meaning {
   readonly topic: Topic | undefined
   /** Whether the topic holds only if the values are answers: `Blocklist` may have `yes` and `no`, or names of lists. */
   readonly needsAnswers: boolean
+  /** The topic if all values are `yes` or `no`: `Block requests` may have these answers, or counts. */
+  readonly ofYesOrNo?: Deciding | undefined
 }
 
 const oneOf = (words: string): RegExp => new RegExp(`^(?:${words})$`)
 
+/** These words ask about the past, even above `yes` and `no`, as in `Previously blocked`. */
+const history = oneOf(
+  "when|date|time(?:stamp)?|since|until|before|seen|first|last|previously|ever|expir.*|duration|days|times|count|number"
+)
 const detail = oneOf(
   "why|reasons?|cause|category|tags?|source|feed|list|by|who|owner|reporter|author|id|name|country|region|city|" +
-    "when|date|time(?:stamp)?|since|until|before|seen|first|last|previously|ever|expir.*|duration|days|" +
-    "times|count|number|hits|requests|packets|attempts|connections"
+    "hits|requests|packets|attempts|connections"
 )
 const note = oneOf("comments?|notes?|remarks?|description|details?|info")
 const action = oneOf("actions?|verdict|decision|disposition|aktion|acción|azione|actie")
@@ -48,7 +53,9 @@ const mayBlock = oneOf(
   "(?:ban|black|block|deny)list|listed|enabled?|active|malicious|included?|apply|enforced?|approved"
 )
 /** After these words, the question is still about the address, as in `Blocked at firewall` or `Deny access`. */
-const aboutAddress = oneOf("in|on|at|from|traffic|access|request|connection|user|client|sender|visitor|entry")
+const aboutAddress = oneOf(
+  "in|on|at|by|from|traffic|access|requests?|connections?|packets|source|user|client|sender|visitor|entry"
+)
 const negation = oneOf("not|dont|never|no")
 const filler = oneOf("is|are|should|be|to|do|we|it|this|the|or|currently|now|ip|address|domain|host|status|state|flag")
 
@@ -58,18 +65,20 @@ const wordsOf = (heading: string): ReadonlyArray<string> =>
     .replaceAll(/(?<=\p{Ll})(?=\p{Lu})/gu, " ")
     .toLowerCase()
     .replaceAll(/\(.*\)|\b(?:y|yes|true)\/(?:n|no|false)\b|['’]/g, "")
-    .replaceAll(/\b(false|white|ban|black|block|deny|allow|safe)[\s_-](positive|list)/g, "$1$2")
+    .replaceAll(/(?<=action)[\s_-](?:name|type)/g, "")
+    .replaceAll(/(?<!\p{L})(false|white|ban|black|block|deny|allow|safe)[\s_-](positive|list)/gu, "$1$2")
     .split(/\P{L}+/u)
     .filter((word) => word !== "" && !filler.test(word))
 
-/** The meaning of a heading. Its topic is undefined if it has no known word. */
-export const meaningOf = (heading: string): Meaning => {
-  const all = wordsOf(heading)
+const certainly = <T extends Topic | undefined>(topic: T): Meaning & { readonly topic: T } => ({
+  topic,
+  needsAnswers: false
+})
+
+/** The question that the words of a heading ask. Its topic is undefined if they do not ask whether to block. */
+const questionOf = (all: ReadonlyArray<string>): Meaning & { readonly topic: Deciding | undefined } => {
   const words = all.filter((word) => !negation.test(word))
   const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(word))
-  const certainly = (topic: Topic | undefined): Meaning => ({ topic, needsAnswers: false })
-  if (has(detail)) return certainly("detail")
-  if (has(note)) return certainly("note")
   if (words.length <= 3 && (has(action) || (has(block) && has(allow)))) return certainly("action")
   const index = words.findIndex((word) => block.test(word) || allow.test(word) || mayBlock.test(word))
   const [word, next] = words.slice(index)
@@ -81,4 +90,13 @@ export const meaningOf = (heading: string): Meaning => {
     topic: allow.test(word) === isNegated ? "blocks" : "allows",
     needsAnswers: words.length > 1 || mayBlock.test(word)
   }
+}
+
+/** The meaning of a heading. Its topic is undefined if it has no known word. */
+export const meaningOf = (heading: string): Meaning => {
+  const words = wordsOf(heading)
+  const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(word))
+  if (has(history)) return certainly("detail")
+  if (has(detail)) return { ...certainly("detail"), ofYesOrNo: questionOf(words).topic }
+  return has(note) ? certainly("note") : questionOf(words)
 }

@@ -47,7 +47,7 @@ export interface Policy {
   /** The deciding columns, by index. */
   readonly deciding: ReadonlyMap<number, Headings.Deciding>
   /** Whether a condition of `--where` says whether to block. Only a deciding column can then contradict the user. */
-  readonly isUsersChoice: boolean
+  readonly isDecidedByWhere: boolean
   /** Whether most rows have an action, and some deny. Only then does a vague word such as `OK` allow. */
   readonly isListOfActions: boolean
   /** Whether most rows allow, and none denies. */
@@ -75,9 +75,12 @@ interface Tally {
   hasCommand: boolean
 }
 
+const isYesOrNo = (value: string): boolean => /^(?:yes|no|y|n|true|false)$/.test(value)
+
 const areAnswers = (values: ReadonlySet<string>): boolean =>
-  [...values].some((value) => Actions.isYes(value) || Actions.isNo(value) || value === "x" || value === "off") ||
-  [...values].every((value) => value === "0" || value === "1")
+  [...values].some(
+    (value) => Actions.isYes(value) || Actions.isNo(value) || /^(?:x|off|inactive|disabled)$/.test(value)
+  ) || [...values].every((value) => /^(?:[01-]|n\/a)$/.test(value))
 
 const hasActions = ({ actionCount, filledCount, hasCommand, values }: Tally): boolean =>
   hasCommand && (2 * actionCount >= filledCount || (values.size <= maxCategories && values.size < filledCount))
@@ -114,14 +117,14 @@ export class Survey {
 
   conclude(): Policy {
     const { all, allow, deny, hosts, vagueAllow } = this.#rowCounts
-    const isUsersChoice = (this.#table.conditions ?? []).some((condition) => this.#decides(condition))
-    const deciding = this.#findDeciding(isUsersChoice)
+    const isDecidedByWhere = (this.#table.conditions ?? []).some((condition) => this.#decides(condition))
+    const deciding = this.#findDeciding(isDecidedByWhere)
     // A list can deny without saying so: with a hosts line, or with an address outside its `[allow]` sections.
     const denies = deny + hosts > 0 || (this.#hasSections && allow < all)
     return {
       shape: this.#table.shape,
       deciding,
-      isUsersChoice,
+      isDecidedByWhere,
       isListOfActions: deny > 0 && 2 * (allow + vagueAllow + deny) > all,
       isAllowlist: !denies && 2 * (allow + vagueAllow) > all,
       // Most lists have no word of interest, so later passes need not split their rows.
@@ -158,8 +161,9 @@ export class Survey {
 
   /** The topic of a column, if its heading shows that these values say whether to block. */
   #topicOf(index: number, values: ReadonlySet<string>): Headings.Deciding | undefined {
-    const { needsAnswers, topic } = this.#meanings[index] ?? {}
-    return topic === "detail" || topic === "note" || (needsAnswers && !areAnswers(values)) ? undefined : topic
+    const { needsAnswers, ofYesOrNo, topic } = this.#meanings[index] ?? {}
+    if (topic === "detail") return [...values].every(isYesOrNo) ? ofYesOrNo : undefined
+    return topic === "note" || (needsAnswers && !areAnswers(values)) ? undefined : topic
   }
 
   #isDescriptive(index: number): boolean {
@@ -172,14 +176,14 @@ export class Survey {
   }
 
   /** A column without any value has no tally, and so decides nothing. */
-  #findDeciding(isUsersChoice: boolean): ReadonlyMap<number, Headings.Deciding> {
+  #findDeciding(isDecidedByWhere: boolean): ReadonlyMap<number, Headings.Deciding> {
     const deciding = new Map<number, Headings.Deciding>()
     for (const [index, tally] of this.#tallies) {
-      const isByValues = !isUsersChoice && this.#meanings[index]?.topic === undefined && hasActions(tally)
+      const isByValues = !isDecidedByWhere && this.#meanings[index]?.topic === undefined && hasActions(tally)
       const topic = this.#topicOf(index, tally.values) ?? (isByValues ? "action" : undefined)
       if (topic !== undefined) deciding.set(index, topic)
     }
-    if (deciding.size > 0 || isUsersChoice || this.#table.headings.length > 0) return deciding
+    if (deciding.size > 0 || isDecidedByWhere || this.#table.headings.length > 0) return deciding
     // Without a heading, a column of `yes` and `no` may well say whether to block.
     return new Map([...this.#tallies].flatMap(([index, tally]) => (isYesAndNo(tally) ? [[index, "blocks"]] : [])))
   }

@@ -40,7 +40,7 @@ interface Reading {
 }
 
 const read = (cells: ReadonlyArray<Cell>, policy: Policy): Reading => {
-  const { deciding, isListOfActions, isUsersChoice } = policy
+  const { deciding, isListOfActions, isDecidedByWhere } = policy
   const byVerdict = new Map<Verdict, Cell>()
   for (const [index, topic] of deciding) {
     const cell = cells.find((one) => one.index === index) ?? { index, text: "", action: undefined, isDetail: false }
@@ -51,7 +51,7 @@ const read = (cells: ReadonlyArray<Cell>, policy: Policy): Reading => {
   const isBlocked = blocking !== undefined
   // Beside a column that blocks, a reason such as `whitelisted` and a status such as `OK` are only text.
   const others = cells.filter(
-    ({ index, isDetail }) => !deciding.has(index) && !isUsersChoice && !(isBlocked && isDetail)
+    ({ index, isDetail }) => !deciding.has(index) && !isDecidedByWhere && !(isBlocked && isDetail)
   )
   // Without headings, a word before the blocking column may be the real action, as in `192.0.2.1,OK,blocked`.
   const lastIndex = blocking === undefined ? Infinity : policy.shape?.header ? -Infinity : blocking.index
@@ -89,13 +89,13 @@ const noBlocklist = "as do most rows, so this is no blocklist"
 
 /** Makes a function that is given all rows in their order, each with its addresses, and returns what is imported. */
 export const makeFilter = (policy: Policy): ((row: Row, outcome: Outcome) => Omit<Placed, "place">) => {
-  const { isAllowlist, isUsersChoice, shape } = policy
+  const { isAllowlist, isDecidedByWhere, shape } = policy
   const isInAllowSection = Actions.trackSections()
   return (row, outcome) => {
-    const isSectionAllowed = isInAllowSection(row.text) && !isUsersChoice
+    const isSectionAllowed = isInAllowSection(row.text) && !isDecidedByWhere
     if (Result.isFailure(outcome) || outcome.success.addresses.length === 0) return { outcome }
     const skip = () => ({ outcome: leaveOut([], outcome.success.addresses, "is allowed by the list, not blocked") })
-    if (!isUsersChoice && Actions.isException(row.text)) return skip()
+    if (!isDecidedByWhere && Actions.isException(row.text)) return skip()
     const cells = policy.cellsOf(row)
     const { allowing, doubt, isBlocked, unknown } = read(cells, policy)
     if (allowing !== undefined) {

@@ -92,7 +92,7 @@ const detectLayout = Effect.fnUntraced(function* ({ allRows, column, shape }: Ta
 })
 
 /** Reports a comment, a title or the header, if the user may expect it to be imported. */
-const checkNoData = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
+const checkNonDataRow = ({ column = 0, conditions, shape }: Table, row: Row): ListLines.Outcome | undefined => {
   const [{ cells, firstLine }, headerLine = 0] = [row, shape.header?.firstLine]
   const cell = cells[column] ?? ""
   if (firstLine <= headerLine && hasDefanged(cell)) return ListLines.refuseDefanged(cell)
@@ -101,7 +101,7 @@ const checkNoData = ({ column = 0, conditions, shape }: Table, row: Row): ListLi
 }
 
 /** Refuses a row that fails the conditions of `--where`, if it may have been meant to meet them. */
-const checkUnchosen = ({ conditions, shape }: Table, { cells }: Row): ListLines.Outcome | undefined => {
+const checkFilteredOutRow = ({ conditions, shape }: Table, { cells }: Row): ListLines.Outcome | undefined => {
   if (Where.matchesIfShifted(conditions, cells, shape)) {
     return Result.fail("has more cells than the header, and meets --where if they have shifted; quote its separators")
   }
@@ -128,10 +128,10 @@ const begin = (table: Table, layout: Layout.Layout, policy: Survey.Policy): Read
   const misses = conditions.length > 0 ? new Where.Misses(shape, conditions) : undefined
   const applyVerdict = Verdicts.makeFilter(policy)
   const read = (row: Row): { readonly outcome: ListLines.Outcome | undefined } => {
-    if (!Shape.isData(shape, row)) return { outcome: checkNoData(table, row) }
+    if (!Shape.isData(shape, row)) return { outcome: checkNonDataRow(table, row) }
     const isMatch = Where.matches(conditions, row.cells)
     misses?.add(row.cells, isMatch)
-    if (!isMatch) return { outcome: checkUnchosen(table, row) }
+    if (!isMatch) return { outcome: checkFilteredOutRow(table, row) }
     return applyVerdict(toSurveyed(row), readAddresses(table, layout, row))
   }
   const readPlaced = (row: Row): ReadonlyArray<Placed> =>
