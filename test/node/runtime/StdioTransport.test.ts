@@ -78,12 +78,12 @@ it.effect.each([Logger.defaultLogger, Logger.consoleJson, Logger.consolePretty()
   "the log and Console.log go to standard error, whichever console logger the program has (%#)",
   (logger) =>
     Effect.gen(function* () {
-      yield* Effect.andThen(Effect.log("logged"), Console.log("printed")).pipe(
+      yield* Effect.all([Effect.log("logged"), Console.log("printed"), Console.table(["tabled"])]).pipe(
         Effect.provide(Layer.provide(StdioTransport.layer, Stdio.layerTest({}))),
         Effect.provideService(Logger.CurrentLoggers, new Set([logger]))
       )
       assert.isEmpty(yield* TestConsole.logLines)
-      assert.match((yield* TestConsole.errorLines).join(), /logged.*printed/s)
+      assert.match((yield* TestConsole.errorLines).join(), /logged.*printed.*tabled/s)
     })
 )
 
