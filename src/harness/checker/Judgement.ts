@@ -49,7 +49,8 @@ export interface Judgement {
   /**
    * False if the run was aborted before its final requests had completed. Its nodes then had no time to converge, so no
    * value counts as lost, missing or unseen. Absent unless a run with final requests was aborted. `Verdict.judge` and
-   * a workload's `check` set this field. If they drop findings for that reason, they rebuild `problems` from the other findings.
+   * a workload's `check` set this field. If they drop findings for that reason, they rebuild `problems` from the other
+   * findings.
    *
    * @since 0.8.16
    */

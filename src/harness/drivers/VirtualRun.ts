@@ -45,7 +45,8 @@ const eventsPerSlice = 1000
 
 /**
  * Interrupts a fiber in virtual time, and dies if a finalizer does. A finalizer may sleep or await a promise, so time
- * goes on, but without the events of the run, which would alter its history. A finalizer that never ends is left behind.
+ * goes on, but without the events of the run, which would alter its history. A finalizer that never ends is left
+ * behind.
  */
 const stop = Effect.fnUntraced(function* (time: VirtualTime, fiber: Fiber.Fiber<never, unknown>) {
   time.dropEvents()

@@ -14,9 +14,9 @@ export interface Scene extends Play {
 }
 
 /**
- * The flags of the scenes that have a script. The request rate is so low that only scripted actions happen. Fsyncs take no time,
- * because nodes get disks only in a run with a crash: with slow fsyncs, adding a crash would also change what happens
- * before the crash.
+ * The flags of the scenes that have a script. The request rate is so low that only scripted actions happen. Fsyncs take
+ * no time, because nodes get disks only in a run with a crash: with slow fsyncs, adding a crash would also change what
+ * happens before the crash.
  */
 const quiet = { rate: "0.001", "sync-time": "0" }
 

@@ -18,8 +18,8 @@ export interface Entry {
 }
 
 /**
- * The syntax of EDN that the current character is part of. A `character` follows a backslash, as in `\{`. A `tag` stands
- * between operations, as `#jepsen.history.Op` does.
+ * The syntax of EDN that the current character is part of. A `character` follows a backslash, as in `\{`. A `tag`
+ * stands between operations, as `#jepsen.history.Op` does.
  */
 type Mode = "code" | "character" | "comment" | "tag"
 

@@ -70,7 +70,9 @@ const checks = [
 
 const checkAll: Placement.Check = (places) => Effect.forEach(checks, (check) => check(places), { discard: true })
 
-/** Makes a node check the configuration of a layer. It is not memoized, so that it sees each occurrence of the layer. */
+/**
+ * Makes a node check the configuration of a layer. It is not memoized, so that it sees each occurrence of the layer.
+ */
 export const refuseIgnored =
   (reader: (typeof readers)[number]) =>
   <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, R> =>
@@ -82,8 +84,8 @@ export const refuseIgnored =
     )
 
 /**
- * Gives a layer the `Settings` and `Peers` that the program has provided, or else the defaults. `Layer.provide` would be
- * memoized, and so hide a second occurrence of the layer from {@link refuseIgnored}.
+ * Gives a layer the `Settings` and `Peers` that the program has provided, or else the defaults. `Layer.provide` would
+ * be memoized, and so hide a second occurrence of the layer from {@link refuseIgnored}.
  */
 export const provideDefaults = <A, R>(
   layerNoDeps: Layer.Layer<A, never, R>

@@ -124,9 +124,9 @@ export class Gossip extends Context.Service<
      */
     readonly add: (value: Value) => Effect.Effect<void, InvalidValue>
     /**
-     * Copies of all values that the node knows, oldest first. It waits for the replay of the node's journal, and on NATS
-     * for the initial sync. A layer must then read it in a forked fiber, because both begin only after the layers are
-     * built.
+     * Copies of all values that the node knows, oldest first. It waits for the replay of the node's journal, and on
+     * NATS for the initial sync. A layer must then read it in a forked fiber, because both begin only after the layers
+     * are built.
      */
     readonly known: Effect.Effect<ReadonlyArray<Value>>
     /**
@@ -184,9 +184,9 @@ export class Gossip extends Context.Service<
   ).pipe(Configuration.refuseIgnored("Gossip"))
 
   /**
-   * Adds gossip broadcast to a node. It uses the `Settings` and `Peers` that you provide. Default: the default settings,
-   * and all nodes as peers. If you provide neither, and the transport can reach all nodes with one message, as NATS can,
-   * the node publishes new values that way instead of forwarding them.
+   * Adds gossip broadcast to a node. It uses the `Settings` and `Peers` that you provide. Default: the default
+   * settings, and all nodes as peers. If you provide neither, and the transport can reach all nodes with one message,
+   * as NATS can, the node publishes new values that way instead of forwarding them.
    */
   static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults)
 }

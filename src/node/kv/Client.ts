@@ -4,8 +4,8 @@ import * as Placement from "../runtime/contract/Placement.ts"
 import * as Rpc from "../runtime/loop/Rpc.ts"
 
 /**
- * Returns the function that gives a call the `Rpc` of the client's layer. If a `CallTimeout` was provided to that layer,
- * the call gets it too, unless the caller was provided one of its own.
+ * Returns the function that gives a call the `Rpc` of the client's layer. If a `CallTimeout` was provided to that
+ * layer, the call gets it too, unless the caller was provided one of its own.
  */
 export const bindRpc: Effect.Effect<<A, E>(call: Effect.Effect<A, E, Rpc.Rpc>) => Effect.Effect<A, E>, never, Rpc.Rpc> =
   Effect.zipWith(Rpc.Rpc, Placement.findProvided(Rpc.CallTimeout), (rpc, ofClient) => (call) => {

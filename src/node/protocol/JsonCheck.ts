@@ -1,6 +1,6 @@
 /**
- * Checks that JSON can hold a value unaltered. A schema does not ensure that: `Schema.Number` allows NaN, which would be
- * printed as `null`, and `Schema.Unknown` allows a Set, which would be printed as `{}`.
+ * Checks that JSON can hold a value unaltered. A schema does not ensure that: `Schema.Number` allows NaN, which would
+ * be printed as `null`, and `Schema.Unknown` allows a Set, which would be printed as `{}`.
  */
 import * as Issue from "./Issue.ts"
 import { Printed } from "./JsonText.ts"

@@ -106,7 +106,9 @@ const replaceNumbers = (
   return replaced + text.slice(end)
 }
 
-/** To find the path of a number takes memory for each member of the message. With more members, the path is left out. */
+/**
+ * To find the path of a number takes memory for each member of the message. With more members, the path is left out.
+ */
 const maxMembersWithPath = 100_000
 
 /**

@@ -32,7 +32,9 @@ export const cutMiddle = (text: string, maxChars: number, headShare = 0.5): stri
   return `${head}…${tail}`
 }
 
-/** Like {@link cutMiddle}, but drops the stack frames of a long text first, because they would displace the exception. */
+/**
+ * Like {@link cutMiddle}, but drops the stack frames of a long text first, because they would displace the exception.
+ */
 export const shorten = (text: string, maxChars: number, headShare?: number): string =>
   text.length <= maxChars ? text : cutMiddle(dropFrames(text), maxChars, headShare)
 

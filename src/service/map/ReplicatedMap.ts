@@ -430,8 +430,8 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
 
   /**
    * Adds the map to a node. It uses the `Settings` and `Peers` that you provide. Default: the default settings, and all
-   * nodes as peers. If you provide neither, and the transport can reach all nodes with one message, as NATS can, the node
-   * publishes each write that way.
+   * nodes as peers. If you provide neither, and the transport can reach all nodes with one message, as NATS can, the
+   * node publishes each write that way.
    */
   static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults)
 }

@@ -25,7 +25,8 @@ export const hasMonthsOrYears = (ttl: unknown): boolean =>
 
 /**
  * Refuses an entry with `ttl_ms: 0`, which some clients mean as "never expires", and which Go sends for an unset field.
- * With a version, the entry is from a listing of 0.8.17, which has 0 for a key in its last ms. Its reader skips it.
+ * With a version, the entry is from a listing of 0.8.17, which has 0 for a key in its last ms. A batch and `import`
+ * skip such an entry.
  */
 export const isNotZero = Schema.makeFilter(
   ({ ttl_ms, version }: { readonly ttl_ms?: number; readonly version?: string }) =>

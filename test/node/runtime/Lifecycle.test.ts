@@ -1,4 +1,6 @@
-/** What a layer may do while the node is being built, before the replay of the journal, and after the node has stopped. */
+/**
+ * What a layer may do while the node is being built, before the replay of the journal, and after the node has stopped.
+ */
 import { assert, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"

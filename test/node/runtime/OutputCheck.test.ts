@@ -93,7 +93,9 @@ it.effect.each(mistakes)("a component that returns $name has a defect, and keeps
   })
 )
 
-/** At `event`, a component answers the request `go` and sends to a peer. It passes the stored request if `isAddressed`. */
+/**
+ * At `event`, a component answers the request `go` and sends to a peer. It passes the stored request if `isAddressed`.
+ */
 const answerAt = Effect.fnUntraced(function* (event: string, isAddressed: boolean) {
   const parts = Component.layer({
     name: "late",

@@ -2,8 +2,8 @@
  * Data folders that releases have written open whole.
  *
  * Each folder beside this file has the name of the release that wrote it: 0.2.0 (e9df9bd), 0.3.0 (e3b42b3) or 0.8.17
- * (61d9faf). `values.jsonl` and `contents.json` have what that release answered before it stopped. A node's folder with a
- * `lock` was left by `kill -9`.
+ * (61d9faf). `values.jsonl` and `contents.json` have what that release answered before it stopped. A node's folder with
+ * a `lock` was left by `kill -9`.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"

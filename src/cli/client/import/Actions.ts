@@ -48,7 +48,8 @@ const harmless = new RegExp(
  *
  * - `deny` and `allow` are clear.
  * - `objection` is a phrase such as `do not block`, which speaks against a block wherever it stands.
- * - `vagueAllow` is a word such as `OK`, or Sendmail's `RELAY`. It allows in a list of actions, and raises a doubt in any other list.
+ * - `vagueAllow` is a word such as `OK`, or Sendmail's `RELAY`. It allows in a list of actions, and raises a doubt in
+ *   any other list.
  * - `allowNoun` is a word such as `relay`. It allows in a list of actions, and is a common remark in any other list.
  * - `harmless` is a word such as `trusted`, which raises a doubt.
  */
@@ -76,7 +77,9 @@ export const isYes = (cell: string): boolean => /^(?:yes|y|true|t|[✓✔✅]\uF
 /** Whether a cell answers "no", perhaps with a remark. */
 export const isNo = (cell: string): boolean => /^(?:no|n|false|f)(?:$|[.!]$|[\s,(])/i.test(cell)
 
-/** Whether a cell shows that its column has actions. `blacklist` may name a source, and `blocked by Ann` is a remark. */
+/**
+ * Whether a cell shows that its column has actions. `blacklist` may name a source, and `blocked by Ann` is a remark.
+ */
 export const isCommand = (cell: string): boolean =>
   /^(?:block(?:ed)?|deny|denied|reject|ban(?:ned)?|drop|suspend|silence)\W*$|^reject /i.test(cell)
 

@@ -1,7 +1,7 @@
 /**
- * Ends a simulation in which a node waits for a promise or for real I/O. Virtual time would run ahead of that work, and a
- * correct node would be reported as too slow. Nor can the simulation wait for it: the work may never end, and the order
- * in which it ends would differ between runs.
+ * Ends a simulation in which a node waits for a promise or for real I/O. Virtual time would run ahead of that work, and
+ * a correct node would be reported as too slow. Nor can the simulation wait for it: the work may never end, and the
+ * order in which it ends would differ between runs.
  *
  * Node.js announces each promise, timer and I/O request to an async hook. A fiber waits for that work if it suspends in
  * the very operation that has started the work. A fiber that goes on, as after `console.log`, does not.

@@ -230,8 +230,8 @@ export class TestCluster extends Context.Service<
     readonly crash: (node: NodeId) => Effect.Effect<void>
     /**
      * Restarts a node with the state that its components recover, and sends `init`. A running node is crashed first.
-     * The nodes have no disks, so `persistence` restores nothing. A component without `recover` restarts from `initial`,
-     * unless it has `persistence`: then it keeps its state.
+     * The nodes have no disks, so `persistence` restores nothing. A component without `recover` restarts from
+     * `initial`, unless it has `persistence`: then it keeps its state.
      */
     readonly restart: (node: NodeId) => Effect.Effect<void>
   }

@@ -1,7 +1,7 @@
 /**
- * The playground's main script. The URL determines what is shown. An action asks for another run, and changes the URL and
- * the page only once that run has been simulated. So a refused action changes nothing, and the Back button undoes any
- * other action.
+ * The playground's main script. The URL determines what is shown. An action asks for another run, and changes the URL
+ * and the page only once that run has been simulated. So a refused action changes nothing, and the Back button undoes
+ * any other action.
  */
 import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"

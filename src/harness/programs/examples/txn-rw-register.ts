@@ -6,8 +6,8 @@
  * which keeps the newer version of each. So the nodes converge, and no transaction reads a version newer than its own,
  * which gives read committed. Lost updates remain possible: only coordination could prevent them.
  *
- * Survives partitions (including one-way), loss, duplication, reordering, pauses and clock faults. A real crash, like the
- * fault `amnesia`, loses the writes that a node had not sent yet. Nodes keep sending even when nothing has changed.
+ * Survives partitions (including one-way), loss, duplication, reordering, pauses and clock faults. A real crash, like
+ * the fault `amnesia`, loses the writes that a node had not sent yet. Nodes keep sending even when nothing has changed.
  */
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"

@@ -77,7 +77,9 @@ const valuesWiped =
       : forgotten.filter(({ by }) => by.some(({ forgot, node }) => forgot === from && nodes.includes(node))).length
   }
 
-/** Describes the values that are missing at the end, with `example` as the example; undefined if that is not missing. */
+/**
+ * Describes the values that are missing at the end, with `example` as the example; undefined if that is not missing.
+ */
 const describeMissing = (report: Report.BroadcastReport, recording: Recording, example: Value): string | undefined => {
   const missed = new Map(recording.values.map(({ missing, text }) => [text, missing]))
   const nodesWithout = (value: Value) => (missed.get(key(value)) ?? []).map((node) => recording.names[node] ?? "")

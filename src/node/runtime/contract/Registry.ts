@@ -55,8 +55,8 @@ export interface Env {
   readonly random: Random.Random
   /**
    * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory.
-   * It comes from the operating system, and is slow. In a test, or if the whole node was given a `Random`, it is seeded,
-   * but differently for each node and each restart. Default, as when a test calls a step directly: `random`.
+   * It comes from the operating system, and is slow. In a test, or if the whole node was given a `Random`, it is
+   * seeded, but differently for each node and each restart. Default, as when a test calls a step directly: `random`.
    *
    * @since 0.5.0
    */
@@ -242,8 +242,8 @@ export interface Part {
   readonly override: boolean
   /**
    * The message types that this part may share with a component that has the same schema object for them. That
-   * component then gets each such message first and answers it. This part gets the message second, and its reply to that
-   * message is dropped. Default: none.
+   * component then gets each such message first and answers it. This part gets the message second, and its reply to
+   * that message is dropped. Default: none.
    *
    * @since 0.4.0
    */

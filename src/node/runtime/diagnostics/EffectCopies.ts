@@ -1,6 +1,6 @@
 /**
- * Refuses a program that uses a different copy of `effect` from the one that this library has loaded. That happens after
- * `npm install ../maelstrom-gossip`, which only links the folder.
+ * Refuses a program that uses a different copy of `effect` from the one that this library has loaded. That happens
+ * after `npm install ../maelstrom-gossip`, which only links the folder.
  *
  * Some schemas, such as `Schema.Json`, report "the input is unchanged" with a sentinel that is private to their copy.
  * The library's copy takes that sentinel for the decoded or encoded value. So messages would be corrupted silently.

@@ -42,9 +42,9 @@ const seededLazily = (seed: () => string): Random.Random => {
 }
 
 /**
- * Makes the function that returns the entropy of the node with a given name. A program that has provided its own `Random`
- * wants to repeat its runs, so the entropy is then derived from that `Random`. But several processes may have the same
- * seed, so the node's name and the time go into the seed too.
+ * Makes the function that returns the entropy of the node with a given name. A program that has provided its own
+ * `Random` wants to repeat its runs, so the entropy is then derived from that `Random`. But several processes may have
+ * the same seed, so the node's name and the time go into the seed too.
  */
 export const make: Effect.Effect<(self: string) => Random.Random> = Effect.gen(function* () {
   const [provided, random, clock] = [yield* Entropy, yield* Random.Random, yield* Clock.Clock]

@@ -32,7 +32,7 @@ export const Current = Context.Reference<Lifecycle | undefined>("maelstrom-gossi
   defaultValue: () => undefined
 })
 
-/** Ends the waits that a stopping node must not wait for in turn, such as a handler's wait for the initial sync. */
+/** Signals the shutdown, so that handlers that wait for the initial sync give up, and do not block the shutdown. */
 export const beginStop: Effect.Effect<void> = Current.use((lifecycle) =>
   lifecycle === undefined ? Effect.void : Effect.asVoid(Deferred.succeed(lifecycle.stopping, undefined))
 )

@@ -139,8 +139,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly shares?: ReadonlyArray<string>
   /**
-   * Whether a part with `override` takes the types in `shares` away from this component, as it takes `configure` from the
-   * map. Default: false, so this component shares them with that part.
+   * Whether a part with `override` takes the types in `shares` away from this component, as it takes `configure` from
+   * the map. Default: false, so this component shares them with that part.
    *
    * @since 0.9.0
    */
@@ -149,7 +149,9 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly sends: Bodies<Body>
   /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
   readonly returns?: Bodies<Reply>
-  /** The state that it starts with. All nodes of a test or a simulation share this value, so to mutate it is a defect. */
+  /**
+   * The state that it starts with. All nodes of a test or a simulation share this value, so to mutate it is a defect.
+   */
   readonly initial: State
   readonly step: (
     state: State,
@@ -169,9 +171,9 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash. A real process never calls it, so what it keeps beyond the journal
-   * pretends a disk. Default: a component without `persistence` restarts from `initial`, and one with `persistence` keeps
-   * its state.
+   * Returns the state that survives a simulated crash. A real process never calls it, so what it keeps beyond the
+   * journal pretends a disk. Default: a component without `persistence` restarts from `initial`, and one with
+   * `persistence` keeps its state.
    *
    * In a simulation with disks, the journal then restores what `persistence` stores. The nodes of a `TestCluster` have
    * no disks, so there `recover` decides about the whole state, its persistent part included.
@@ -293,7 +295,8 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     const before = Slices.get(slices, component)
     const [after, outputs] = transition(before, providedRandom === undefined ? env : { ...env, random: providedRandom })
     OutputCheck.assertList(outputs)
-    // At `Ended` only the reply is dropped. A defect would also drop the last messages, and no later step can send them.
+    // At `Ended` only the reply is dropped. A defect would also drop the last messages, and no later step can send
+    // them.
     if (event !== "Received" && event !== "Ended") OutputCheck.assertAddressed(outputs, event)
     const next = after === before ? slices : Slices.set(slices, slot, after)
     return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs, encodeReply) }

@@ -1,7 +1,8 @@
 /**
- * Refuses a handler whose `sends` has several schemas for one type, if the last lacks a field of an earlier one. The last
- * schema encodes every body of that type, and would silently drop the fields that it lacks. A union of the schemas would
- * not help: its first match would drop fields too. A value of the wrong type needs no check: encoding it is a defect.
+ * Refuses a handler whose `sends` has several schemas for one type, if the last lacks a field of an earlier one. The
+ * last schema encodes every body of that type, and would silently drop the fields that it lacks. A union of the schemas
+ * would not help: its first match would drop fields too. A value of the wrong type needs no check: encoding it is a
+ * defect.
  */
 import * as Effect from "effect/Effect"
 import type * as SchemaAST from "effect/SchemaAST"
@@ -30,7 +31,9 @@ const fieldsOf = (ast: SchemaAST.AST, isSuspended = false): ReadonlyArray<Field>
   return ast._tag === "Declaration" ? inAll(ast.typeParameters) : []
 }
 
-/** Whether `last` drops a field of `earlier`, or a nested field. A schema without fields, such as `Unknown`, drops none. */
+/**
+ * Whether `last` drops a field of `earlier`, or a nested field. A schema without fields, such as `Unknown`, drops none.
+ */
 const dropsField = (last: SchemaAST.AST, earlier: SchemaAST.AST, depth = 0): boolean => {
   const kept = last === earlier || depth === maxDepth ? [] : fieldsOf(last)
   const isKept = (field: Field): boolean =>

@@ -1,14 +1,18 @@
 /**
- * Skips a line that the heap could not hold once it is parsed. V8 would abort the process, and the length of a line says
- * little: 14 MB of nested arrays fill a heap of 320 MB, in which a string of 35 MB fits.
+ * Skips a line that the heap could not hold once it is parsed. V8 would abort the process, and the length of a line
+ * says little: 14 MB of nested arrays fill a heap of 320 MB, in which a string of 35 MB fits.
  */
 import * as Lines from "../../protocol/Lines.ts"
 import { codeOf, Scanner } from "../../protocol/Scanner.ts"
 import { current as currentHeapLimit, mebibyte } from "../environment/HeapLimit.ts"
 
-/** What a node takes of the heap to handle each part of a line, in bytes, with all copies that it makes of that part. */
+/**
+ * What a node takes of the heap to handle each part of a line, in bytes, with all copies that it makes of that part.
+ */
 const costs = {
-  /** The line, the parsed string, the stored text and the printed text. Twice as much if any character is not Latin-1. */
+  /**
+   * The line, the parsed string, the stored text and the printed text. Twice as much if any character is not Latin-1.
+   */
   character: 4.5,
   container: 80,
   /** An element or a field that follows a comma. */
@@ -61,7 +65,9 @@ const estimateBytes = (line: string): number => {
 /** The length above which no line fits, so that it need not be decoded. A byte of UTF-8 costs at least 3 bytes. */
 export const limitBytes = (): number => Math.min(Lines.maxBytes, Math.floor(budgetBytes() / 3))
 
-/** Makes the function that returns a line as it is, or as unreadable if it would take more than `maxBytes` of the heap. */
+/**
+ * Makes the function that returns a line as it is, or as unreadable if it would take more than `maxBytes` of the heap.
+ */
 export const guard =
   (maxBytes: number = budgetBytes()) =>
   (line: Lines.Line): Lines.Line => {

@@ -78,9 +78,10 @@ export class Transport extends Context.Service<
      * Serializes and sends a batch of messages, in order. Each message is plain data. Suspends while the reader lags
      * behind (backpressure).
      *
-     * If `send` throws, dies or interrupts itself, the node stops with that defect. So if a message is only lost, as when
-     * a peer is down, return normally. A fiber that `send` starts with `forkChild` may be interrupted as soon as `send`
-     * has returned. Run such a fiber in a `FiberSet`, and wait for that set in a finalizer of the transport's layer.
+     * If `send` throws, dies or interrupts itself, the node stops with that defect. So if a message is only lost, as
+     * when a peer is down, return normally. A fiber that `send` starts with `forkChild` may be interrupted as soon as
+     * `send` has returned. Run such a fiber in a `FiberSet`, and wait for that set in a finalizer of the transport's
+     * layer.
      */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
