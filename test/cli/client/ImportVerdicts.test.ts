@@ -94,6 +94,11 @@ describe("a column that says whether to block", () => {
     ["Blocked since", "2026-03-04", ""],
     ["Blocked by", "ann", "fail2ban"],
     ["Blocked requests", "12", "0"],
+    ["Trusted source", "yes", "yes"],
+    ["Listed by Spamhaus", "yes", "no"],
+    ["Active connections", "yes", "no"],
+    ["Active user", "yes", "no"],
+    ["Blocklist", "-", "n/a"],
     ["Blocked country", "NO", "DE"],
     ["Previously blocked", "yes", "no"]
   ])("the column %j with %j and %j is imported without a warning", (column) =>

@@ -52,10 +52,12 @@ const allow = oneOf(
 const mayBlock = oneOf(
   "(?:ban|black|block|deny)list|listed|enabled?|active|malicious|included?|apply|enforced?|approved"
 )
-/** After these words, the question is still about the address, as in `Blocked at firewall` or `Deny access`. */
-const aboutAddress = oneOf(
-  "in|on|at|by|from|traffic|access|requests?|connections?|packets|source|user|client|sender|visitor|entry"
-)
+/** Unlike `trusted` or `active`, these words are about blocking even beside a noun: `Trusted source` rates a feed. */
+const isVerb = (word: string): boolean => block.test(word) || /^(?:allow|permit|whitelist|unb)/.test(word)
+/** After these words, the question is still about the address, as in `Enabled at firewall`. */
+const preposition = oneOf("in|on|at|from")
+/** So it is after a verb and one of these words, as in `Deny access`. */
+const aboutAddress = oneOf("by|traffic|access|requests?|connections?|packets|source|user|client|sender|visitor|entry")
 const negation = oneOf("not|dont|never|no")
 const filler = oneOf("is|are|should|be|to|do|we|it|this|the|or|currently|now|ip|address|domain|host|status|state|flag")
 
@@ -82,9 +84,11 @@ const questionOf = (all: ReadonlyArray<string>): Meaning & { readonly topic: Dec
   if (words.length <= 3 && (has(action) || (has(block) && has(allow)))) return certainly("action")
   const index = words.findIndex((word) => block.test(word) || allow.test(word) || mayBlock.test(word))
   const [word, next] = words.slice(index)
-  // With an object, as in Mastodon's `reject_media`, the question is not about the address.
-  const hasObject = next !== undefined && !aboutAddress.test(next) && !mayBlock.test(next)
-  if (index === -1 || word === undefined || hasObject) return certainly(undefined)
+  if (index === -1 || word === undefined) return certainly(undefined)
+  const isAboutAddress =
+    next === undefined || preposition.test(next) || mayBlock.test(next) || (isVerb(word) && aboutAddress.test(next))
+  // With another object, as in Mastodon's `reject_media`, the question is not about the address.
+  if (!isAboutAddress) return certainly(undefined)
   const isNegated = words.length < all.length
   return {
     topic: allow.test(word) === isNegated ? "blocks" : "allows",
@@ -97,6 +101,7 @@ export const meaningOf = (heading: string): Meaning => {
   const words = wordsOf(heading)
   const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(word))
   if (has(history)) return certainly("detail")
-  if (has(detail)) return { ...certainly("detail"), ofYesOrNo: questionOf(words).topic }
+  if (has(detail))
+    return { ...certainly("detail"), ofYesOrNo: words.some(isVerb) ? questionOf(words).topic : undefined }
   return has(note) ? certainly("note") : questionOf(words)
 }

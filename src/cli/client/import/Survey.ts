@@ -80,7 +80,8 @@ const isYesOrNo = (value: string): boolean => /^(?:yes|no|y|n|true|false)$/.test
 const areAnswers = (values: ReadonlySet<string>): boolean =>
   [...values].some(
     (value) => Actions.isYes(value) || Actions.isNo(value) || /^(?:x|off|inactive|disabled)$/.test(value)
-  ) || [...values].every((value) => /^(?:[01-]|n\/a)$/.test(value))
+  ) ||
+  ((values.has("0") || values.has("1")) && [...values].every((value) => /^(?:[01-]|n\/a)$/.test(value)))
 
 const hasActions = ({ actionCount, filledCount, hasCommand, values }: Tally): boolean =>
   hasCommand && (2 * actionCount >= filledCount || (values.size <= maxCategories && values.size < filledCount))
