@@ -49,10 +49,11 @@ const eventsPerSlice = 1000
  * behind.
  */
 const stop = Effect.fnUntraced(function* (time: VirtualTime, fiber: Fiber.Fiber<never, unknown>) {
-  time.dropEvents()
+  // A fiber in an uninterruptible sleep must still wake.
+  const maxSteps = time.keepOnlyWakeUps() + eventsPerSlice
   fiber.interruptUnsafe()
   time.settle()
-  for (let count = 0; count < eventsPerSlice && fiber.pollUnsafe() === undefined; count++) {
+  for (let count = 0; count < maxSteps && fiber.pollUnsafe() === undefined; count++) {
     yield* Effect.yieldNow
     time.step()
   }

@@ -129,6 +129,17 @@ it.effect.each<[string, Effect.Effect<void>, Partial<Scenario.Scenario>]>([
   })
 )
 
+it.effect("a simulation runs the finalizer of a layer whose fiber is in an uninterruptible sleep", () =>
+  Effect.gen(function* () {
+    const sleeper = Effect.andThen(
+      Effect.addFinalizer(() => Effect.die(new Error("leak"))),
+      Effect.forkScoped(Effect.forever(Effect.uninterruptible(Effect.sleep(777))))
+    )
+    const parts = Layer.merge(ids(), Layer.effectDiscard(sleeper))
+    assertMentions(yield* defectOf(Simulation.simulate({ scenario, parts, workload: uniqueIds })), "leak")
+  })
+)
+
 it.effect("a finalizer that never ends does not hang a simulation", () =>
   Simulation.simulate({ scenario, parts: withFinalizer(Effect.never), workload: uniqueIds })
 )

@@ -5,6 +5,8 @@
 
 /** A scheduled callback. It is an object, so that a stateful event needs no closure. */
 export interface Event {
+  /** Whether the event wakes a sleeping fiber. Default: false. */
+  readonly isWakeUp?: boolean
   run(): void
 }
 

@@ -88,10 +88,13 @@ export class VirtualTime extends Time {
     return this.#blockers.shift()
   }
 
-  /** Drops all scheduled events, so that later steps run only what is scheduled from now on. */
-  dropEvents(): void {
-    this.#present.length = 0
-    for (const queue of [this.#future, this.#actions]) while (queue.size > 0) queue.pop()
+  /** Drops all scheduled events that wake no fiber, and returns how many events are left. */
+  keepOnlyWakeUps(): number {
+    const events = this.#present.splice(0).map((event): readonly [number, Event | undefined] => [this.#now, event])
+    for (const queue of [this.#future, this.#actions])
+      while (queue.size > 0) events.push([queue.nextTime ?? this.#now, queue.pop()])
+    for (const [time, event] of events) if (event?.isWakeUp === true) this.schedule(time, event)
+    return this.#present.length + this.#future.size
   }
 
   /** Runs tasks until none is runnable. */
@@ -128,7 +131,7 @@ export class VirtualTime extends Time {
       sleep: (duration) =>
         Effect.callback<void>((resume) => {
           const wake = () => resume(Effect.void)
-          this.after(Duration.toMillis(duration), () => gate(wake))
+          this.schedule(this.#now + Duration.toMillis(duration), { isWakeUp: true, run: () => gate(wake) })
         })
     }
   }
