@@ -55,7 +55,7 @@ const checkService =
     return !built.every(hasOwn) && (isMerged ? [ofNode, ...ofParts] : ofParts).some(isIgnored)
       ? refuse(
           `gossip cannot see the ${service} that you have merged beside it, or provided to another part: ` +
-            "provide that layer to gossip, as in Layer.provide(Gossip.layer, layer)"
+            "provide that layer to gossip, as in Layer.provide(Gossip.layer, layer), or give gossip one of its own"
         )
       : Effect.void
   }

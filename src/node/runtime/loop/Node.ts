@@ -82,7 +82,7 @@ const adoptJournal = Effect.fnUntraced(function* ({ aroundNode, ofLayers, ofNode
   if (others.length === 0) return journal
   return yield* refuse(
     "this node has different Journals, but can use only one: provide one Journal around the node, and none to its " +
-      "parts. A simulation with disks provides its own"
+      "parts. To wrap that Journal, merge the wrapper beside the parts. A simulation with disks provides its own"
   )
 })
 
