@@ -2,6 +2,7 @@
  * The longest step of a node that learns a million integers, and is then asked for its first repair, by IBLT and by pull.
  */
 import * as Effect from "effect/Effect"
+import * as Digest from "../../../src/node/gossip/data/Digest.ts"
 import * as Iblt from "../../../src/node/gossip/data/Iblt.ts"
 import * as Core from "./Core.ts"
 import type { Figure } from "./Figure.ts"
@@ -21,7 +22,9 @@ function* lines(): Iterable<string> {
     yield fromPeer({ type: "gossip", messages })
   }
   yield fromPeer({ type: "gossip_pull", id: 1, buckets: [[1, 0, 0]] })
-  const cells = Iblt.make([], Iblt.smallCellCount)
+  // The peer lacks one integer. For a large difference, the node would switch to a pull, and compute no IBLT.
+  const hashes = Float64Array.from({ length: batches * batchSize - 1 }, (_, index) => Digest.hash(index))
+  const cells = Iblt.make(hashes, Iblt.smallCellCount)
   for (let count = 0; count < sketches; count++) yield fromPeer({ type: "gossip_sketch", part: 0, parts: 1, cells })
 }
 
@@ -34,7 +37,7 @@ const longestStepMs = Effect.map(Core.makeNode, (node) => {
     longestMs = Math.max(longestMs, performance.now() - start)
     reply = new TextDecoder().decode(bytes)
   }
-  if (!reply.includes("gossip_sketch")) throw new Error(`the last sketch was answered with "${reply}"`)
+  if (!reply.includes("gossip_repair")) throw new Error(`the last sketch was answered with "${reply}"`)
   return longestMs
 })
 
