@@ -75,6 +75,7 @@ interface Tally {
   hasCommand: boolean
 }
 
+/** Unlike `Actions.isNo`, this allows no remark: below `Block reason`, `no rDNS` is a reason, and not an answer. */
 const isYesOrNo = (value: string): boolean => /^(?:yes|no|y|n|true|false)$/.test(value)
 
 const areAnswers = (values: ReadonlySet<string>): boolean =>

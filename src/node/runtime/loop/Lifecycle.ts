@@ -59,8 +59,11 @@ export const awaitEvent = <A>(deferred: Deferred.Deferred<A>, what: string, even
     return Effect.timeoutOrElse(result, { duration: warningDelay, orElse: () => logged })
   })
 
-/** A new memo map that keeps the set of builders. Effect builds each `Layer.effect` through the memo map. */
-const trackBuilders = (lifecycle: Lifecycle, outer: Layer.MemoMap | undefined): Layer.MemoMap => {
+/**
+ * A new memo map that records the `builders` and `repeatsOuterLayer` of a lifecycle. Effect builds each `Layer.effect`
+ * through the memo map. `outer` is the memo map of the layers around the node.
+ */
+const trackLayers = (lifecycle: Lifecycle, outer: Layer.MemoMap | undefined): Layer.MemoMap => {
   const { builders } = lifecycle
   const memoMap = Layer.makeMemoMapUnsafe()
   const getOrElseMemoize = memoMap.getOrElseMemoize.bind(memoMap)
@@ -94,7 +97,7 @@ export const provide = <E, R, ROut, E2, RIn>(
 ): Effect.Effect<void, E | E2, RIn | Exclude<R, ROut>> =>
   Effect.contextWith((aroundNode: Context.Context<never>) => {
     const lifecycle = new Lifecycle()
-    const memoMap = trackBuilders(lifecycle, Context.getOrUndefined(aroundNode, Layer.CurrentMemoMap))
+    const memoMap = trackLayers(lifecycle, Context.getOrUndefined(aroundNode, Layer.CurrentMemoMap))
     return Effect.acquireUseRelease(
       Scope.make(),
       (scope) =>
