@@ -98,7 +98,7 @@ describe("the invariants of a step", () => {
       requests: {},
       override: false,
       receive: (slices) => ({ _tag: "Stepped", slices, outputs: [] }),
-      unasked: undefined,
+      hooks: undefined,
       violations: (before, after) => {
         assert.deepStrictEqual([before, after], [awake.slices, awake.slices])
         return broken

@@ -11,7 +11,7 @@ import type { LocalEvent } from "../../../src/node/runtime/step/Step.ts"
 import * as Tasks from "../../../src/node/runtime/loop/Tasks.ts"
 
 const event = (number: number): LocalEvent => ({
-  _tag: "Own",
+  _tag: "LocalEvent",
   what: String(number),
   step: (slices) => ({ _tag: "Stepped", slices, outputs: [] })
 })

@@ -16,7 +16,7 @@ const loggedAt = (times: ReadonlyArray<number>) => {
 }
 
 const times = (count: number, now: number) => Array.from({ length: count }, () => now)
-const summaryOf = (untold: number) => summary({ ...initial, untold }).join()
+const summaryOf = (suppressedCount: number) => summary({ ...initial, suppressedCount }).join()
 
 describe("LogRateLimit", () => {
   it("the first ten warnings of a second are logged", () => {

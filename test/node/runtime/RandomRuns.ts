@@ -68,7 +68,7 @@ export const nodeOf = Effect.fnUntraced(function* ({ heedsTopology, profile }: t
     const known = Slices.get(slices, gossip)
     return {
       ...rest,
-      resting: [...state.resting],
+      suspendedUntilMs: [...state.suspendedUntilMs],
       read: print(asGSet(known.store).printed()),
       digest: known.store.digest,
       // A Chunk caches its array, so equal ones may differ inside.

@@ -59,7 +59,7 @@ describe("State", () => {
       const state = yield* Ref.get(ref)
       assert.deepStrictEqual(state.identity, { self: "n1", nodes: names(2) })
       assert.deepStrictEqual([state.nextId, state.lines, state.awake, state.alarm], [3, 4, 0, Infinity])
-      assert.deepStrictEqual(state.complaints, { since: 0, told: 1, untold: 0 })
+      assert.deepStrictEqual(state.skipLogLimit, { sinceMs: 0, loggedCount: 1, suppressedCount: 0 })
       assert.deepStrictEqual(sliceOf(state), { sum: 5, steps: 2 })
     })
   )

@@ -437,7 +437,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
 
   /** Whether a component handles this request, and some running node, such as a leader, waits for a tick or a call. */
   const isComponentWaiting = (node: NodeId, type: string): boolean => {
-    if (!nodes.isUp(node) || latest.get(node)?.parts.byType.get(type)?.unasked === undefined) return false
+    if (!nodes.isUp(node) || latest.get(node)?.parts.byType.get(type)?.hooks === undefined) return false
     return [...latest].some(
       ([name, { state }]) => nodes.isUp(name) && (state.alarm < Infinity || !HashMap.isEmpty(state.calls))
     )

@@ -263,7 +263,7 @@ export interface Part {
    * Lifecycle hooks: ticks, membership updates, shutdown and health. Undefined for handlers, which only answer
    * requests.
    */
-  readonly unasked:
+  readonly hooks:
     | {
         /** The time of its next tick, in ms of `Env.now`; undefined for none until its state changes. */
         readonly due: (slices: Slices, awake: number) => number | undefined
@@ -358,8 +358,7 @@ const chain = (first: Part, second: Part): Part => ({
 const findSharingProblem = (part: Part, type: string, owner: Part | undefined): string | undefined => {
   if (!Object.hasOwn(part.requests, type)) return "does not handle that type: add its schema to `requests`"
   if (owner === undefined) return undefined
-  if (owner.unasked === undefined)
-    return `would get none, because of the ${owner.name}: only components can share a type`
+  if (owner.hooks === undefined) return `would get none, because of the ${owner.name}: only components can share a type`
   return owner.requests[type] === part.requests[type]
     ? undefined
     : `would get none, because "${owner.name}" has another schema for that type: let both use the same schema object`
@@ -369,7 +368,7 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
   const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
   const names = new Set<string>()
   for (const part of parts) {
-    if (part.unasked !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
+    if (part.hooks !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
     names.add(part.name)
     const byType = part.override ? overrides : plain
     for (const type of Object.keys(part.requests).filter((one) => part.shares?.includes(one) !== true)) {

@@ -40,7 +40,7 @@ export const make = (
     let taken: Waiting | undefined
     const run = Effect.flatMap(Effect.yieldNow, () => {
       taken = batches.shift()
-      return dispatch({ _tag: "OwnBatch", events: taken?.events ?? [] })
+      return dispatch({ _tag: "LocalEvents", events: taken?.events ?? [] })
     })
     // An observer of the fiber releases the batch's callers. Code inside the fiber could not do that reliably, because
     // the fiber never starts if the node has ended.

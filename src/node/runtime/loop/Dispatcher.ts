@@ -89,7 +89,7 @@ export const make = Effect.fnUntraced(function* (
   const observe = yield* Observer
   const journal = yield* Journal.Journal
   const context = yield* Effect.context<never>()
-  const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
+  const components = parts.parts.flatMap(({ name, hooks }) => (hooks?.health === undefined ? [] : [name]))
   const logHealth = yield* ReadinessLogger.make(nowMs)
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
     Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
@@ -113,12 +113,12 @@ export const make = Effect.fnUntraced(function* (
       Effect.flatMap(step(input, notBeforeMs), (taken) =>
         Effect.map(tasks.fork(hasCaller(input) ? applyForCaller(taken) : applySupervised(taken)), (fiber) => ({
           turn: taken.turn,
-          carriedOut: Fiber.join(fiber)
+          awaitApplied: Fiber.join(fiber)
         }))
       )
     )
   const timer = yield* Timer.make(stepper, (tickAtMs) =>
-    Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ carriedOut }) => carriedOut)
+    Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ awaitApplied }) => awaitApplied)
   )
 
   /**
@@ -128,7 +128,7 @@ export const make = Effect.fnUntraced(function* (
   const returnCall = (calling: Calling, result: Result.Result<RawBody, CallError>): Effect.Effect<void> => {
     const what = `${calling.name}, Returned`
     const returnWith = (outcome: typeof result) =>
-      dispatch({ _tag: "Own", what, step: (slices, env) => calling.step(slices, outcome, env) })
+      dispatch({ _tag: "LocalEvent", what, step: (slices, env) => calling.step(slices, outcome, env) })
     // Decodes the reply to see whether its schema throws. A component's `step` reuses the memoized value.
     const decoded = Result.try(() => Result.map(result, (reply) => calling.decode?.(reply)))
     if (Result.isSuccess(decoded)) return returnWith(result)

@@ -85,8 +85,8 @@ const ask = Effect.fnUntraced(function* ({ step }: Running, dest: NodeId, body: 
   )
   const answer = yield* Effect.acquireUseRelease(
     step({ _tag: "Ask", to: dest, body, waiter }),
-    Effect.fnUntraced(function* ({ carriedOut }) {
-      yield* carriedOut
+    Effect.fnUntraced(function* ({ awaitApplied }) {
+      yield* awaitApplied
       const timer = yield* Effect.forkChild(timeOut)
       return yield* Effect.ensuring(Deferred.await(waiter), Fiber.interrupt(timer))
     }),

@@ -33,9 +33,9 @@ import { awaitEvent } from "./Lifecycle.ts"
 export interface Running {
   /**
    * Takes a node step on an input and starts applying its effects. Both happen even if the caller is interrupted.
-   * `carriedOut` waits until all messages of the step are sent.
+   * `awaitApplied` waits until all messages of the step are sent.
    */
-  readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly carriedOut: Effect.Effect<void> }>
+  readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly awaitApplied: Effect.Effect<void> }>
   /**
    * Hands a local event to the node, which may handle it in one node step together with other events. Waits until the
    * effects of that step are applied. Events are handled in the order of the calls, even if their callers are
@@ -43,13 +43,13 @@ export interface Running {
    *
    * @since 0.4.0
    */
-  readonly stepInBatch?: (event: LocalEvent) => Effect.Effect<void>
+  readonly stepInBatch: (event: LocalEvent) => Effect.Effect<void>
   /**
    * The node's monotonic time in ms, on the same clock as `Env.now`.
    *
    * @since 0.3.0
    */
-  readonly nowMs?: () => number
+  readonly nowMs: () => number
 }
 
 /**

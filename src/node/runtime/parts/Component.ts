@@ -335,7 +335,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     receive,
     receiveLocal: (slices, received: Received<Request>, env) =>
       lift(slices, env, received._tag, (state, ownEnv) => step(state, received, ownEnv), encodeLocalReply),
-    unasked: {
+    hooks: {
       due: (slices, awake) => due?.(Slices.get(slices, component), awake),
       step: run,
       ...(members && { members: (slices, env) => lift(slices, env, "members", members) }),
@@ -485,7 +485,7 @@ export const register = Effect.fnUntraced(function* <
       const what = `${name}, ${request.type}`
       let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
       const event: LocalEvent = {
-        _tag: "Own",
+        _tag: "LocalEvent",
         what,
         step: (slices, env) => {
           const { self: from, self: to } = env
@@ -504,9 +504,7 @@ export const register = Effect.fnUntraced(function* <
         }
       }
       const handled = Effect.flatMap(running(self, what), ({ step, stepInBatch }) =>
-        stepInBatch !== undefined && fiber.getRef(SharesSteps)
-          ? stepInBatch(event)
-          : Effect.flatMap(step(event), ({ carriedOut }) => carriedOut)
+        fiber.getRef(SharesSteps) ? stepInBatch(event) : Effect.flatMap(step(event), ({ awaitApplied }) => awaitApplied)
       )
       return Effect.flatMap(handled, () => answer)
     })

@@ -151,7 +151,7 @@ export const layer = <
             )
           }
         },
-        unasked: undefined,
+        hooks: undefined,
         violations: () => []
       }
       yield* Registry.use(({ register }) => register(part))

@@ -35,7 +35,7 @@ export const hold = (
   if (!mayBeNewCluster(state) || !outputs.some(isRefusal)) return outputs
   const { earlyReads = [], slices } = state
   const fits = earlyReads.length < limits.count && HeapSize.of(read.message) <= limits.bytesEach
-  if (!fits || part.unasked?.health?.(slices)?.initialSync === undefined) return outputs
+  if (!fits || part.hooks?.health?.(slices)?.initialSync === undefined) return outputs
   state.earlyReads = [...earlyReads, read]
   return outputs.filter((output) => !isRefusal(output))
 }

@@ -22,9 +22,9 @@ export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean)
   let [undelivered, currentUntilMs, currentUntilWallMs] = [0, Infinity, Infinity]
   let revisions: Health["revisions"]
   let initialSync: Health["initialSync"]
-  for (const { name, unasked } of parts) {
+  for (const { name, hooks } of parts) {
     try {
-      const own = unasked?.health?.(slices)
+      const own = hooks?.health?.(slices)
       if (own === undefined) continue
       const readiness = readinessOf(own)
       assessed = Readiness.worse(assessed, readiness)

@@ -87,15 +87,15 @@ export interface State {
    * The suspended components, by name, each with the end of its suspension in ms of `Env.now`. After a defect in its
    * tick or its `due`, a component gets no ticks for a while. Otherwise it would fail in a busy loop.
    */
-  readonly resting: ReadonlyMap<string, number>
+  readonly suspendedUntilMs: ReadonlyMap<string, number>
   /** The log rate limit for warnings about skipped lines. */
-  readonly complaints: LogRateLimit.LogRateLimit
+  readonly skipLogLimit: LogRateLimit.LogRateLimit
   /**
-   * The codes of the unhandled error replies that the node has warned of. Default: none.
+   * The codes of the unhandled error replies that the node has warned of.
    *
    * @since 0.8.8
    */
-  readonly loggedErrorCodes?: ReadonlyArray<number> | undefined
+  readonly loggedErrorCodes: ReadonlyArray<number>
   /** The states of the components. */
   readonly slices: Slices.Slices
   /**
@@ -141,9 +141,9 @@ export const initial: State = {
   time: 0,
   awake: undefined,
   alarm: Infinity,
-  resting: new Map(),
-  complaints: LogRateLimit.initial,
-  loggedErrorCodes: undefined,
+  suspendedUntilMs: new Map(),
+  skipLogLimit: LogRateLimit.initial,
+  loggedErrorCodes: [],
   slices: Slices.empty,
   health: undefined,
   availability: undefined,

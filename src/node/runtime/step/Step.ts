@@ -80,7 +80,7 @@ export interface Forget {
 
 /** A step of one part on a local event, such as the result of a call. The node must be awake. */
 export interface LocalEvent {
-  readonly _tag: "Own"
+  readonly _tag: "LocalEvent"
   /** The part and the event, for defect reports. */
   readonly what: string
   readonly step: (slices: Slices, env: Env) => Stepped
@@ -90,7 +90,7 @@ export interface LocalEvent {
  * Local events that arrived in one turn of the event loop. One step handles them all, as it does the lines of a chunk.
  */
 export interface LocalEvents {
-  readonly _tag: "OwnBatch"
+  readonly _tag: "LocalEvents"
   readonly events: ReadonlyArray<LocalEvent>
 }
 
@@ -140,10 +140,10 @@ const suspensionMs = 1000
 const skip = (next: Draft, lineNumber: number, reason: string): void => {
   if (reason === "") return
   next.counts.push(countSkipped)
-  const { complaints, time } = next.state
-  const [warnings, after] = LogRateLimit.add(complaints, `line ${lineNumber} skipped: ${reason}`, time)
+  const { skipLogLimit, time } = next.state
+  const [warnings, after] = LogRateLimit.add(skipLogLimit, `line ${lineNumber} skipped: ${reason}`, time)
   for (const text of warnings) next.log("Warn", text)
-  next.state.complaints = after
+  next.state.skipLogLimit = after
 }
 
 /**
@@ -282,7 +282,7 @@ const onHandlerDone = (next: Draft, { result, task: { received } }: Done): void 
 const suspend = ({ actions, state }: Draft, part: Part, defect: Defect): number => {
   const until = state.time + suspensionMs
   actions.push(defect)
-  state.resting = new Map([...state.resting, [part.name, until]])
+  state.suspendedUntilMs = new Map([...state.suspendedUntilMs, [part.name, until]])
   return until
 }
 
@@ -291,13 +291,13 @@ const suspend = ({ actions, state }: Draft, part: Part, defect: Defect): number 
  * ends.
  */
 const dueOf = (next: Draft, part: Part): number => {
-  const { resting, slices, time } = next.state
+  const { suspendedUntilMs, slices, time } = next.state
   const awake = awakeSince(next.state)
-  if (part.unasked === undefined || awake === undefined) return Infinity
-  const suspendedUntil = resting.get(part.name)
-  if (suspendedUntil !== undefined && time < suspendedUntil) return suspendedUntil
+  if (part.hooks === undefined || awake === undefined) return Infinity
+  const resumeAtMs = suspendedUntilMs.get(part.name)
+  if (resumeAtMs !== undefined && time < resumeAtMs) return resumeAtMs
   try {
-    const due = part.unasked.due(slices, awake) ?? Infinity
+    const due = part.hooks.due(slices, awake) ?? Infinity
     if (Number.isNaN(due)) throw new Error("due is not a number")
     return due
   } catch (thrown) {
@@ -327,16 +327,16 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
   const { awake, identity, initialSync } = next.state
   if (identity === undefined || awake === undefined) return
   for (const part of env.parts.parts) {
-    const { name, unasked } = part
-    if (unasked === undefined || (input._tag === "Tick" && dueOf(next, part) > env.now)) continue
+    const { name, hooks } = part
+    if (hooks === undefined || (input._tag === "Tick" && dueOf(next, part) > env.now)) continue
     const defect = stepLocally(next, `${name}, ${input._tag}`, identity, () => {
       const { slices } = next.state
       const partEnv = envForParts(identity, env)
-      if (input._tag === "Tick" || input._tag === "Ended") return unasked.step(slices, input, partEnv)
+      if (input._tag === "Tick" || input._tag === "Ended") return hooks.step(slices, input, partEnv)
       const stepped =
         input._tag === "Drain"
-          ? unasked.drain?.(slices, partEnv, input.isDurable)
-          : unasked.members?.(slices, { ...partEnv, initialSync })
+          ? hooks.drain?.(slices, partEnv, input.isDurable)
+          : hooks.members?.(slices, { ...partEnv, initialSync })
       return stepped ?? { slices, outputs: [] }
     })
     if (defect !== undefined) suspend(next, part, defect)
@@ -413,9 +413,9 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       return onAsk(next, input, env)
     case "Forget":
       return next.removeCall(input.id)
-    case "Own":
+    case "LocalEvent":
       return onLocalEvent(next, input, env)
-    case "OwnBatch":
+    case "LocalEvents":
       return forEachInStep(input.events, env, (event, eventEnv) => onLocalEvent(next, event, eventEnv))
     case "Defect":
       next.actions.push(input)
@@ -424,7 +424,7 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       state.alarm = Infinity
       return notifyComponents(next, input, env)
     case "Ended":
-      for (const text of LogRateLimit.summary(state.complaints)) next.log("Warn", text)
+      for (const text of LogRateLimit.summary(state.skipLogLimit)) next.log("Warn", text)
       return notifyComponents(next, input, env)
   }
 }

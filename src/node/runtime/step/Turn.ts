@@ -91,21 +91,20 @@ export class Draft implements Turn {
   constructor(before: State, now: number, perStepParts: ReadonlyArray<Part> = []) {
     // The fields are copied one by one. If a spread copies an object that a spread has made, Node 20 gives each copy a
     // new hidden class, which slows down all code that reads the state.
-    const { alarm, awake, calls, complaints, health, identity, lines, nextCallId, nextId, resting, slices } = before
     this.state = {
-      identity,
-      nextId,
-      nextCallId,
-      calls,
-      lines,
+      identity: before.identity,
+      nextId: before.nextId,
+      nextCallId: before.nextCallId,
+      calls: before.calls,
+      lines: before.lines,
       time: now,
-      awake,
-      alarm,
-      resting,
-      complaints,
+      awake: before.awake,
+      alarm: before.alarm,
+      suspendedUntilMs: before.suspendedUntilMs,
+      skipLogLimit: before.skipLogLimit,
       loggedErrorCodes: before.loggedErrorCodes,
-      slices,
-      health,
+      slices: before.slices,
+      health: before.health,
       availability: before.availability,
       initialSync: before.initialSync,
       earlyReads: before.earlyReads

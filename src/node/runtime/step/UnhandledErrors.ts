@@ -26,13 +26,13 @@ const advice: ReadonlyMap<unknown, string> = new Map([
 const peerLacksComponent = ({ code, text }: RawBody, { identity }: State, { byType }: Resolved): boolean => {
   if (code !== ErrorCode.notSupported || typeof text !== "string" || identity?.link === undefined) return false
   const [refusedType = ""] = text.split(":", 1)
-  return byType.get(refusedType)?.unasked?.health !== undefined
+  return byType.get(refusedType)?.hooks?.health !== undefined
 }
 
 /** Warns if a dropped reply is error 10 or 12. Each code is logged only once, so a peer cannot flood the log. */
 export const warn = (next: Draft, peer: NodeId, reply: RawBody, parts: Resolved): void => {
   const { code, type } = reply
-  const { loggedErrorCodes = [] } = next.state
+  const { loggedErrorCodes } = next.state
   if (type !== errorType || typeof code !== "number" || parts.byType.has(errorType)) return
   if (!advice.has(code) || loggedErrorCodes.includes(code) || peerLacksComponent(reply, next.state, parts)) return
   next.state.loggedErrorCodes = [...loggedErrorCodes, code]

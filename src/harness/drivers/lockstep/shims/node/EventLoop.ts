@@ -1,13 +1,13 @@
 /**
  * The virtual event loop. It runs one callback in each turn of Node's own loop, and ends the step when none is left.
  *
- * {@link RealWork}, such as file I/O, always completes first. So it takes no virtual time, and never races with a
+ * {@link AsyncIo}, such as file I/O, always completes first. So it takes no virtual time, and never races with a
  * timer, a message or an immediate.
  */
 import { AsyncResource } from "node:async_hooks"
 import { TimerQueue } from "../../TimerQueue.ts"
 import type { Channel } from "./Channel.ts"
-import type { RealWork } from "./RealWork.ts"
+import type { AsyncIo } from "./AsyncIo.ts"
 
 /** A scheduled callback. */
 export interface Task {
@@ -39,7 +39,7 @@ export class EventLoop {
   /** The timers and immediates that keep the process alive. */
   readonly referenced = new Set<Task>()
   readonly #channel: Channel
-  readonly #realWork: RealWork
+  readonly #asyncIo: AsyncIo
   /** Turns run in this context. Otherwise they would inherit the `AsyncLocalStorage` of whoever woke the loop. */
   readonly #context = new AsyncResource("EventLoop")
   #isScheduled = false
@@ -50,14 +50,14 @@ export class EventLoop {
    */
   #printedBefore: number | undefined
 
-  constructor(channel: Channel, realWork: RealWork) {
+  constructor(channel: Channel, asyncIo: AsyncIo) {
     this.#channel = channel
-    this.#realWork = realWork
+    this.#asyncIo = asyncIo
   }
 
   /** Schedules a turn. It must be called whenever something begins to keep the process alive. */
   readonly wake = (): void => {
-    if (!this.#isScheduled) this.#realWork.whenDone(() => this.#context.runInAsyncScope(this.#turn))
+    if (!this.#isScheduled) this.#asyncIo.whenDone(() => this.#context.runInAsyncScope(this.#turn))
     this.#isScheduled = true
   }
 
@@ -88,7 +88,7 @@ export class EventLoop {
       if (immediate === undefined) channel.wait(timer?.deadlineNs ?? Infinity)
       else channel.reportBusy()
       this.#immediatesInStep = 0
-      if (this.#realWork.hasHandles) return () => (this.#printedBefore = channel.printedBytes)
+      if (this.#asyncIo.hasHandles) return () => (this.#printedBefore = channel.printedBytes)
     }
   }
 }

@@ -8,7 +8,7 @@ import { Channel } from "./Channel.ts"
 import * as Clocks from "./Clocks.ts"
 import { EventLoop } from "./EventLoop.ts"
 import * as Randomness from "./Randomness.ts"
-import { RealWork } from "./RealWork.ts"
+import { AsyncIo } from "./AsyncIo.ts"
 import * as Stdio from "./Stdio.ts"
 import * as Timers from "./Timers.ts"
 import * as WebAssembly from "./WebAssembly.ts"
@@ -21,7 +21,7 @@ if (seed !== undefined) {
   delete process.env[seedVariable]
   Randomness.install(Number(seed))
   const channel = new Channel()
-  const loop = new EventLoop(channel, new RealWork(channel, Number(process.env[maxWaitVariable])))
+  const loop = new EventLoop(channel, new AsyncIo(channel, Number(process.env[maxWaitVariable])))
   Clocks.install(channel)
   WebAssembly.install()
   Timers.install(loop, channel)

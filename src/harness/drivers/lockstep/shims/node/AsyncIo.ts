@@ -1,5 +1,5 @@
 /**
- * Waits for a program's real work: everything asynchronous apart from timers and standard input, such as file I/O. The
+ * Waits for a program's I/O: everything asynchronous apart from timers and standard input, such as reading a file. The
  * wait takes real time, while virtual time stands still.
  *
  * Work in libuv's thread pool is detected with a barrier, so that no Node API needs its own patch. The pool has one
@@ -45,7 +45,7 @@ interface Handle {
 const isHandle = (resource: object): resource is Handle => "hasRef" in resource
 
 /** Watches the resources of the program. */
-export class RealWork {
+export class AsyncIo {
   /** Whether the program has ever opened a libuv handle, such as a socket, through which external events can arrive. */
   hasHandles = false
   readonly #channel: Channel
