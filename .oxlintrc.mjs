@@ -87,7 +87,17 @@ const layers = {
 /**
  * The folders of `src/node/runtime`, from the lowest layer to the highest. Each may import only from those before it.
  */
-const runtimeLayers = ["environment", "diagnostics", "persistence", "transport", "contract", "step", "loop", "parts"]
+const runtimeLayers = [
+  "environment",
+  "diagnostics",
+  "persistence",
+  "transport",
+  "contract",
+  "setup",
+  "step",
+  "loop",
+  "parts"
+]
 
 /** @param {string} folder */
 const nameOf = (folder) => folder.slice(folder.indexOf("/") + 1)

@@ -1,6 +1,6 @@
 /** What the clients of Maelstrom's services take from the layer that builds them. */
 import * as Effect from "effect/Effect"
-import * as Placement from "../runtime/contract/Placement.ts"
+import * as Placement from "../runtime/setup/Placement.ts"
 import * as Rpc from "../runtime/loop/Rpc.ts"
 
 /**

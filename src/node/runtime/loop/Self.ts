@@ -22,7 +22,7 @@ import * as Stream from "effect/Stream"
 import { type Identity, NodeState } from "../step/State.ts"
 import type { Input, LocalEvent } from "../step/Step.ts"
 import type { Turn } from "../step/Turn.ts"
-import { awaitEvent } from "./Lifecycle.ts"
+import { awaitEvent } from "../setup/Lifecycle.ts"
 
 /**
  * What a part may do with the running node.

@@ -9,8 +9,9 @@ import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Ref from "effect/Ref"
 import type { Dispatcher } from "./Dispatcher.ts"
+import * as EndOfInput from "./EndOfInput.ts"
 import * as Journal from "../persistence/Journal.ts"
-import * as Lifecycle from "./Lifecycle.ts"
+import * as Lifecycle from "../setup/Lifecycle.ts"
 import { NodeState } from "../step/State.ts"
 import type { Stepper } from "./Stepper.ts"
 
@@ -44,20 +45,20 @@ const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknow
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
   { hasFailed, supervise, untilFailure }: Stepper,
-  { dispatch, endOfShutdown }: Dispatcher,
+  dispatcher: Dispatcher,
   grace: Duration.Input
 ) {
   const state = yield* NodeState
   const isDurable = (yield* Journal.Journal) !== Journal.none
   const drain = Effect.gen(function* () {
     yield* Lifecycle.beginStop
-    yield* dispatch({ _tag: "Drain", isDurable })
+    yield* dispatcher.dispatch({ _tag: "Drain", isDurable })
     while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
   })
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
     yield* runDetached(untilFailure(supervise(drain)), isDurable ? Effect.sleep(grace) : Fiber.await(reader))
     yield* Fiber.interrupt(reader)
-    yield* runDetached(untilFailure(supervise(endOfShutdown)), Effect.sleep(grace))
+    yield* runDetached(untilFailure(supervise(EndOfInput.finishWithoutTicks(dispatcher))), Effect.sleep(grace))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)

@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
 import * as Schema from "effect/Schema"
 import * as SchemaAST from "effect/SchemaAST"
-import { refuse } from "./InvalidSetup.ts"
+import { refuse } from "../diagnostics/InvalidSetup.ts"
 
 const refusal = (): Effect.Effect<never> =>
   refuse(
