@@ -54,7 +54,9 @@ it.effect.each<[string, Parts]>([
   ["a field that a component sends", componentOf({ sends: otherCopy })],
   ["a field of the reply to a component's call", componentOf({ returns: otherCopy })]
 ])("a node refuses to start if a second copy of effect has made %s", ([, parts]) =>
-  Effect.map(refusalOf(parts), (refusal) => assertMentions(refusal, "two copies of effect", "npm pack"))
+  Effect.map(refusalOf(parts), (refusal) =>
+    assertMentions(refusal, "two copies of effect", "npm pack", "server.deps.inline")
+  )
 )
 
 it("a node without schemas of its own refuses to start if a second copy of effect runs it", async () => {

@@ -1,6 +1,7 @@
 /**
  * Refuses a program that uses a different copy of `effect` from the one that this library has loaded. That happens
- * after `npm install ../maelstrom-gossip`, which only links the folder.
+ * after `npm install ../maelstrom-gossip`, which only links the folder. It also happens if vitest inlines `effect` for
+ * the tests, while Node.js loads it for this package.
  *
  * Some schemas, such as `Schema.Json`, report "the input is unchanged" with a sentinel that is private to their copy.
  * The library's copy takes that sentinel for the decoded or encoded value. So messages would be corrupted silently.
@@ -15,7 +16,8 @@ const refusal = (): Effect.Effect<never> =>
   refuse(
     "this program has loaded two copies of effect, which would corrupt messages: it uses one, and maelstrom-gossip " +
       "uses the other. Do not install or link the folder of maelstrom-gossip: run `npm pack` in that folder, and " +
-      "install the tarball. `npm ls effect` lists the copies"
+      "install the tarball. `npm ls effect` lists the copies. If it lists only one, and vitest inlines effect, inline " +
+      "this package too: server.deps.inline: [/effect/, /maelstrom-gossip/]"
   )
 
 /**
