@@ -96,7 +96,8 @@ const runtimeLayers = [
   "setup",
   "step",
   "loop",
-  "parts"
+  "parts",
+  "process"
 ]
 
 /** @param {string} folder */

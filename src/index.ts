@@ -5,7 +5,7 @@
  * (`maelstrom-gossip/node/Handler`). An import by path loads only what it uses, so the program starts faster. Other
  * modules are internal. What most programs need:
  *
- * - a node: `Node.run`, given its parts as layers, and a `Transport` (`StdioTransport.layer` for a process)
+ * - a node: `Node.run`, given its parts as layers, and `StdioRuntime.runMain`, which runs it as a process
  * - the parts of a node: `Gossip.Gossip.layer`, `ReplicatedMap.ReplicatedMap.layer`; for messages of your own,
  *   `Handler.layer` or `Component.layer`
  * - calls to other nodes and to services: `Rpc.call`, which fails with a `CallError`
@@ -51,6 +51,7 @@ export * as RequestError from "./node/runtime/contract/RequestError.ts"
 export * as Rpc from "./node/runtime/loop/Rpc.ts"
 export * as Self from "./node/runtime/loop/Self.ts"
 export * as State from "./node/runtime/step/State.ts"
+export * as StdioRuntime from "./node/runtime/process/StdioRuntime.ts"
 export * as Transport from "./node/runtime/transport/Transport.ts"
 export * as Promises from "./promises.ts"
 export * as Broadcast from "./node/protocol/Broadcast.ts"

@@ -1,6 +1,6 @@
 /**
  * Inlines into `dist/lib` the imports that would not resolve in a user's installation, because the compiler leaves them
- * as they are: the text assets of the report page, the program of the journal's threads, the Node file system, the
+ * as they are: the text assets of the report page, the program of the journal's threads, Effect's Node platform, the
  * map's B+ tree, and the decoding of files.
  */
 import { resolve } from "node:path"
@@ -49,6 +49,7 @@ const page = Effect.promise(() =>
 
 NodeRuntime.runMain(
   Effect.all([
+    inline("dist/lib/node/runtime/process/Platform.js", "node"),
     inline("dist/lib/service/journal/NodeFiles.js", "node"),
     inline("dist/lib/service/journal/io/ThreadSource.js", "node"),
     inline("dist/lib/service/map/data/SortedMap.js", "browser"),

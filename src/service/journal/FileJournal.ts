@@ -88,18 +88,9 @@ const nodePlatform: Omit<Writer.Platform, "dirname"> = {
  *
  * @example
  * ```ts
- * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
- * import * as NodeServices from "@effect/platform-node/NodeServices"
- * import * as Effect from "effect/Effect"
- * import { FileJournal, Gossip, Node, StdioTransport } from "maelstrom-gossip"
+ * import { FileJournal, Gossip, Node, StdioRuntime } from "maelstrom-gossip"
  *
- * Node.run(Gossip.Gossip.layer).pipe(
- *   FileJournal.keepIn({ folder: "data" }),
- *   Effect.tapCause(Effect.logFatal),
- *   Effect.provide(StdioTransport.layer),
- *   Effect.provide(NodeServices.layer),
- *   NodeRuntime.runMain({ disableErrorReporting: true })
- * )
+ * Node.run(Gossip.Gossip.layer).pipe(FileJournal.keepIn({ folder: "data" }), StdioRuntime.runMain)
  * ```
  *
  * @category running

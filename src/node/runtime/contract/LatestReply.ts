@@ -16,19 +16,12 @@ import * as Duration from "effect/Duration"
  *
  * @example
  * ```ts
- * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
- * import * as NodeStdio from "@effect/platform-node/NodeStdio"
- * import * as Effect from "effect/Effect"
  * import * as Layer from "effect/Layer"
- * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
+ * import { Gossip, Node, StdioRuntime } from "maelstrom-gossip"
  *
  * const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
  *
- * Node.run(Layer.merge(Gossip.Gossip.layer, inTime)).pipe(
- *   Effect.tapCause(Effect.logFatal),
- *   Effect.provide(Layer.provide(StdioTransport.layer, NodeStdio.layer)),
- *   NodeRuntime.runMain({ disableErrorReporting: true })
- * )
+ * StdioRuntime.runMain(Node.run(Layer.merge(Gossip.Gossip.layer, inTime)))
  * ```
  *
  * @category references

@@ -99,18 +99,9 @@ export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provid
  *
  * @example
  * ```ts
- * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
- * import * as NodeStdio from "@effect/platform-node/NodeStdio"
- * import * as Effect from "effect/Effect"
- * import * as Layer from "effect/Layer"
- * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
+ * import { Gossip, Node, StdioRuntime } from "maelstrom-gossip"
  *
- * // `runMain` would report a fatal error on standard output, which is for messages.
- * Node.run(Gossip.Gossip.layer).pipe(
- *   Effect.tapCause(Effect.logFatal),
- *   Effect.provide(Layer.provide(StdioTransport.layer, NodeStdio.layer)),
- *   NodeRuntime.runMain({ disableErrorReporting: true })
- * )
+ * StdioRuntime.runMain(Node.run(Gossip.Gossip.layer))
  * ```
  *
  * @category running

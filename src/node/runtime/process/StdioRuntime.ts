@@ -1,0 +1,54 @@
+/**
+ * Runs a node as a process that reads and writes its messages on standard input and output, as Maelstrom expects.
+ *
+ * @module
+ * @since 0.10.0
+ */
+import * as Cause from "effect/Cause"
+import * as Effect from "effect/Effect"
+import type { FileSystem } from "effect/FileSystem"
+import * as Layer from "effect/Layer"
+import type { Path } from "effect/Path"
+import * as Runtime from "effect/Runtime"
+import type { Stdio } from "effect/Stdio"
+import * as LogToStderr from "../diagnostics/LogToStderr.ts"
+import * as StdioTransport from "../transport/StdioTransport.ts"
+import type { Transport } from "../transport/Transport.ts"
+
+const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
+  Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(Cause.squash(cause))
+    ? Effect.void
+    : Effect.logFatal(cause)
+
+/**
+ * Runs a node's program as this process. Call it once, in place of `NodeRuntime.runMain`.
+ *
+ * - It provides `StdioTransport`, `Stdio`, and the `FileSystem` and `Path` that `FileJournal.keepIn` needs.
+ * - Standard output is for messages. So the log, `console.log` and a fatal error all go to standard error.
+ * - SIGINT and SIGTERM interrupt the program. The exit code is 0 if the program succeeds, as a node does at the end of
+ *   its input, 130 if it is interrupted, and 1 if it fails.
+ *
+ * @example
+ * ```ts
+ * import * as Effect from "effect/Effect"
+ * import { Gossip, Node, Settings, StdioRuntime } from "maelstrom-gossip"
+ *
+ * Node.run(Gossip.Gossip.layer).pipe(Effect.provide(Settings.Settings.layer({ fanout: 3 })), StdioRuntime.runMain)
+ * ```
+ *
+ * @category running
+ * @since 0.10.0
+ */
+export const runMain = <A, E>(program: Effect.Effect<A, E, Transport | Stdio | FileSystem | Path>): void => {
+  // The global console, because the application's own code and other packages write there, and not through Effect.
+  Object.assign(console, LogToStderr.redirectedMethods(console))
+  // The package's root exports this module. With a static import, every program would load Node's platform.
+  void import("./Platform.ts").then((platform) =>
+    program.pipe(
+      Effect.provide(Layer.provideMerge(StdioTransport.layer, platform.layer)),
+      // Unlike `tapCause`, `onError` also sees the failure of a finalizer after a signal.
+      Effect.onError(report),
+      platform.runMain
+    )
+  )
+}
