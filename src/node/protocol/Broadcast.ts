@@ -5,6 +5,7 @@
  * @since 0.1.0
  */
 import * as Effect from "effect/Effect"
+import * as Predicate from "effect/Predicate"
 import * as Schema from "effect/Schema"
 import * as SchemaParser from "effect/SchemaParser"
 import * as SchemaTransformation from "effect/SchemaTransformation"
@@ -27,7 +28,9 @@ const CheckedNeighbours = Schema.declareConstructor<typeof NeighboursRecord.Type
 
 // Effect does not compile a union that contains a declaration. Decoding from `Unknown` makes this schema a
 // transformation, which `Compiled` keeps out of the union of the other messages.
-const Neighbours = Schema.Unknown.pipe(Schema.decodeTo(CheckedNeighbours))
+const Neighbours = Schema.Unknown.check(Schema.makeFilter(Predicate.isNotUndefined)).pipe(
+  Schema.decodeTo(CheckedNeighbours)
+)
 
 /**
  * Suggests neighbours to every node.

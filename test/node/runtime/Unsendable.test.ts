@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
+import * as SchemaTransformation from "effect/SchemaTransformation"
 import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { body, union } from "../../../src/node/protocol/Message.ts"
 import * as Output from "../../../src/node/runtime/contract/Output.ts"
@@ -66,7 +67,50 @@ it.effect.each<[string, string, unknown]>([
   Effect.forEach(senders(x), (parts) => assertDefect(parts, path, what))
 )
 
-it.effect("an undefined field is left out, and other JSON is sent as it is", () =>
+it.effect("a reply, a message or a call is a defect if a required field under Schema.Unknown is undefined", () =>
+  Effect.forEach(senders(undefined), (parts) => assertDefect(parts, "undefined", "Schema.optional", "x"))
+)
+
+const replyingWith = (schema: Schema.Codec<unknown, unknown>, x: unknown): Parts =>
+  Handler.layer({
+    request: Go,
+    sends: [body("ok", { x: schema })],
+    handle: (_, context) => Effect.succeed([context.reply({ type: "ok", x })])
+  })
+
+const Inner = Schema.Struct({ y: Schema.Unknown })
+
+it.effect.each<[string, Schema.Codec<unknown, unknown>, unknown]>([
+  ["Any", Schema.Any, undefined],
+  ["a union with Unknown", Schema.NullOr(Schema.Unknown), undefined],
+  ["a suspended Unknown", Schema.suspend(() => Schema.Unknown), undefined],
+  ["a nested struct", Inner, { y: undefined }],
+  ["a struct in a list", Schema.Array(Inner), [{ y: 1 }, { y: undefined }]],
+  ["a struct in a record", Schema.Record(Schema.String, Inner), { a: { y: undefined } }]
+])("a required field that is undefined is a defect under %s", ([, schema, x]) =>
+  assertDefect(replyingWith(schema, x), "undefined")
+)
+
+const undefinedAsNull = Schema.Unknown.pipe(
+  Schema.decodeTo(
+    Schema.Unknown,
+    SchemaTransformation.transform<unknown, unknown>({ decode: (x) => x ?? undefined, encode: (x) => x ?? null })
+  )
+)
+
+it.effect.each<[string, Schema.Codec<unknown, unknown>, unknown, string]>([
+  ["an optional field", Schema.optional(Schema.Unknown), undefined, "{}"],
+  ["an optional key", Schema.optionalKey(Schema.Unknown), undefined, "{}"],
+  ["UndefinedOr", Schema.UndefinedOr(Schema.Unknown), undefined, "{}"],
+  ["a record", Schema.Record(Schema.String, Schema.Unknown), { a: undefined }, '{"x":{}}'],
+  ["a schema that encodes it", undefinedAsNull, undefined, '{"x":null}']
+])("undefined is no defect under %s", ([, schema, x, expected]) =>
+  Effect.map(run(replyingWith(schema, x)), ({ bodies, defects }) =>
+    assert.deepStrictEqual([bodies.map((one) => JSON.stringify({ x: one["x"] })), defects], [[expected], []])
+  )
+)
+
+it.effect("an undefined member is left out, and other JSON is sent as it is", () =>
   Effect.gen(function* () {
     const json = { list: [null, -1.5, "a", true], bare: Object.assign(Object.create(null), { a: 1 }) }
     for (const parts of senders({ ...json, absent: undefined })) {
