@@ -13,7 +13,7 @@ import type { State } from "../gossip/State.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import { RequestError } from "../runtime/contract/RequestError.ts"
 import * as Lifecycle from "../runtime/setup/Lifecycle.ts"
-import { Waiting } from "../runtime/loop/Rpc.ts"
+import { WaitingForSync } from "../runtime/loop/Permits.ts"
 import { changesOf, running, Self } from "../runtime/loop/Self.ts"
 import { NodeState, type State as Node } from "../runtime/step/State.ts"
 import { Transport } from "../runtime/transport/Transport.ts"
@@ -30,8 +30,7 @@ export interface InitialSyncWait {
 /**
  * Makes the waits for the replica whose state `replicaIn` finds.
  *
- * A handler that waits does not count as running, because the node must keep reading its input to finish the sync. If
- * the node stops first, the wait dies with a `RequestError`, so that a handler answers with error 11.
+ * If the node stops first, the wait dies with a `RequestError`, so that a handler answers with error 11.
  */
 export const make = Effect.fnUntraced(function* (
   replicaIn: (node: Node) => State | undefined
@@ -53,7 +52,7 @@ export const make = Effect.fnUntraced(function* (
 
   const wait = Effect.fnUntraced(function* (what: string) {
     yield* running(self, what)
-    yield* (yield* Waiting)(Fiber.await(yield* follower))
+    yield* (yield* WaitingForSync)(Fiber.await(yield* follower))
     if (isDone()) return
     const text = `${what} has no answer: this node is stopping before it has caught up with its cluster`
     return yield* Effect.die(new RequestError({ code: ErrorCode.temporarilyUnavailable, text }))

@@ -7,6 +7,7 @@ import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Scope from "effect/Scope"
 import * as Batcher from "../../../src/node/runtime/loop/Batcher.ts"
+import { NodeState } from "../../../src/node/runtime/step/State.ts"
 import type { LocalEvent } from "../../../src/node/runtime/step/Step.ts"
 import * as Tasks from "../../../src/node/runtime/loop/Tasks.ts"
 
@@ -18,7 +19,11 @@ const event = (number: number): LocalEvent => ({
 
 const make = Effect.fnUntraced(function* (applied: Effect.Effect<void> = Effect.void) {
   const batches: Array<ReadonlyArray<number>> = []
-  const tasks = yield* Tasks.make({ nowMs: () => 0, supervise: (work) => work }, Duration.infinity, () => Effect.void)
+  const tasks = yield* Tasks.make(
+    { nowMs: () => 0, supervise: (work) => work },
+    Duration.infinity,
+    () => Effect.void
+  ).pipe(Effect.provide(NodeState.layer()))
   const submit = Batcher.make(tasks, ({ events }) => {
     batches.push(events.map(({ what }) => Number(what)))
     return applied

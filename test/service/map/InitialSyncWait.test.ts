@@ -9,6 +9,7 @@ import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import * as Schema from "effect/Schema"
+import * as Semaphore from "effect/Semaphore"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
@@ -125,6 +126,82 @@ it.effect("a node goes on reading its input while 3,000 handlers wait for the in
     const replies = yield* finishSync
     assert.strictEqual(replies.filter(({ found }) => found === true).length, 3000)
     assert.notMatch(log.join(), /deadlock|defect/)
+  })
+)
+
+/** The handler `locked` reads under a lock, and `slow` takes a minute after its read. `ping` does not read. */
+const mixed = (running = { now: 0, most: 0 }) => {
+  const lock = Semaphore.makeUnsafe(1)
+  const work = Effect.acquireUseRelease(
+    Effect.sync(() => (running.most = Math.max(running.most, ++running.now))),
+    () => Effect.sleep("1 minute"),
+    () => Effect.sync(() => running.now--)
+  )
+  const handlerOf = (type: string, effect: Effect.Effect<unknown, never, ReplicatedMap>) =>
+    Handler.layer({
+      request: Message.body(type, {}),
+      sends: [Message.body("ok", {})],
+      handle: (_, { reply }) => Effect.as(effect, [reply({ type: "ok" })])
+    })
+  return Layer.mergeAll(
+    caller,
+    handlerOf("locked", lock.withPermit(calls.get)),
+    handlerOf("slow", Effect.andThen(calls.get, work)),
+    handlerOf("ping", Effect.void)
+  )
+}
+
+const times = (count: number, type: string) => Arr.replicate({ type }, count)
+
+/** Waits for this many replies, and returns their types or codes without repetition. */
+const collect = Effect.fnUntraced(function* (
+  count: number,
+  settle: Effect.Effect<Array<WireBody>>,
+  first: Array<WireBody>
+) {
+  for (let round = 0; round < 100 && first.length < count; round++) first.push(...(yield* settle))
+  assert.lengthOf(first, count)
+  return Arr.dedupe(first.map(({ code, type }) => code ?? type))
+})
+
+it.effect.each([
+  ["alone", []],
+  ["behind 3,000 reads without a lock", manyCalls]
+] as const)("2,000 reads under one lock, %s, let the node read on, and are answered after the sync", ([, earlier]) =>
+  Effect.gen(function* () {
+    const { finishSync, log, send, settle } = yield* joining(mixed())
+    assert.isEmpty(yield* send(...earlier, ...times(2000, "locked")))
+    assert.lengthOf(yield* send(...writes), 2)
+    const types = yield* collect(earlier.length + 2000, settle, yield* finishSync)
+    assert.sameMembers(types, earlier.length === 0 ? ["ok"] : ["call_ok", "ok"])
+    assert.notMatch(log.join(), /deadlock|defect/)
+  })
+)
+
+it.effect("if the input ends during the sync, 2,000 reads under one lock are answered with error 11", () =>
+  Effect.gen(function* () {
+    const { endInput, node, send, settle } = yield* joining(mixed())
+    yield* Effect.andThen(send(...times(2000, "locked")), endInput)
+    assert.deepStrictEqual(yield* collect(2000, settle, []), [11])
+    yield* Fiber.join(node)
+  })
+)
+
+it.effect("while 3,000 handlers wait for the initial sync, a handler that does not read is answered", () =>
+  Effect.gen(function* () {
+    const { send } = yield* joining(mixed())
+    assert.deepStrictEqual(yield* send(...manyCalls, { type: "ping" }), [{ type: "ok" }])
+  })
+)
+
+it.effect("after the initial sync, at most 1,024 handlers run, and the node stops reading while more are waiting", () =>
+  Effect.gen(function* () {
+    const running = { now: 0, most: 0 }
+    const { finishSync, send, settle } = yield* joining(mixed(running))
+    yield* Effect.all([send(...times(2000, "slow")), finishSync, send({ type: "ping" })])
+    assert.isEmpty(yield* send(...writes))
+    yield* collect(2003, Effect.andThen(TestClock.adjust("1 minute"), settle), [])
+    assert.strictEqual(running.most, 1024)
   })
 )
 

@@ -1,5 +1,6 @@
 /** Runs handlers concurrently with the node's loop: a bounded number at a time, each until its reply deadline. */
 import * as Cause from "effect/Cause"
+import * as Context from "effect/Context"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -11,7 +12,9 @@ import { ErrorCode } from "../../protocol/Message.ts"
 import { Defect } from "../diagnostics/Defect.ts"
 import { RequestError } from "../contract/RequestError.ts"
 import * as Rpc from "./Rpc.ts"
+import type { NodeState } from "../step/State.ts"
 import type { Done } from "../step/Step.ts"
+import * as Backlog from "./Backlog.ts"
 import { OnHandler } from "./Observer.ts"
 import * as Permits from "./Permits.ts"
 import type { Stepper } from "./Stepper.ts"
@@ -21,7 +24,7 @@ import type { Task } from "../step/Turn.ts"
 export interface Tasks {
   /** Starts a fiber that the node waits for when its input ends. */
   readonly fork: <A>(effect: Effect.Effect<A>) => Effect.Effect<Fiber.Fiber<A>>
-  /** Waits for a permit, then starts a handler. */
+  /** Starts a handler once it has a permit. Returns when the node may read on. */
   readonly start: (task: Task) => Effect.Effect<unknown>
   /** Waits until no handler runs, including handlers past their deadline. */
   readonly awaitHandlers: Effect.Effect<void>
@@ -51,7 +54,7 @@ export const make = Effect.fnUntraced(function* (
   { nowMs, supervise }: Pick<Stepper, "nowMs" | "supervise">,
   latestReply: Duration.Duration,
   dispatch: (input: Done | Defect) => Effect.Effect<void>
-): Effect.fn.Return<Tasks, never, Scope.Scope> {
+): Effect.fn.Return<Tasks, never, NodeState | Scope.Scope> {
   // The handlers are a subset of `fibers`. Finalizers run in reverse order, so `fibers` is closed first, and an
   // interrupted handler can fork nothing.
   const handlers = yield* FiberSet.make()
@@ -70,9 +73,12 @@ export const make = Effect.fnUntraced(function* (
     })
   const report = (input: Done | Defect): Effect.Effect<void> => (isClosed ? Effect.void : dispatch(input))
 
+  const waits = Context.make(Rpc.Waiting, permits.whileReleased).pipe(
+    Context.add(Permits.WaitingForSync, permits.whileReserved)
+  )
   const run = (task: Task) =>
     task.effect.pipe(
-      Effect.provideService(Rpc.Waiting, permits.whileReleased),
+      Effect.provideContext(waits),
       Effect.catchCause((cause) => Effect.fail(failureOf(task, cause))),
       Effect.result
     )
@@ -103,13 +109,14 @@ export const make = Effect.fnUntraced(function* (
       })
     )
 
+  const startWithPermit = yield* Backlog.make(permits, forkHandler)
   const start = (task: Task) => {
     const { replyBy } = task.received
     const handled = (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
       Effect.flatMap((result) => report({ _tag: "Done", task, result })),
       Effect.ensuring(permits.release)
     )
-    return Effect.andThen(permits.take, forkHandler(supervise(handled)))
+    return startWithPermit(supervise(handled))
   }
 
   return { fork, start, awaitHandlers: FiberSet.awaitEmpty(handlers), awaitEmpty: FiberSet.awaitEmpty(fibers) }
