@@ -103,10 +103,7 @@ const transition = Request.match({
       Reads.onRead(state, message, received, env),
   topology:
     ({ topology }): Transition =>
-    (state, _, env) => [
-      State.update(state, { selection: state.selection.withTopology(topology, env) }),
-      [reply({ type: "topology_ok" })]
-    ],
+    (state, _, env) => [State.withTopology(state, topology, env), [reply({ type: "topology_ok" })]],
   gossip_stats: (): Transition => onStats,
   configure:
     (message): Transition =>

@@ -40,10 +40,7 @@ export interface Selection {
     except: NodeId | undefined,
     env: Env
   ) => readonly [peers: ReadonlyArray<NodeId>, selection: Selection]
-  /**
-   * Returns the selection to use after the node has received a `topology` message. Only the set calls this function,
-   * and the map never does. So a selection for the map must have peers without a topology.
-   */
+  /** Returns the selection to use after the node has received a `topology` message. */
   readonly withTopology: (topology: Topology, env: Env) => Selection
   /**
    * Returns the selection to use after a membership change. `env.nodes` has the members after the change. Default: the
@@ -143,8 +140,7 @@ export class Peers extends Context.Service<Peers, Selection>()("maelstrom-gossip
 
   /**
    * Chooses at random among the node's neighbours in the topology, or among all nodes until a topology is known.
-   * Neighbours that are not members of the cluster are ignored. A node with this layer takes no part in meetings. The
-   * map never gets the topology, so it always chooses among all nodes.
+   * Neighbours that are not members of the cluster are ignored. A node with this layer takes no part in meetings.
    */
   static readonly layerTopology = Layer.succeed(Peers, new RingSelection(undefined, true))
 }

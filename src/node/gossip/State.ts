@@ -23,7 +23,7 @@ import type { Transfer } from "./data/Transfer.ts"
 import * as Unacknowledged from "./data/Unacknowledged.ts"
 import * as Unlisted from "./data/Unlisted.ts"
 import type { Sent } from "./Messages.ts"
-import type { Selection } from "./Peers.ts"
+import type { Selection, Topology } from "./Peers.ts"
 import type { SettingsShape } from "./Settings.ts"
 
 /** Counters since the node started. */
@@ -512,6 +512,10 @@ export const digestAsOf = (state: State, up_to: number): Digest.AsOf | undefined
   const digest = Listed.asOf(state.meetings.listed, all, up_to)
   return digest === undefined ? undefined : { up_to, count: digest.count, sum: digest.sum }
 }
+
+/** The state after a `topology` message. */
+export const withTopology = (state: State, topology: Topology, env: Component.Env): State =>
+  update(state, { selection: state.selection.withTopology(topology, env) })
 
 /** The state after a crash: only the replica, the settings and the options survive. */
 export const recover = ({ options, settings, store }: State, selection: Selection): State =>

@@ -56,6 +56,10 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
     map_list: (list) => Reads.onList(state, list),
     map_watch: (watch) => Reads.onWatch(state, watch, received, env),
     configure: (configure) => onConfigure(state, configure, env),
+    topology: ({ topology }): Step => [
+      update(state, { gossip: Gossip.withTopology(state.gossip, topology, env) }),
+      [reply({ type: "topology_ok" })]
+    ],
     gossip_announced: (announced) => OfPeers.onAnnounced(state, announced, received.from, env),
     gossip_announced_ask: () => Own.onAsk(state, received.from),
     gossip_map: ({ message }) => {
@@ -164,6 +168,7 @@ export const component = (
     shares: ["configure"],
     // A program that replaces `configure`, for example to check who sends it, must not be bypassed.
     isOverridable: true,
+    observes: ["topology"],
     sends: Sent,
     initial: holding(emptyTable),
     step: (state, input, cluster) =>

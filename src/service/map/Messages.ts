@@ -6,6 +6,7 @@ import * as Schema from "effect/Schema"
 import { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Gossip from "../../node/gossip/Messages.ts"
 import * as Output from "../../node/runtime/contract/Output.ts"
+import { Topology, TopologyOk } from "../../node/protocol/Broadcast.ts"
 import { nestsWithin } from "../../node/protocol/Depth.ts"
 import { byteLength, Printed } from "../../node/protocol/JsonText.ts"
 import * as Message from "../../node/protocol/Message.ts"
@@ -211,6 +212,7 @@ export const Request = Message.union(
   List,
   Watch,
   Gossip.Configure,
+  Topology,
   Announced,
   AskAnnounced,
   Message.body("gossip_map", { message: Gossip.PeerMessage })
@@ -232,6 +234,7 @@ export const Sent = Message.union(
   ListOk,
   PrintedWatchOk,
   Gossip.ConfigureOk,
+  TopologyOk,
   Schema.Struct({ ...Refused.fields, kind: Schema.optionalKey(RefusalKind) }),
   Announced,
   AskAnnounced,

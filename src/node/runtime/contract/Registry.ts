@@ -13,10 +13,12 @@ import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
+import { constTrue } from "effect/Function"
 import * as Layer from "effect/Layer"
 import type * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import type * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
 import type { Line } from "../../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
 import type * as Wire from "../../protocol/Wire.ts"
@@ -112,6 +114,12 @@ export interface Ended {
 export interface Work {
   readonly _tag: "Work"
   readonly effect: Effect.Effect<ReadonlyArray<Output<WireBody>>, RequestError>
+  /**
+   * The step of the components that observe the same message. Default: none.
+   *
+   * @since 0.10.0
+   */
+  readonly observed?: Stepped
 }
 
 /**
@@ -255,6 +263,13 @@ export interface Part {
    */
   readonly isOverridable?: boolean
   /**
+   * The message types that this part only observes, if another part handles them: see `Component.observes`. Default:
+   * none.
+   *
+   * @since 0.10.0
+   */
+  readonly observes?: ReadonlyArray<string>
+  /**
    * Handles a message. Declared as a method so that a part may narrow the request type: it only receives messages that
    * one of its own schemas decoded.
    */
@@ -338,19 +353,22 @@ export interface Resolved {
 }
 
 /**
- * Combines two parts that share a message type. Each message goes to `first`, which answers it, and then to `second`.
+ * Combines two parts for one message type. Each message goes to `first`, which answers it. If the message `fits` the
+ * component `second`, it then goes to that component too.
  */
-const chain = (first: Part, second: Part): Part => ({
+const chain = (first: Part, second: Part, fits: (message: Tagged) => boolean = constTrue): Part => ({
   ...first,
   receive: (slices, received, env) => {
-    const before = first.receive(slices, received, env)
-    if (before._tag === "Work") return before
-    const after = second.receive(before.slices, received, env)
-    if (after._tag === "Work") return before
+    const outcome = first.receive(slices, received, env)
+    if (!fits(received.message)) return outcome
+    const before = outcome._tag === "Work" ? outcome.observed : outcome
+    const after = second.receive(before?.slices ?? slices, received, env)
+    if (after._tag === "Work") return outcome
     // The second part's reply to this message is dropped. Its replies to earlier requests, such as a long poll, are
     // kept.
     const others = after.outputs.filter((output) => output._tag !== "Reply" || output.received !== undefined)
-    return { ...after, outputs: [...before.outputs, ...others] }
+    const stepped = { ...after, outputs: [...(before?.outputs ?? []), ...others] }
+    return outcome._tag === "Work" ? { ...outcome, observed: stepped } : stepped
   }
 })
 
@@ -371,7 +389,8 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
     if (part.hooks !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
     names.add(part.name)
     const byType = part.override ? overrides : plain
-    for (const type of Object.keys(part.requests).filter((one) => part.shares?.includes(one) !== true)) {
+    const notOwned = [...(part.shares ?? []), ...(part.observes ?? [])]
+    for (const type of Object.keys(part.requests).filter((one) => !notOwned.includes(one))) {
       const other = byType.get(type)
       if (type === initType) return Effect.fail(new DuplicateHandler({ type, names: [part.name] }))
       if (other !== undefined) return Effect.fail(new DuplicateHandler({ type, names: [other.name, part.name] }))
@@ -389,6 +408,13 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
         return refuse(`the component "${part.name}" has "${type}" in \`shares\`, but ${problem}${hint}`)
       }
       owners.set(type, owner === undefined ? part : chain(owner, part))
+    }
+  }
+  for (const part of parts) {
+    for (const [type, schema] of Object.entries(part.requests)) {
+      if (part.observes?.includes(type) !== true || overrides.has(type)) continue
+      const owner = owners.get(type)
+      owners.set(type, owner === undefined ? part : chain(owner, part, Schema.is(schema)))
     }
   }
   return Effect.succeed(owners)

@@ -145,6 +145,14 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    * @since 0.9.0
    */
   readonly isOverridable?: boolean
+  /**
+   * Like `shares`, but the other part may be a handler, and may have a schema of its own. This component then gets each
+   * decoded message that also fits its schema. A part with `override` takes the type away. For example, the map
+   * observes `topology`. Default: none.
+   *
+   * @since 0.10.0
+   */
+  readonly observes?: ReadonlyArray<string>
   /** The bodies of all its replies, messages and calls: `Message.union(…)`. */
   readonly sends: Bodies<Body>
   /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
@@ -332,6 +340,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     override,
     shares: component.shares ?? [],
     isOverridable: component.isOverridable ?? false,
+    observes: component.observes ?? [],
     receive,
     receiveLocal: (slices, received: Received<Request>, env) =>
       lift(slices, env, received._tag, (state, ownEnv) => step(state, received, ownEnv), encodeLocalReply),

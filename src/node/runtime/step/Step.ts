@@ -230,12 +230,12 @@ const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Iden
     return failWithDefect(next, received, new Defect(`${part.name}, ${message.type}`, thrown, from))
   }
   next.state.awake ??= now
-  if (outcome._tag === "Work") {
-    next.actions.push({ _tag: "Task", received, effect: outcome.effect })
-  } else {
-    next.setSlices(outcome.slices)
-    next.post(received, EarlyReads.hold(next, part, read, outcome))
+  const stepped = outcome._tag === "Work" ? outcome.observed : outcome
+  if (stepped !== undefined) {
+    next.setSlices(stepped.slices)
+    next.post(received, EarlyReads.hold(next, part, read, stepped))
   }
+  if (outcome._tag === "Work") next.actions.push({ _tag: "Task", received, effect: outcome.effect })
 }
 
 /** Drops a reply that matches no pending call, and that no part handles. It counts as late. */
