@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Chunk from "effect/Chunk"
 import * as Effect from "effect/Effect"
+import * as Graph from "effect/Graph"
 import * as HashMap from "effect/HashMap"
 import * as Layer from "effect/Layer"
 import * as MutableHashSet from "effect/MutableHashSet"
@@ -52,15 +53,25 @@ class Store {
   readonly seen = new Set<number>()
   #doubled: number | undefined
   label: string | undefined
+  words: Array<string> | null = null
 
   fillCaches() {
     this.#doubled ??= 2 * this.count
+    this.words ??= []
     return (this.label ??= String(this.#doubled))
   }
 }
 
+const graphOf = <A>(data: A) =>
+  Graph.directed<A, number>(
+    (draft) => void Graph.addEdge(draft, Graph.addNode(draft, data), Graph.addNode(draft, data), 1)
+  )
+
 it.effect.each<[string, () => Parts]>([
   ["a Set", mutatesSet],
+  ["a field that was null", () => changing<{ last: number | null }>({ last: null }, (state) => (state.last = 1))],
+  ["a mutable Graph", () => changing(Graph.beginMutation(graphOf(1)), (graph) => Graph.addNode(graph, 2))],
+  ["a Set in a Graph", (seen = new Set()) => changing(graphOf(seen), () => seen.add(1))],
   ["a Map", () => changing(new Map([["a", 0]]), (map) => map.set("a", 1))],
   ["a field", () => changing({ count: 0 }, (state) => state.count++)],
   ["a nested array", () => changing({ logs: new Map([["a", [0]]]) }, ({ logs }) => logs.get("a")?.push(1))],
@@ -73,7 +84,7 @@ it.effect.each<[string, () => Parts]>([
   ]
 ])("a cluster and a simulation fail if nodes mutate %s in their initial state", ([, makeParts]) =>
   Effect.gen(function* () {
-    assertMentions(yield* inCluster(makeParts(), 3), "initial", "mute", "mutated")
+    assertMentions(yield* inCluster(makeParts(), 3), "initial", "mute", "mutated", "Layer.suspend")
     assertMentions(yield* inSimulation(makeParts(), 3), "initial", "mute", "mutated")
   })
 )
@@ -87,6 +98,7 @@ it.effect.each<[string, () => Parts]>([
   ["the package's own layers", () => Layer.merge(Gossip.layer, ReplicatedMap.layer)],
   ["an unchanged cyclic state", () => changing(cyclic, () => 0)],
   ["a cache in a class instance", () => changing(new Store(), (store) => store.fillCaches())],
+  ["a Graph that is searched for a cycle", () => changing(graphOf("a"), Graph.isAcyclic)],
   ["a Chunk that is read", () => changing(longChunk(), Chunk.toReadonlyArray)],
   [
     "a HashMap that is copied",

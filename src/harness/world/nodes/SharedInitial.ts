@@ -7,6 +7,7 @@
  * in an initial state at its first use, and compares them later if a second start of a node has used that object.
  */
 import * as Chunk from "effect/Chunk"
+import * as Graph from "effect/Graph"
 import * as Predicate from "effect/Predicate"
 import { isPlain } from "../../../node/protocol/JsonCheck.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -16,15 +17,20 @@ import type { Slot } from "../../../node/runtime/contract/Slices.ts"
 /** An own field of an object. A getter may return a new value each time, so it counts as undefined. */
 const fieldOf = (object: object, name: PropertyKey): unknown => Object.getOwnPropertyDescriptor(object, name)?.value
 
+const membersOfGraph = ({ edges, nodes }: Graph.Snapshot<unknown, unknown, Graph.Kind>): ReadonlyArray<unknown> =>
+  [...nodes, ...edges].flatMap((member) => Object.values(member))
+
 /** Makes the function that lists what an object holds. */
 const listerOf = (object: object): (() => ReadonlyArray<unknown>) => {
   // A `Chunk` rearranges its fields when it is read.
   if (Array.isArray(object) || object instanceof Set || Chunk.isChunk(object)) return () => [...object]
   if (object instanceof Map) return () => [...object.keys(), ...object.values()]
+  // A `Graph` caches whether it has a cycle.
+  if (Graph.isGraph(object)) return () => membersOfGraph(Graph.toSnapshot(object))
   if (Predicate.isDate(object)) return () => [object.getTime()]
   if (isPlain(object)) return () => Reflect.ownKeys(object).flatMap((name) => [name, fieldOf(object, name)])
   // An immutable instance of a class may fill a field at its first use, as a cache. So only filled fields count.
-  const filled = Reflect.ownKeys(object).filter((name) => fieldOf(object, name) !== undefined)
+  const filled = Reflect.ownKeys(object).filter((name) => Predicate.isNotNullish(fieldOf(object, name)))
   return () => filled.map((name) => fieldOf(object, name))
 }
 
@@ -56,7 +62,8 @@ const errorOf = (component: string): Error =>
   new Error(
     `the initial state of the component "${component}" was mutated. Every node starts and restarts with that same ` +
       "object, so changes reach peers without a message, and survive a crash without a journal. Return a new state " +
-      "from the step, such as new Set([...seen, value]) instead of seen.add(value)"
+      "from the step, such as new Set([...seen, value]) instead of seen.add(value). If the change only fills a " +
+      "cache, give each node its own state: Layer.suspend(() => Component.layer({ initial: makeInitial(), … }))"
   )
 
 /** A component of a node. */
