@@ -7,6 +7,7 @@ import * as Stream from "effect/Stream"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
+import * as UniqueIds from "../../../src/harness/workload/UniqueIds.ts"
 import * as Counter from "../../../src/harness/workload/Counter.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import { SharesSteps } from "../../../src/node/runtime/loop/Batcher.ts"
@@ -131,6 +132,43 @@ it.effect.each([false, true])("a crash under load loses a counter's events unles
     const scenario = { ...Scenario.defaults, node_count: 1, rate: 500, concurrency: 10, time_limit: 4000, faults }
     const { verdict } = yield* Simulation.simulate({ scenario, parts: Layer.unwrap(read), workload: Counter.gCounter })
     assert.deepStrictEqual(verdict.signature, perStep ? [] : ["wrong-sum"])
+  })
+)
+
+/** Numbers its ids with `next`. Its journal has one of its two counters. */
+const ids = (field: "next" | "served", recover?: (state: { next: number; served: number }) => typeof state) =>
+  Component.layer({
+    name: "ids",
+    requests: Message.union(UniqueIds.Generate),
+    sends: Message.union(UniqueIds.GenerateOk),
+    initial: { next: 0, served: 0 },
+    step: (state, { _tag }, { self }) =>
+      _tag === "Received"
+        ? [
+            { next: state.next + 1, served: state.served + 1 },
+            [Output.of<typeof UniqueIds.GenerateOk.Type>().reply({ type: "generate_ok", id: `${self}-${state.next}` })]
+          ]
+        : [state, []],
+    persistence: {
+      perStep: false,
+      added: (_, after) => [{ kind: "count", at: 0, count: after[field] }],
+      restore: (state, { count }) => ({ ...state, [field]: Number(count) }),
+      without: (state) => ({ ...state, [field]: 0 })
+    },
+    ...(recover && { recover })
+  })
+
+it.effect.each([
+  { what: "the journal has the counter", parts: ids("next"), disks: true, valid: true },
+  { what: "the journal lacks the counter", parts: ids("served"), disks: true, valid: false },
+  { what: "recover keeps the counter", parts: ids("served", (state) => state), disks: true, valid: true },
+  { what: "the nodes have no disks", parts: ids("served"), disks: false, valid: true }
+])("if $what, ids stay unique across a simulated crash: $valid", ({ disks, parts, valid }) =>
+  Effect.gen(function* () {
+    const faults = [{ from: 1000, to: 1100, fault: Fault.Crash({ nodes: ["n0"] }) }]
+    const scenario = { ...Scenario.defaults, node_count: 1, time_limit: 3000, faults }
+    const { verdict } = yield* Simulation.simulate({ scenario, disks, parts, workload: UniqueIds.uniqueIds })
+    assert.strictEqual(verdict.valid, valid)
   })
 )
 

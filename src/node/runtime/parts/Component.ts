@@ -11,7 +11,7 @@
  */
 import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
-import { identity, memoize } from "effect/Function"
+import { memoize } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
@@ -180,11 +180,11 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
    * Returns the state that survives a simulated crash. A real process never calls it, so what it keeps beyond the
-   * journal pretends a disk. Default: a component without `persistence` restarts from `initial`, and one with
-   * `persistence` keeps its state.
+   * journal pretends a disk. Default: the component restarts from `initial`. In a simulation with disks, the journal
+   * then restores what `persistence` stores.
    *
-   * In a simulation with disks, the journal then restores what `persistence` stores. The nodes of a `TestCluster` have
-   * no disks, so there `recover` decides about the whole state, its persistent part included.
+   * Where nodes have no disks, as in a `TestCluster`, `recover` decides about the whole state, its persistent part
+   * included. There, a component with `persistence` keeps its whole state by default.
    */
   readonly recover?: Callback<[state: State], State>
   /**
@@ -441,7 +441,7 @@ export const register = Effect.fnUntraced(function* <
   const ref = yield* NodeState
   const self = yield* Self
   const journal = yield* Placement.bindLate(Journal)
-  const { initial, name, persistence, recover = identity<State>, requests, returns, sends } = component
+  const { initial, name, persistence, recover, requests, returns, sends } = component
   yield* EffectCopies.check([requests, sends, returns])
   const isJournaled = (): boolean => persistence !== undefined && journal() !== none
   let wasReadWithoutJournal = false
@@ -450,15 +450,16 @@ export const register = Effect.fnUntraced(function* <
     `component ${name}`,
     persistence && (() => PersistenceCheck.check(component, persistence, isJournaled(), wasReadWithoutJournal))
   )
-  const slot = { name, initial, survivesCrash: persistence !== undefined || component.recover !== undefined }
+  const slot = { name, initial, survivesCrash: persistence !== undefined || recover !== undefined }
   const onRegister = yield* OnRegister
   onRegister(slot)
-  // A slot that is already filled dates from an earlier process. Its persistent part is dropped here and replayed from
-  // the journal.
+  // A slot that is already filled dates from an earlier process.
   const recovered = (slices: Slices.Slices): State => {
     if (!Slices.has(slices, slot)) return initial
-    const kept = recover(Slices.get(slices, slot))
-    return persistence !== undefined && isJournaled() ? persistence.without(kept) : kept
+    const last = Slices.get(slices, slot)
+    if (persistence === undefined || !isJournaled()) return recover === undefined ? last : recover(last)
+    // The journal will replay the persistent part.
+    return recover === undefined ? initial : persistence.without(recover(last))
   }
   yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, slot, recovered(node.slices)) }))
   const [providedTimeout, timeoutOfNode] = [
