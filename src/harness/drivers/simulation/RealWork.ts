@@ -5,17 +5,46 @@
  *
  * Node.js announces each promise, timer and I/O request to an async hook. A fiber waits for that work if it suspends in
  * the very operation that has started the work. A fiber that goes on, as after `console.log`, does not.
+ *
+ * A tick, which here is a callback of `process.nextTick` or `queueMicrotask`, is no such work: it always runs before
+ * the next turn of the event loop. So virtual time stops for that turn. But a tick may start real work, as it does for
+ * `fs.createReadStream`, and that work counts as started by the fiber.
  */
+import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Scheduler from "effect/Scheduler"
 import type * as Scope from "effect/Scope"
 import { findHost } from "../../../node/runtime/environment/Host.ts"
+import { IsKilled } from "../../world/nodes/LayerNodes.ts"
 import type { VirtualTime } from "../../world/time/VirtualTime.ts"
 
-/** The type of the resource that Effect makes whenever a fiber suspends, whatever the fiber waits for. */
-const suspension = "effect/Fiber"
+/** The type of the resource that Effect makes whenever a fiber suspends. It is not a part of Effect's API. */
+export const SuspensionType = Context.Reference<string>("maelstrom-gossip/simulation/SuspensionType", {
+  defaultValue: () => "effect/Fiber"
+})
+
+type OnResource = (id: number, type: string, triggerId: number) => void
+
+/** Calls `init` with each new resource, until the returned function is called. A browser has no async hooks. */
+const watchResources = (init: OnResource): (() => void) => {
+  const host = findHost()
+  // Node.js opens these streams at their first use. That use must not be a node's `console.log`, or it looks like I/O.
+  void [host?.stdout, host?.stderr]
+  const hook = host?.getBuiltinModule("node:async_hooks").createHook({ init })
+  hook?.enable()
+  return () => hook?.disable()
+}
+
+/** Whether a fiber that suspends makes resources of no other type. Otherwise every wait would look like real work. */
+const recognizesSuspension = (suspensionType: string): boolean => {
+  const types: Array<string> = []
+  const stop = watchResources((_, type) => types.push(type))
+  Effect.runFork(Effect.never).interruptUnsafe()
+  stop()
+  return types.every((type) => type === suspensionType)
+}
 
 const errorOf = (type: string): Error =>
   new Error(
@@ -31,36 +60,50 @@ export interface Watch {
   readonly failure: Effect.Effect<never>
 }
 
+type AnyFiber = Fiber.Fiber<unknown, unknown>
+
 /** Makes a watch that lasts until the scope closes. */
 export const make = Effect.fnUntraced(function* (time: VirtualTime): Effect.fn.Return<Watch, never, Scope.Scope> {
+  const suspensionType = yield* SuspensionType
   const failure = yield* Deferred.make<never>()
   /** The fibers whose latest operation has started real work, each with the error whose stack shows where. */
-  const suspects = new Map<Fiber.Fiber<unknown, unknown>, Error>()
+  const suspects = new Map<AnyFiber, Error>()
+  /** The pending calls of `process.nextTick` by their resource id, each with the fiber whose latest operation made it. */
+  const ticks = new Map<number, AnyFiber>()
   const scheduler: Scheduler.Scheduler = {
     ...time.scheduler,
     // A fiber asks this before each of its operations.
     shouldYield: (fiber) => {
       if (suspects.size > 0) suspects.delete(fiber)
+      if (ticks.size > 0) for (const [id, owner] of ticks) if (owner === fiber) ticks.delete(id)
       return false
     }
   }
-  const init = (_: number, type: string): void => {
-    const fiber = type === suspension ? undefined : Fiber.getCurrent()
-    if (fiber?.getRef(Scheduler.Scheduler) !== scheduler || suspects.has(fiber)) return
+
+  const suspect = (fiber: AnyFiber, type: string): void => {
     suspects.set(fiber, errorOf(type))
-    // A promise that no fiber awaits may still complete a `Deferred`. So let it settle before virtual time advances.
-    if (type === "PROMISE") time.block(Effect.yieldNow)
     time.soon(() => {
       const error = suspects.get(fiber)
       suspects.delete(fiber)
-      if (error !== undefined && fiber.pollUnsafe() === undefined) Deferred.doneUnsafe(failure, Effect.die(error))
+      // No reply waits for the finalizer of a killed node.
+      if (error === undefined || fiber.pollUnsafe() !== undefined || fiber.getRef(IsKilled)()) return
+      Deferred.doneUnsafe(failure, Effect.die(error))
     })
   }
-  // A browser has no async hooks, and so no such check.
-  const hook = findHost()?.getBuiltinModule("node:async_hooks").createHook({ init })
-  yield* Effect.acquireRelease(
-    Effect.sync(() => hook?.enable()),
-    () => Effect.sync(() => hook?.disable())
-  )
+  const init: OnResource = (id, type, triggerId) => {
+    const fiber = type === suspensionType ? undefined : (Fiber.getCurrent() ?? ticks.get(triggerId))
+    if (fiber?.getRef(Scheduler.Scheduler) !== scheduler || suspects.has(fiber)) return
+    const isTick = type === "TickObject" || type === "Microtask"
+    if (type === "TickObject") ticks.set(id, fiber)
+    // A promise that no fiber awaits may still complete a `Deferred`. So let it settle before virtual time advances.
+    if (isTick || type === "PROMISE") time.block(Effect.map(Effect.yieldNow, () => ticks.clear()))
+    if (!isTick) suspect(fiber, type)
+  }
+  if (recognizesSuspension(suspensionType)) {
+    yield* Effect.acquireRelease(
+      Effect.sync(() => watchResources(init)),
+      Effect.sync
+    )
+  }
   return { scheduler, failure: Deferred.await(failure) }
 })

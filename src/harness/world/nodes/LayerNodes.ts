@@ -4,10 +4,11 @@
  */
 import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
+import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
-import { constVoid } from "effect/Function"
+import { constFalse, constVoid } from "effect/Function"
 import * as FiberSet from "effect/FiberSet"
 import type * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
@@ -136,6 +137,11 @@ interface NodeRecord {
   readonly index: number
 }
 
+/** Whether the process to which a fiber belongs has been killed. Its finalizers may still be running. */
+export const IsKilled = Context.Reference<() => boolean>("maelstrom-gossip/world/IsKilled", {
+  defaultValue: () => constFalse
+})
+
 const killed = new OutputClosed({ cause: "the process was killed" })
 
 /** The state with which a node restarts. If it has kept nothing, it waits for a message as a new process does. */
@@ -253,13 +259,17 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
         killed: Deferred.makeUnsafe<never, OutputClosed>(),
         setup: new BrokerSetup(send, record.starts === 0)
       }
-      const fiber = fork(run(node, record, input, startOptions, disk, connection))
+      let isKilled = false
+      const fiber = fork(
+        Effect.provideService(run(node, record, input, startOptions, disk, connection), IsKilled, () => isKilled)
+      )
       const stop = (onExit: () => void) => {
         fiber.addObserver(() => time.soon(onExit))
         fiber.interruptUnsafe()
       }
       const halt = () => {
         running.delete(halt)
+        isKilled = true
         connection?.client.close()
         if (connection !== undefined) Deferred.doneUnsafe(connection.killed, Effect.fail(killed))
         disk?.cutPower()

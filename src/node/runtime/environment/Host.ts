@@ -5,7 +5,7 @@
 
 interface Modules {
   readonly "node:async_hooks": {
-    readonly createHook: (callbacks: { readonly init: (id: number, type: string) => void }) => {
+    readonly createHook: (callbacks: { readonly init: (id: number, type: string, triggerId: number) => void }) => {
       readonly enable: () => void
       readonly disable: () => void
     }
@@ -29,6 +29,8 @@ interface Modules {
 export interface Host {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly execArgv: ReadonlyArray<string>
+  readonly stdout: unknown
+  readonly stderr: unknown
   readonly constrainedMemory: () => number | undefined
   readonly getBuiltinModule: <Name extends keyof Modules>(name: Name) => Modules[Name]
 }
