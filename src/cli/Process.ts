@@ -20,6 +20,7 @@ import * as Runtime from "effect/Runtime"
 import * as Schema from "effect/Schema"
 import * as Stdio from "effect/Stdio"
 import * as Issue from "../node/protocol/Issue.ts"
+import * as SetupLog from "../node/runtime/diagnostics/SetupLog.ts"
 import { quote } from "../node/text/Shell.ts"
 import * as Environment from "./Environment.ts"
 import * as Logging from "./Logging.ts"
@@ -169,7 +170,8 @@ export const withStderrLogging = Effect.fnUntraced(
       Effect.mapError(toUsageError),
       Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
       Effect.tapCause((cause) => report(cause, format)),
-      Effect.provide(Logging.layer(format))
+      Effect.provide(Logging.layer(format)),
+      Effect.provideService(SetupLog.MutesProvidedLogger, true)
     )
   },
   (logged) => Effect.updateService(logged, ConfigProvider.ConfigProvider, Environment.stripping)

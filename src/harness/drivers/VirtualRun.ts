@@ -60,7 +60,7 @@ const stop = Effect.fnUntraced(function* (time: VirtualTime, fiber: Fiber.Fiber<
   yield* rethrowDefect(fiber.pollUnsafe())
 })
 
-/** Forks a fiber on the clock and scheduler of virtual time. It logs only setup warnings, and ends with the scope. */
+/** Forks a fiber on the clock and scheduler of virtual time. It is quiet by default, and ends with the scope. */
 const forkInVirtualTime = Effect.fnUntraced(function* <E, R>(time: VirtualTime, effect: Effect.Effect<never, E, R>) {
   const fiber = yield* effect.pipe(
     Effect.provideService(Clock.Clock, time.clock()),

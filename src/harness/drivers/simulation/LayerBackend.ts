@@ -7,6 +7,7 @@ import type * as Layer from "effect/Layer"
 import * as Result from "effect/Result"
 import * as Scheduler from "effect/Scheduler"
 import { type Defect as Thrown, stackOf, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
+import { LogClock } from "../../../node/runtime/loop/ReadinessLogger.ts"
 import * as Readiness from "../../../node/runtime/transport/Readiness.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
@@ -94,7 +95,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     disks: hasDisks
       ? yield* Disks.make({ nodes, seed, nodeSeeds: scenario.node_seeds, time, maxSyncMs, onError })
       : undefined
-  }).pipe(Effect.provideService(Scheduler.Scheduler, realWork.scheduler))
+  }).pipe(Effect.provideService(Scheduler.Scheduler, realWork.scheduler), Effect.provideService(LogClock, time.clock()))
   const backend: Backend<Effect.Error<typeof failure>> = {
     start,
     setClock: (node, error) => clocks.get(node)?.set(error),

@@ -2,7 +2,7 @@
  * Logs a warning about a node's setup so that the user sees it, and sees it once.
  *
  * Users swap services in tests and simulations, and both hide the log: `it.effect` captures it in a `TestConsole`, and
- * a simulation turns it off. Both also build the same layers again for every node, restart and trial.
+ * a simulation turns it off by default. Both also build the same layers again for every node, restart and trial.
  */
 import * as Console from "effect/Console"
 import * as Context from "effect/Context"
@@ -17,12 +17,24 @@ const Unmuted = Context.Reference<Context.Context<never> | undefined>("maelstrom
   defaultValue: () => undefined
 })
 
-/** Turns off the log of an effect. Its setup warnings go to the caller's loggers, at the caller's log level. */
+/** Whether {@link muteOtherLogs} also mutes a `Logger` that the program has provided, as the commands need. */
+export const MutesProvidedLogger = Context.Reference<boolean>("maelstrom-gossip/node/SetupLog/MutesProvidedLogger", {
+  defaultValue: () => false
+})
+
+/**
+ * Turns off the log of an effect, unless the program has provided a `Logger`. The effect's setup warnings still go to
+ * the caller's loggers, at the caller's log level.
+ */
 export const muteOtherLogs = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  effect.pipe(
-    Effect.provideService(References.MinimumLogLevel, "None"),
-    Effect.provideServiceEffect(Unmuted, Effect.context<never>())
-  )
+  Effect.contextWith((outside: Context.Context<never>) => {
+    const hasLogger = Context.getOrUndefined(outside, Logger.CurrentLoggers) !== undefined
+    if (hasLogger && !Context.get(outside, MutesProvidedLogger)) return effect
+    return effect.pipe(
+      Effect.provideService(References.MinimumLogLevel, "None"),
+      Effect.provideService(Unmuted, outside)
+    )
+  })
 
 /** The topics of the warnings that a log has had. A test with a console or loggers of its own starts with none. */
 const loggedTo = memoize((_console: Console.Console) => memoize((_loggers: object) => new Set<string>()))

@@ -1,6 +1,8 @@
 /**
  * Writes the lines of `ReadinessLog` to a node's log, each when it is due.
  */
+import * as Clock from "effect/Clock"
+import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as LogLevel from "effect/LogLevel"
@@ -12,10 +14,14 @@ import type { Health } from "../transport/Link.ts"
 import * as ReadinessLog from "./ReadinessLog.ts"
 
 /**
- * Makes the function that takes each new health of a node. The logger has a timer of its own, and starts only if
- * warnings are logged. A simulated clock draws a random number for each sleep, so in a simulation, which logs nothing,
- * a further timer would change the run.
+ * The clock of the logger's timer. Default: the node's clock. A simulated node's clock draws a random delay for each
+ * sleep, so with that clock, turning the log on would change the run.
  */
+export const LogClock = Context.Reference<Clock.Clock | undefined>("maelstrom-gossip/node/LogClock", {
+  defaultValue: () => undefined
+})
+
+/** Makes the function that takes each new health of a node. The logger starts only if warnings are logged. */
 export const make = Effect.fnUntraced(function* (
   nowMs: () => number
 ): Effect.fn.Return<(health: Health) => void, never, Scope.Scope> {
@@ -34,7 +40,7 @@ export const make = Effect.fnUntraced(function* (
       for (const { level, text } of lines) yield* level === "End" ? logEnd(text) : Effect.logWithLevel(level)(text)
     }
   })
-  yield* Effect.forkScoped(run)
+  yield* Effect.forkScoped(Effect.provideService(run, Clock.Clock, (yield* LogClock) ?? (yield* Clock.Clock)))
   let last = ReadinessLog.initial.condition
   return (health) => {
     // The health changes with almost every write, and the condition seldom does.
