@@ -104,8 +104,8 @@ export const layer = (
       const status = Effect.gen(function* () {
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)
-        const { identity, time } = node
-        const found = availability(node, nowMs?.(), yield* Clock.currentTimeMillis)
+        const { identity } = node
+        const found = availability(node, nowMs(), yield* Clock.currentTimeMillis)
         const map = mapIn(node)?.store
         const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
         // The wait comes after the state was read, so that the data on which the reported readiness rests is on disk.
@@ -121,7 +121,7 @@ export const layer = (
           values: state.store.size,
           keys: map?.size ?? 0,
           unconfirmed: unconfirmedCount(node),
-          lagMs: lagMs(node, nowMs?.() ?? time),
+          lagMs: lagMs(node, nowMs()),
           memoryBytes: state.store.heapBytes,
           maxMemoryBytes: state.options.maxHeapBytes,
           mapMemoryBytes: map?.heapBytes ?? 0

@@ -166,7 +166,7 @@ export const report = Effect.fnUntraced(function* (
   const ofState = found ?? readiness(node, node.time, yield* Clock.currentTimeMillis)
   // The time of the last step stands still while the disk is stalled, but the lag grows.
   const running = Deferred.isDoneUnsafe(self.awake) ? yield* Deferred.await(self.awake) : undefined
-  const nowMs = running?.nowMs?.() ?? node.time
+  const nowMs = running?.nowMs() ?? node.time
   return statusOf(node, state, isStalled ? Readiness.diskStalled : ofState, yield* counters, nowMs)
 })
 
