@@ -389,8 +389,8 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
     if (part.hooks !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
     names.add(part.name)
     const byType = part.override ? overrides : plain
-    const notOwned = [...(part.shares ?? []), ...(part.observes ?? [])]
-    for (const type of Object.keys(part.requests).filter((one) => !notOwned.includes(one))) {
+    const notOwned = new Set([...(part.shares ?? []), ...(part.observes ?? [])])
+    for (const type of Object.keys(part.requests).filter((one) => !notOwned.has(one))) {
       const other = byType.get(type)
       if (type === initType) return Effect.fail(new DuplicateHandler({ type, names: [part.name] }))
       if (other !== undefined) return Effect.fail(new DuplicateHandler({ type, names: [other.name, part.name] }))
