@@ -38,12 +38,21 @@ const splitAtNames = (text: string): ReadonlyArray<string> => {
 /** Percent-encodes the characters that JSON must escape. Equal names stay equal, so the last duplicate still wins. */
 const encodeName = (name: string): string => name.replaceAll(/[\p{Control}"%\\]/gu, encodeURIComponent)
 
+const decodeField = ([name, field]: [string, unknown]): [string, unknown] => [decodeURIComponent(name), field]
+
+/** Decodes the names in a value that was just parsed. It does not recurse, because the depth is not yet checked. */
 const decodeNames = (value: Schema.Json): Schema.Json => {
-  if (typeof value !== "object" || value === null) return value
-  if (Array.isArray(value)) return value.map(decodeNames)
-  return Object.fromEntries(
-    Object.entries(value).map(([name, field]) => [decodeURIComponent(name), decodeNames(field)])
-  )
+  const root = { value }
+  const pending: Array<object> = [root]
+  for (let parent = pending.pop(); parent !== undefined; parent = pending.pop()) {
+    for (const [key, member] of Array.isArray(parent) ? parent.entries() : Object.entries(parent)) {
+      if (typeof member !== "object" || member === null) continue
+      const decoded = Array.isArray(member) ? member : Object.fromEntries(Object.entries(member).map(decodeField))
+      Reflect.set(parent, key, decoded)
+      pending.push(decoded)
+    }
+  }
+  return root.value
 }
 
 /** Parses a text rightly, with the bug or without. */

@@ -37,6 +37,13 @@ it.each([String.raw`{"\x":1}`, String.raw`{"\n":1`, '{"a\n\\n":1}'])("invalid JS
   assert.throws(() => parseAroundBug(text), SyntaxError)
 })
 
+it("a value that is nested far too deep is parsed, so that it can be refused for its depth", () => {
+  const depth = 50_000
+  let value: unknown = parseAroundBug(`${String.raw`{"\n":[`.repeat(depth)}1${"]}".repeat(depth)}`)
+  for (let level = 0; level < depth; level++) value = (value as Record<string, Array<unknown>>)["\n"]?.[0]
+  assert.strictEqual(value, 1)
+})
+
 it("a string with millions of escapes is parsed", () => {
   const text = JSON.stringify({ "\n": "\n".repeat(4_000_000) })
   assert.isTrue(JSON.stringify(parseAroundBug(text)) === text)
