@@ -56,19 +56,24 @@ export const number = (name: string, range: Range.Range): Flag.Flag<number> => {
 export const optionalText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
   last(Flag.String(name)).pipe(Flag.withMetavar(metavar), Flag.withDefault(undefined))
 
+const adviseOneCommandEach = (values: ReadonlyArray<string>): string =>
+  `takes one value, but got ${values.map((value) => JSON.stringify(value)).join(", ")}; run one command for each`
+
 /**
- * An optional flag that says what a command works on, as `--prefix` does. Whoever repeats it may expect the command to
- * work on each value, so a second, different value is refused.
+ * An optional flag such as `--prefix` or `--nats`. Whoever repeats it may expect the command to use each value, so a
+ * second, different value is refused. `explain` gives the reason, from the distinct values.
  */
-export const singleText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
+export const singleText = (
+  name: string,
+  metavar: string,
+  explain: (values: ReadonlyArray<string>) => string = adviseOneCommandEach
+): Flag.Flag<string | undefined> =>
   Flag.atLeast(Flag.String(name), 1).pipe(
     Flag.withMetavar(metavar),
-    Flag.mapEffect((values) => {
-      const distinct = Arr.dedupe(values)
-      if (distinct.length === 1) return Effect.succeed(distinct[0])
-      const given = distinct.map((value) => JSON.stringify(value)).join(", ")
-      return Effect.fail(invalid(name, `takes one value, but got ${given}; run one command for each`))
-    }),
+    Flag.map(Arr.dedupe),
+    Flag.mapEffect((values) =>
+      values.length === 1 ? Effect.succeed(values[0]) : Effect.fail(invalid(name, explain(values)))
+    ),
     Flag.withDefault(undefined)
   )
 

@@ -29,11 +29,12 @@ export const cluster = text(
 
 /** The flags of all commands for a cluster on NATS. {@link connection} says which are required. */
 export const described = {
-  nats: text(
-    "nats",
-    "urls",
-    "NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222",
-    `${variables.servers}, ${variables.user}, ${variables.password}`
+  nats: Flags.describe(
+    "--nats URLS",
+    "NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222 " +
+      `(${variables.servers}, ${variables.user}, ${variables.password})`,
+    // The error does not quote the URLs, which may have passwords.
+    Flags.singleText("nats", "urls", () => "give it once, with commas between the servers: --nats nats://a,nats://b")
   ),
   cluster: {
     ...cluster,

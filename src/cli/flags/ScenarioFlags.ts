@@ -55,6 +55,9 @@ export const choice = <const Names extends ReadonlyArray<string>>(
 const none = "none"
 const splitFaults = (text: string) => (text === none ? [] : text.split(",").flatMap((fault) => fault.trim() || []))
 
+const adviseCommas = (texts: ReadonlyArray<string>): string =>
+  `give it once, with commas between the faults: --nemesis ${quote([...new Set(texts.flatMap(splitFaults))].join())}`
+
 /** The error messages for a fault of `test` that is given to `simulate`, and the reverse. */
 const counterparts = new Map([
   ["kill", "kill is a fault of test; here it is crash, or amnesia if the nodes are to lose their disks too"],
@@ -83,10 +86,8 @@ export const nemesis = <const Kind extends string>(
     description,
     accepts: Flags.codes([none, ...kinds]),
     defaultText: Flags.code(none),
-    parser: Flags.last(Flag.String("nemesis")).pipe(
-      Flag.withMetavar("faults"),
-      Flag.withDefault(none),
-      Flag.mapEffect((text) =>
+    parser: Flags.singleText("nemesis", "faults", adviseCommas).pipe(
+      Flag.mapEffect((text = none) =>
         Effect.mapError(decode(splitFaults(text)), () => Flags.invalid("nemesis", explain(text)))
       ),
       Flag.withDescription(`${description}: ${kinds.join(", ")} (${none})`)

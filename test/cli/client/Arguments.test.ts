@@ -53,6 +53,22 @@ describe("the commands on the map", () => {
       )
   )
 
+  it.live.each([["get", "k"], ["status"], ["serve"]])(
+    "a second, different --nats is refused with the form with commas, and the error shows no password: %s",
+    (args) =>
+      live(
+        Effect.gen(function* () {
+          const [first, second] = ["wss://ann:secret@127.0.0.1:1", "wss://ann:secret@127.0.0.1:2"]
+          const refused = yield* run([...args, "--cluster", "shop", "--nats", first, "--nats", second])
+          assertRefused(refused, "--nats nats://a,nats://b")
+          assert.notInclude(refused.stderr, "secret")
+          // The same flag twice gets as far as the check of its scheme, and overrides the variable.
+          const repeated = [...args, "--cluster", "shop", "--nats", first, "--nats", first]
+          assertRefused(yield* run(repeated, { NATS_URL: "ftp://127.0.0.1:1" }), "wss://")
+        })
+      )
+  )
+
   it.live("a flag that points at NATS wins over MAELSTROM_GOSSIP_URL", () =>
     live(
       Effect.gen(function* () {

@@ -14,7 +14,7 @@ describe("output", () => {
     live(
       Effect.gen(function* () {
         const alone = yield* simulate(`${healthy} --json --seed 7`)
-        const repeated = yield* simulate(`${healthy} --json --nemesis loss --seed 3 --json --seed 7 --nemesis none`)
+        const repeated = yield* simulate(`${healthy} --json --nemesis none --seed 3 --json --seed 7 --nemesis none`)
         assert.strictEqual(repeated.stdout, alone.stdout)
       })
     )
