@@ -42,7 +42,7 @@ const ofPackage = Effect.fnUntraced(function* (folder: string, files: ReadonlyAr
   if (names.length === 0) return yield* new LicenceMissing({ message: `${folder} has no licence text` })
   const texts = yield* Effect.forEach(names, (file) => fs.readFileString(`${folder}/${file}`))
   const inline = yield* Effect.forEach(files, (file) => Effect.map(fs.readFileString(file), notices))
-  return [`${name} ${version}`, ...texts, ...inline.flat()].map((text) => text.trim()).join("\n\n")
+  return [`${name} ${version}`, ...texts, ...new Set(inline.flat())].map((text) => text.trim()).join("\n\n")
 })
 
 /** The licence texts of all packages in these bundles. */

@@ -84,17 +84,33 @@ const journalThread = bundle({
   outExtension: { ".js": ".js.txt" }
 })
 
-/** NATS's client is a bundle of its own, which is loaded on the first connect. It has no Effect. */
-const externalizeNats: esbuild.Plugin = {
-  name: "nats",
+/** A module without Effect that is a bundle of its own, and is loaded only by the process that needs it. */
+const externalize = (filter: RegExp, path: string): esbuild.Plugin => ({
+  name: path,
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^\.\/Client\.ts$/ }, ({ kind }) =>
-      kind === "dynamic-import" ? { path: "./Nats.cjs", external: true } : undefined
-    )
+    onResolve({ filter }, ({ kind }) => (kind === "dynamic-import" ? { path, external: true } : undefined))
+})
+
+const forNode: esbuild.BuildOptions = {
+  // With `require`, Node need not start its ES module loader and scan a bundle for exports.
+  supported: { "dynamic-import": false },
+  format: "cjs",
+  platform: "node",
+  target: "node20",
+  outdir: "dist",
+  outExtension: { ".js": ".cjs" }
 }
+
+/** OpenTelemetry's exporter. From its ES modules, esbuild can drop the code for traces and logs. */
+const otlpExporter = bundle({
+  ...forNode,
+  entryPoints: { "cli/Otlp": "src/service/metrics/Exporter.ts" },
+  mainFields: ["module", "main"]
+})
 
 /** The entry point, the bundles that it dispatches to, the threads of `simulate` and `judge`, and NATS's client. */
 const executable = bundle({
+  ...forNode,
   entryPoints: {
     "maelstrom-gossip": "src/bin.ts",
     "cli/Node": "src/cli/node/Main.ts",
@@ -104,15 +120,8 @@ const executable = bundle({
     "cli/Nats": "src/service/nats/Client.ts",
     "cli/Serve": "src/cli/commands/Serve.ts"
   },
-  plugins: [externalizeNats],
-  define: { gossipFlagNames: JSON.stringify(GossipFlags.names.join(" ")) },
-  // With `require`, Node need not start its ES module loader and scan NATS's client for exports.
-  supported: { "dynamic-import": false },
-  format: "cjs",
-  platform: "node",
-  target: "node20",
-  outdir: "dist",
-  outExtension: { ".js": ".cjs" }
+  plugins: [externalize(/^\.\/Client\.ts$/, "./Nats.cjs"), externalize(/^\.\/Exporter\.ts$/, "./Otlp.cjs")],
+  define: { gossipFlagNames: JSON.stringify(GossipFlags.names.join(" ")) }
 })
 
 const shimSources = "src/harness/drivers/lockstep/shims"
@@ -141,7 +150,8 @@ const main = Effect.gen(function* () {
   yield* fs.writeFileString("build/page/Licences.txt", yield* Licences.collect(inPage))
   yield* journalThread
   const { metafile: inExecutable } = yield* executable
-  yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable))
+  const { metafile: inExporter } = yield* otlpExporter
+  yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable, inExporter))
   yield* fs.chmod("dist/maelstrom-gossip.cjs", 0o755)
   yield* writeShims
   yield* writePlayground

@@ -18,7 +18,7 @@ export interface OtelConfig {
   readonly compression: "gzip" | "none"
   readonly temporality: "cumulative" | "delta"
   readonly intervalMs: number
-  /** The limit for one request; Infinity if there is none. */
+  /** The limit for one export, with its retries. */
   readonly timeoutMs: number
   /** Paths of PEM files. */
   readonly tls: Readonly<Record<"ca" | "cert" | "key", string | undefined>>
@@ -135,7 +135,7 @@ export const load: Effect.Effect<OtelConfig | undefined> = Effect.gen(function* 
     temporality: temporality === undefined || temporality === "cumulative" ? "cumulative" : "delta",
     intervalMs: (yield* read("OTEL_METRIC_EXPORT_INTERVAL", milliseconds(1))) ?? 60_000,
     // A timeout of 0 means no limit.
-    timeoutMs: Math.min(...timeouts.filter((timeoutMs) => timeoutMs > 0)),
+    timeoutMs: Math.min(maxMilliseconds, ...timeouts.filter((timeoutMs) => timeoutMs > 0)),
     tls: {
       ca: yield* readOption("CERTIFICATE", anyText),
       cert: yield* readOption("CLIENT_CERTIFICATE", anyText),

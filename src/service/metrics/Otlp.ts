@@ -1,81 +1,77 @@
 /**
- * Sends metrics to an OpenTelemetry collector, by OTLP over HTTP. Effect's exporter collects and encodes the metrics,
- * and Collector.ts delivers them.
+ * Exports a node's metrics to an OpenTelemetry collector at an interval, and logs what goes wrong.
+ *
+ * The SDK's periodic reader is not used. It refuses an interval below the timeout, and at a shutdown it waits for an
+ * export that hangs, so that the last export is never sent.
  */
 import { randomUUID } from "node:crypto"
-import * as ConfigProvider from "effect/ConfigProvider"
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
-import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
-import * as References from "effect/References"
-import * as HttpClient from "effect/http/HttpClient"
-import * as HttpClientRequest from "effect/http/HttpClientRequest"
-import * as HttpClientResponse from "effect/http/HttpClientResponse"
-import * as OtlpMetrics from "effect/observability/OtlpMetrics"
-import * as OtlpSerialization from "effect/observability/OtlpSerialization"
+import * as Predicate from "effect/Predicate"
 import manifest from "../../../package.json" with { type: "json" }
-import * as Collector from "./Collector.ts"
-import { Renamed, unitOf } from "./Names.ts"
+import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
+import { quoteAfterColon } from "../../node/text/Untrusted.ts"
+import { plural } from "../../node/text/Words.ts"
+import type { Snapshot } from "./MetricData.ts"
+import { Renamed } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
-type Exported = OtlpMetrics.MetricsData["resourceMetrics"][number]["scopeMetrics"][number]["metrics"][number]
-
-/**
- * Corrects what Effect exports for a metric. Effect would take the unit from a label, which would be exported too. And
- * it gives a histogram without observations the largest float as its minimum.
- */
-const correct = ({ histogram, ...metric }: Exported): Exported => {
-  const dataPoints = histogram?.dataPoints.map((point) => {
-    const { max: _max, min: _min, ...withoutExtremes } = point
-    return point.count === 0 ? withoutExtremes : point
-  })
-  return { ...metric, unit: unitOf(metric.name), ...(dataPoints && { histogram: { ...histogram, dataPoints } }) }
+/** The log of a condition. It warns once for each kind of reason, even if reasons alternate or their texts vary. */
+const makeLog = (endText: string) => {
+  const [log, kinds] = [ConditionLog.make(), new Set<unknown>()]
+  return {
+    warn: (kind: unknown, text: string) => (kinds.has(kind) ? Effect.void : (kinds.add(kind), log.warn(text))),
+    end: () => (kinds.clear(), log.end(endText))
+  }
 }
 
-/** Corrects each metric, and the instrumentation scope, which Effect would name after the service. */
-const correctAll = ({ resourceMetrics }: OtlpMetrics.MetricsData): OtlpMetrics.MetricsData => ({
-  resourceMetrics: resourceMetrics.map((resource) => ({
-    ...resource,
-    scopeMetrics: resource.scopeMetrics.map(({ metrics }) => ({
-      scope: { name: manifest.name, version: manifest.version },
-      metrics: metrics.map(correct)
-    }))
-  }))
+/** `config`, with the default attributes of the resource. */
+const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConfig => ({
+  ...config,
+  attributes: {
+    // OTLP allows only one writer for a series. No name can ensure that: a cluster and its staging copy may have the
+    // same names, on different NATS servers. So each process has a random id, as the semantic conventions recommend.
+    "service.instance.id": randomUUID(),
+    ...(cluster !== undefined && { "gossip.cluster": cluster }),
+    ...config.attributes,
+    "service.name": config.attributes["service.name"] || manifest.name,
+    "service.version": config.attributes["service.version"] || manifest.version
+  }
 })
 
-const serialization = ({ protocol }: OtelConfig) =>
-  Layer.effect(
-    OtlpSerialization.OtlpSerialization,
-    OtlpSerialization.OtlpSerialization.useSync((inner) => ({
-      ...inner,
-      metrics: (data: OtlpMetrics.MetricsData) => inner.metrics(correctAll(data))
-    }))
-  ).pipe(Layer.provide(protocol === "http/json" ? OtlpSerialization.layerJson : OtlpSerialization.layerProtobuf))
-
-/**
- * The HTTP client for Effect's exporter. It never fails, because after a failure the exporter would send nothing for
- * 60 s, not even at a shutdown. An export that the collector has refused for good is reported as a success, and so is
- * dropped. After any other failure, the fiber of that one export is interrupted. With delta temporality, the next
- * export then includes its counts.
- */
-const makeClient = (config: OtelConfig): HttpClient.HttpClient => {
-  const send = Collector.makeSend(config)
-  const abandon = ({ isRetryable }: Collector.ExportError) =>
-    isRetryable ? Effect.withFiber(Fiber.interrupt) : Effect.void
-  return HttpClient.make(
-    Effect.fnUntraced(function* (request) {
-      const web = yield* Effect.orDie(HttpClientRequest.toWeb(request))
-      const body = new Uint8Array(yield* Effect.promise(() => web.arrayBuffer()))
-      yield* send({ headers: request.headers, body }).pipe(
-        // The exporter's annotations would attribute this node's log lines to another package.
-        Effect.provideService(References.CurrentLogAnnotations, {}),
-        Effect.catch(abandon)
-      )
-      return HttpClientResponse.fromWeb(request, new Response())
+/** Makes the function that sends one export, and logs its outcome. That returns whether its data may be sent again. */
+const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
+  const { send } = yield* Effect.promise(() => import("./Exporter.ts"))
+  const { origin } = new URL(config.url)
+  const outage = makeLog(`metrics are exported to ${origin} again`)
+  const rejection = makeLog(`the collector at ${origin} accepts all data again`)
+  const warn = (kind: unknown, reason: string) =>
+    outage.warn(kind, `metrics cannot be exported to ${origin} (${reason})`)
+  return Effect.fnUntraced(
+    function* (start: Snapshot, end: Snapshot) {
+      const sending = Effect.tryPromise((signal) => send(config, { start, end }, signal))
+      // The exporter's own timeout does not cover a connect that hangs, or a response that trickles in.
+      const answer = yield* Effect.timeout(sending, config.timeoutMs)
+      if (answer._tag === "Refused")
+        return yield* Effect.as(warn(answer.status, `HTTP status ${answer.status}`), answer.isRetryable)
+      const { message, rejectedCount: count } = answer
+      const verdict = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
+      yield* outage.end()
+      if (count === 0 && message === "") yield* rejection.end()
+      else yield* rejection.warn(count === 0, `the collector at ${origin} ${verdict}${quoteAfterColon(message)}`)
+      return false
+    },
+    Effect.catch(({ _tag, cause }) => {
+      const kind = Predicate.hasProperty(cause, "code") ? cause.code : _tag
+      const reason = Predicate.isError(cause)
+        ? cause.message || String(kind)
+        : `no answer within ${config.timeoutMs} ms`
+      return Effect.as(warn(kind, reason), true)
     })
   )
-}
+})
 
 /**
  * Exports the metrics of a node periodically, and a last time when the scope closes. `cluster` is undefined for a
@@ -86,22 +82,17 @@ export const start = Effect.fnUntraced(function* (
   metrics: Metric.MetricRegistry,
   cluster: string | undefined
 ) {
-  const { attributes, compression, headers, intervalMs, temporality } = config
-  // Only Collector.ts needs the whole URL. It may have a password, which a web `Request` would refuse.
-  const url = new URL(config.url).origin
-  // OTLP allows only one writer for a series. No name can ensure that: a cluster and its staging copy may have the same
-  // names, on different NATS servers. So each process has a random id, as the semantic conventions recommend.
-  const identity = { "service.instance.id": randomUUID(), ...(cluster !== undefined && { "gossip.cluster": cluster }) }
-  const resource = {
-    serviceName: attributes["service.name"] || manifest.name,
-    serviceVersion: attributes["service.version"] || manifest.version,
-    attributes: { ...identity, ...attributes }
-  }
-  yield* OtlpMetrics.layer({ url, resource, headers, compression, temporality, exportInterval: intervalMs }).pipe(
-    Layer.provide([serialization(config), Layer.succeed(HttpClient.HttpClient, makeClient(config))]),
-    Layer.build,
-    Effect.provideService(Metric.MetricRegistry, new Renamed(metrics, "")),
-    // Hide the environment: Effect would read the resource's variables again, and crash on an invalid value.
-    Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env: {} }))
-  )
+  const send = yield* makeSend(withIdentity(config, cluster))
+  const snapshot = Effect.provideService(Metric.snapshot, Metric.MetricRegistry, new Renamed(metrics, ""))
+  let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
+  const exportNow = Effect.gen(function* () {
+    const now: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: yield* snapshot }
+    const before = since
+    // Deltas count as exported while they are on their way, so that the export at a shutdown does not repeat them.
+    if (config.temporality === "delta") since = now
+    const isRetryable = yield* send(before, now)
+    if (isRetryable && since === now) since = before
+  })
+  const exporting = Effect.forkDetach(Effect.forever(Effect.delay(exportNow, config.intervalMs)))
+  yield* Effect.acquireRelease(exporting, (fiber) => Effect.andThen(exportNow, Fiber.interrupt(fiber)))
 })

@@ -8,17 +8,17 @@ import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
 import * as TestClock from "effect/testing/TestClock"
-import * as ExportResponse from "../../../src/service/metrics/ExportResponse.ts"
 import * as Otlp from "../../../src/service/metrics/Otlp.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { layerLogFrom } from "../../node/runtime/Levels.ts"
 import { load } from "./OtelVariables.ts"
 
-type Answer = readonly [status: number, body?: string, headers?: Record<string, string>]
+/** The status 0 stands for no answer at all. */
+type Answer = readonly [status: number, body?: string | Buffer]
 
 type Points = { dataPoints: ReadonlyArray<Record<string, unknown>> }
 
-/** An export, and when it arrived. */
+/** An export, and when it arrived. Of an export in protobuf, only the time is known. */
 interface Post {
   atMs: number
   resource: { attributes: ReadonlyArray<{ key: string; value: { stringValue?: string } }> }
@@ -33,13 +33,17 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
   const posts = yield* Queue.unbounded<Post>()
   const clock = yield* Effect.clockWith(Effect.succeed)
   const collector = createServer(async (request, response) => {
-    const [data] = JSON.parse(Buffer.concat(await request.toArray()).toString()).resourceMetrics
+    const [text, type] = [Buffer.concat(await request.toArray()).toString(), request.headers["content-type"]]
+    const [data] = type === "application/json" ? JSON.parse(text).resourceMetrics : []
     assert.deepStrictEqual(
       [request.url, request.headers.authorization],
       ["/v1/metrics", `Basic ${btoa("user:password")}`]
     )
-    const [status, body = "{}", headers] = answers.shift() ?? [200]
-    response.writeHead(status, { "content-type": "application/json", ...headers }).end(body)
+    const [status, body = ""] = answers.shift() ?? [200]
+    // The exporter's backoff is in real time, but a date in the past lets it retry at once.
+    if (status !== 0)
+      response.writeHead(status, { "content-type": type, "retry-after": new Date(0).toUTCString() }).end(body)
+    else request.socket.on("close", () => log.push("the unanswered connection is closed"))
     Queue.offerUnsafe(posts, { ...data, atMs: clock.currentTimeMillisUnsafe() })
   })
   yield* Effect.callback<void>((resume) => void collector.listen(0, "127.0.0.1", () => resume(Effect.void)))
@@ -116,15 +120,18 @@ it.effect.each([400, 500])("an export that gets %i is dropped, and the next inte
   })
 )
 
+/** The answers to all attempts of one export: a proxy's, whose collector is down. */
+const outage = (): Array<Answer> => [[502], [503], [502], [503], [502], [503]]
+
 it.effect("after its retries, an export that gets 503 leaves its counts to the next export", () =>
   Effect.gen(function* () {
-    const { next } = yield* start([[503], [503], [503], [503]], delta)
-    const attempts = yield* Effect.replicateEffect(next, 4)
+    const { next } = yield* start(outage(), delta)
+    const attempts = yield* Effect.replicateEffect(next, outage().length)
     const following = yield* next
     const times = [...attempts, following].map((post) => pointOf(post, "requests")["timeUnixNano"])
     assert.deepStrictEqual(
       times.map((time) => time === times[0]),
-      [true, true, true, true, false]
+      [...attempts.map(() => true), false]
     )
     assert.isBelow(following.atMs - (attempts.at(-1)?.atMs ?? 0), 60_000)
     assert.strictEqual(pointOf(following, "requests")["asDouble"], 3)
@@ -132,11 +139,63 @@ it.effect("after its retries, an export that gets 503 leaves its counts to the n
   })
 )
 
-it.effect("a retry waits for Retry-After", () =>
+it.effect("an outage is logged once for each reason, however the reasons alternate, and the next outage anew", () =>
   Effect.gen(function* () {
-    const { next } = yield* start([[503, "", { "retry-after": "7" }]])
-    const [first, second] = [yield* next, yield* next]
-    assert.isAtLeast(second.atMs - first.atMs, 7000)
+    const answers: Array<Answer> = [...outage(), [401], ...outage(), [401], [200], [401], [200]]
+    const count = answers.length
+    const { awaitLines, log, next } = yield* start(answers)
+    yield* Effect.andThen(Effect.replicateEffect(next, count), awaitLines(5))
+    assertEachMentions(log, ["cannot be exported", "503"], ["401"], ["again"], ["401"], ["again"])
+  })
+)
+
+it.effect("at the timeout, an export is given up and its connection closed, and the next export has its counts", () =>
+  Effect.gen(function* () {
+    const { awaitLines, log, next } = yield* start([[0]], { ...delta, OTEL_EXPORTER_OTLP_TIMEOUT: "3600000" })
+    const unanswered = pointOf(yield* next, "requests")
+    yield* Effect.andThen(TestClock.adjust("1 hour"), awaitLines(2))
+    assertEachMentions(log.slice(0, 2), ["no answer", "3600000 ms"], ["closed"])
+    const following = pointOf(yield* next, "requests")
+    assert.notStrictEqual(following["timeUnixNano"], unanswered["timeUnixNano"])
+    assert.strictEqual(following["asDouble"], 3)
+  })
+)
+
+it.effect("the export at a shutdown does not repeat the deltas of an export that still waits for its answer", () =>
+  Effect.gen(function* () {
+    const { last, measure, next } = yield* start([[0]], delta)
+    yield* measure(Effect.forEach([0.5, 2], (seconds) => Metric.update(latency, seconds)))
+    const unanswered = yield* next
+    yield* measure(Effect.andThen(Metric.update(requests, 1), Metric.update(latency, 4)))
+    const final = yield* last
+    assert.include(pointOf(unanswered, "requests"), { asDouble: 3 })
+    assert.deepInclude(pointOf(unanswered, "latency_seconds"), { count: 2, sum: 2.5, bucketCounts: [1, 1] })
+    const startTimeUnixNano = pointOf(unanswered, "requests")["timeUnixNano"]
+    assert.include(pointOf(final, "requests"), { asDouble: 1, startTimeUnixNano })
+    assert.deepInclude(pointOf(final, "latency_seconds"), {
+      count: 1,
+      sum: 4,
+      bucketCounts: [0, 1],
+      explicitBounds: [1]
+    })
+    assert.doesNotHaveAnyKeys(pointOf(final, "latency_seconds"), ["min", "max"])
+  })
+)
+
+it.effect("the series of one name are one metric, and each has its own deltas", () =>
+  Effect.gen(function* () {
+    const { last, measure, next } = yield* start([], delta)
+    const puts = Metric.withAttributes(requests, { method: "PUT" })
+    yield* Effect.andThen(measure(Metric.update(puts, 10)), next)
+    yield* measure(Metric.update(puts, 2))
+    const { sum } = (yield* last).scopeMetrics[0]?.metrics.find(({ name }) => name === "requests") ?? {}
+    assert.deepStrictEqual(
+      sum?.dataPoints.map(({ asDouble, attributes }) => [attributes, asDouble]),
+      [
+        [[], 0],
+        [[{ key: "method", value: { stringValue: "PUT" } }], 2]
+      ]
+    )
   })
 )
 
@@ -150,27 +209,27 @@ it.effect("the export at a shutdown is sent although the export before it has fa
 
 it.effect("rejected data points are logged once, and so is the end of the rejections", () =>
   Effect.gen(function* () {
-    const body = JSON.stringify({ partialSuccess: { rejectedDataPoints: "12", errorMessage: "too old" } })
+    const body = (count: string) =>
+      JSON.stringify({ partialSuccess: { rejectedDataPoints: count, errorMessage: "too old" } })
     const { awaitLines, log, next } = yield* start([
       [200, '{"partialSuccess":{}}'],
-      [200, body],
-      [200, body]
+      [200, body("12")],
+      [200, body("13")]
     ])
     yield* Effect.andThen(Effect.replicateEffect(next, 4), awaitLines(2))
     assertEachMentions(log, ["rejected", "12", "too old"], ["accepts"])
   })
 )
 
-it.each([
-  ["0a0c08ac021207746f6f206f6c64", 300, "too old"],
-  ["0a0412026869", 0, "hi"],
-  ["0a00", 0, ""],
-  ["", 0, ""],
-  ["0aff", 0, ""],
-  ["ffffffffffffffffffffffff", 0, ""]
-])("the protobuf response %j has %i rejected points and the message %j", (hex, rejectedCount, message) =>
-  assert.deepStrictEqual(ExportResponse.decode("application/x-protobuf", Buffer.from(hex, "hex")), {
-    rejectedCount,
-    message
+it.effect.each<readonly [hex: string, facts: ReadonlyArray<string>]>([
+  ["0a0c08ac021207746f6f206f6c64", ["rejected", "300", "too old"]],
+  ["0a0412026869", ["warns", "hi"]]
+])("a response in protobuf is logged, and one that is empty or malformed is a success: %j", ([hex, facts]) =>
+  Effect.gen(function* () {
+    const bodies = ["0a00", "", "0aff", "ffffffffffffffffffffffff", hex]
+    const answers = bodies.map((body): Answer => [200, Buffer.from(body, "hex")])
+    const { awaitLines, log, next } = yield* start(answers, { OTEL_EXPORTER_OTLP_PROTOCOL: "http/protobuf" })
+    yield* Effect.andThen(Effect.replicateEffect(next, bodies.length + 1), awaitLines(2))
+    assertEachMentions(log, facts, ["accepts"])
   })
 )

@@ -1,0 +1,64 @@
+/**
+ * One export by OpenTelemetry's OTLP/HTTP exporter, which encodes, compresses, sends and retries it. In the executable,
+ * this module is a bundle of its own, without Effect.
+ *
+ * The exporter is put together as in OpenTelemetry's classes `OTLPMetricExporter`. Those classes do not fit: they add
+ * the headers from the environment even if these are invalid, and tell only a global logger of rejected data points.
+ */
+import { readFile } from "node:fs/promises"
+import { OTLPExporterError } from "@opentelemetry/otlp-exporter-base"
+import { createOtlpHttpExportDelegate, httpAgentFactoryFromOptions } from "@opentelemetry/otlp-exporter-base/node-http"
+import * as Transformer from "@opentelemetry/otlp-transformer"
+import { defaultResource, resourceFromAttributes } from "@opentelemetry/resources"
+import manifest from "../../../package.json" with { type: "json" }
+import * as MetricData from "./MetricData.ts"
+import type { OtelConfig } from "./OtelConfig.ts"
+
+/** The collector's last answer: acceptance, perhaps with rejected data points, or an HTTP status of failure. */
+export type Answer =
+  | { readonly _tag: "Accepted"; readonly rejectedCount: number; readonly message: string }
+  | { readonly _tag: "Refused"; readonly status: string; readonly isRetryable: boolean }
+
+const encodings = {
+  "http/json": ["application/json", Transformer.JsonMetricsSerializer],
+  "http/protobuf": ["application/x-protobuf", Transformer.ProtobufMetricsSerializer]
+} as const
+
+/** Exports the metrics of a period. It rejects if the collector has not answered. */
+export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
+  const { attributes, compression, headers, protocol, temporality, timeoutMs, tls, url } = config
+  // The TLS files may be rotated, so each export reads them, and has an exporter of its own.
+  const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
+  const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
+  const socketOptions = { ca, cert, key, signal }
+  const [contentType, { deserializeResponse, serializeRequest }] = encodings[protocol]
+  let response: Transformer.IExportMetricsServiceResponse | undefined
+  const exporter = createOtlpHttpExportDelegate(
+    {
+      url,
+      compression,
+      timeoutMillis: timeoutMs,
+      concurrencyLimit: 1,
+      headers: async () => ({ ...headers, "content-type": contentType }),
+      userAgent: Object.entries(headers).find(([name]) => name.toLowerCase() === "user-agent")?.[1] ?? "",
+      agentFactory: httpAgentFactoryFromOptions(socketOptions)
+    },
+    { serializeRequest, deserializeResponse: (bytes) => (response = deserializeResponse(bytes)) },
+    "otlp_http_metric_exporter",
+    Transformer.MetricsExporterMetricsHelper,
+    undefined
+  )
+  const resource = defaultResource().merge(resourceFromAttributes(attributes))
+  const scope = { name: manifest.name, version: manifest.version }
+  const scopeMetrics = [{ scope, metrics: MetricData.ofPeriod(period, temporality) }]
+  const { error } = await new Promise<{ readonly error?: Error }>((resolve) =>
+    exporter.export({ resource, scopeMetrics }, resolve)
+  )
+  // The exporter does not say which of the retryable statuses it has got.
+  if (error instanceof OTLPExporterError)
+    return { _tag: "Refused", status: `${error.code ?? "429, 502, 503 or 504"}`, isRetryable: error.code === undefined }
+  if (error !== undefined) throw error
+  // OTLP's JSON may write the count as a string.
+  const { errorMessage, rejectedDataPoints } = response?.partialSuccess ?? {}
+  return { _tag: "Accepted", rejectedCount: Number(rejectedDataPoints) || 0, message: errorMessage ?? "" }
+}
