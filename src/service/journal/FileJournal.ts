@@ -48,7 +48,10 @@ export type Durability = (typeof durabilities)[number]
  * @since 0.2.0
  */
 export interface Options {
-  /** The parent folder. Each node keeps its journal in a subfolder that is named after the node. */
+  /**
+   * The data folder. Each node keeps its journal in a subfolder that is named after the node. A node refuses to create
+   * its journal if this is itself such a subfolder.
+   */
   readonly folder: string
   /** What an acknowledged write survives; see {@link durabilities}. Default: `disk`. */
   readonly durability?: Durability | undefined
@@ -104,7 +107,11 @@ export const keepIn =
       const absolute = path.isAbsolute(folder) ? folder : `${path.resolve()}/${folder}`
       const syncsEachCommit = durability === "disk"
       const platform = { ...nodePlatform, dirname: path.dirname }
-      const checkName = hasDefaultName ? (name: string) => NewFolder.checkDefaultName(absolute, name) : undefined
+      const checkName = (name: string) =>
+        Effect.andThen(
+          NewFolder.checkParent(absolute, name, path),
+          hasDefaultName ? NewFolder.checkDefaultName(absolute, name) : Effect.void
+        )
       const withJournal = Writer.keepIn({ folder: absolute, checkName, cluster, syncsEachCommit, platform })
       return Effect.andThen(NewFolder.checkPath(folder), withJournal(node))
     })

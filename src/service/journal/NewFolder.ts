@@ -2,16 +2,18 @@
  * Refuses to create a folder where that is most likely a mistake. The node would start with an empty journal, and
  * would answer "not found" for the keys in its real one.
  */
+import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Result from "effect/Result"
+import * as Option from "effect/Option"
+import type * as Path from "effect/Path"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import { quote } from "../../node/text/Shell.ts"
 import * as Stray from "../../node/text/Stray.ts"
 import * as Words from "../../node/text/Words.ts"
 import { type JournalError, refusal } from "./JournalError.ts"
 import * as Lock from "./lock/Lock.ts"
 import * as NodeFolder from "./NodeFolder.ts"
+import * as Records from "./Records.ts"
 
 const exists = (path: string): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
   FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.exists(path), () => false))
@@ -31,6 +33,35 @@ export const checkPath = Effect.fnUntraced(function* (
   )
 })
 
+/** Whether a path is a file that begins with the header of a journal. */
+const isJournal = Effect.fnUntraced(
+  function* (path: string) {
+    const fs = yield* FileSystem.FileSystem
+    if ((yield* fs.stat(path)).type !== "File") return false
+    const bytes = yield* (yield* fs.open(path)).readAlloc(Records.maxHeaderBytes)
+    return Option.exists(bytes, (start) => Records.decodeHeader(start) !== undefined)
+  },
+  Effect.scoped,
+  Effect.orElseSucceed(() => false)
+)
+
+/** Refuses to create a journal beneath the folder of a node, which was given in the place of its parent. */
+export const checkParent = Effect.fnUntraced(function* (
+  parent: string,
+  node: NodeId,
+  path: Path.Path
+): Effect.fn.Return<void, JournalError, FileSystem.FileSystem> {
+  if ((yield* hasJournal(parent, node)) || !(yield* isJournal(`${parent}/journal`))) return
+  const folder = yield* FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.realPath(parent), () => parent))
+  const owner = NodeFolder.nodeOf(path.basename(folder))
+  // The folder may have been renamed, or mounted into a container, where its parent is out of reach.
+  const ifRenamed = ` and ${owner} as the node's name, or move that journal into ${folder}/${NodeFolder.nameOf(node)}/`
+  return yield* refusal(
+    `${folder} has a journal, so it is the folder of one node, and not the data folder that holds such folders: ` +
+      `give ${path.dirname(folder)} as the data folder${owner === node ? "" : ifRenamed}`
+  )
+})
+
 /** The nodes that have a journal in `parent`, and are not running. */
 const stoppedNodesIn = Effect.fnUntraced(function* (parent: string) {
   const folders = yield* FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readDirectory(parent), () => []))
@@ -38,14 +69,14 @@ const stoppedNodesIn = Effect.fnUntraced(function* (parent: string) {
   for (const folder of folders.toSorted()) {
     if (!(yield* exists(`${parent}/${folder}/journal`))) continue
     if (yield* Effect.orElseSucceed(Lock.isHeld(`${parent}/${folder}`), () => false)) continue
-    nodes.push(
-      Result.getOrElse(
-        Result.try(() => decodeURIComponent(folder)),
-        () => folder
-      )
-    )
+    nodes.push(NodeFolder.nodeOf(folder))
   }
   return nodes
+})
+
+/** Formats the setting that gives a node its name, for an error. Default: as the option of a program. */
+export const NameSetting = Context.Reference<(node: NodeId) => string>("maelstrom-gossip/NameSetting", {
+  defaultValue: () => (node) => `{ node: ${JSON.stringify(node)} }`
 })
 
 /**
@@ -57,11 +88,12 @@ export const checkDefaultName = Effect.fnUntraced(function* (
   node: NodeId
 ): Effect.fn.Return<void, JournalError, FileSystem.FileSystem> {
   if (yield* exists(`${parent}/${NodeFolder.nameOf(node)}`)) return
-  const flags = (yield* stoppedNodesIn(parent)).map((name) => `--node ${quote(name)}`)
-  if (flags.length === 0) return
+  const [others, setting] = [yield* stoppedNodesIn(parent), yield* NameSetting]
+  if (others.length === 0) return
   return yield* refusal(
     `${parent} has no journal under this node's default name, ${node}, but has one under another name: ` +
-      `to go on with that data, give ${Words.shortList(flags, "or")} (in a program, the option node); ` +
-      `to start with an empty journal, give --node ${quote(node)}`
+      `to go on with that data, give ${Words.shortList(others.map(setting), "or")}; ` +
+      `to start with an empty journal, give ${setting(node)}; ` +
+      "if that journal is damaged, move its folder out of the data folder"
   )
 })

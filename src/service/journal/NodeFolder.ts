@@ -20,6 +20,10 @@ export type Lock = (
 export const nameOf = (node: NodeId): string =>
   encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
 
+/** The node that a folder is named after. */
+export const nodeOf = (name: string): NodeId =>
+  Option.getOrElse(Option.liftThrowable(decodeURIComponent)(name), () => name)
+
 /**
  * Locks a folder. If the disk is too full to create the lock file, it removes any draft of a compaction that a crash
  * has left, and retries. That is safe without the lock: at worst, a compaction of the lock's holder fails.

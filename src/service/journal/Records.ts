@@ -95,9 +95,13 @@ export const decode = (line: Uint8Array): Entry | undefined => {
   return isEntry(record) ? record : undefined
 }
 
-/** The version that a header states; undefined if the line is no header. */
-export const decodeHeader = (line: Uint8Array): number | undefined => {
-  const record = parse(line)
+/** How much of a file is read to find its header. */
+export const maxHeaderBytes = 1024
+
+/** The version that the first line of these bytes states; undefined if that line is no header. */
+export const decodeHeader = (bytes: Uint8Array): number | undefined => {
+  const length = bytes.indexOf(lineFeed)
+  const record = length === -1 ? undefined : parse(bytes.subarray(0, length))
   const isHeader = Predicate.isObject(record) && "journal" in record && record.journal === format
   return isHeader && "version" in record && Predicate.isNumber(record.version) ? record.version : undefined
 }

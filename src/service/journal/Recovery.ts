@@ -62,18 +62,18 @@ const create = Effect.fnUntraced(function* (
 }, Effect.scoped)
 
 /** Checks the header, and returns the offset after it. */
-const readHeader = Effect.fnUntraced(function* (file: AppendFile.AppendFile, path: string) {
-  const bytes = yield* Reader.read(file.source(), 0, Math.min(file.size(), 1024))
-  const length = bytes.indexOf(Records.lineFeed)
-  const version = length === -1 ? undefined : Records.decodeHeader(bytes.subarray(0, length))
+const readHeader = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folder, path }: Target) {
+  const bytes = yield* Reader.read(file.source(), 0, Math.min(file.size(), Records.maxHeaderBytes))
+  const version = Records.decodeHeader(bytes)
   if (version === undefined) {
-    return yield* refusal(`${path} is no journal, or its first line is damaged: move it away, or use another folder`)
+    const advice = `move ${folder} out of the data folder, or use another data folder`
+    return yield* refusal(`${path} is no journal, or its first line is damaged: ${advice}`)
   }
   if (version > Records.version) {
     const versions = `version ${version}, and this program reads up to version ${Records.version}`
     return yield* refusal(`${path} has ${versions}: start a newer program, or use another folder`)
   }
-  return length + 1
+  return bytes.indexOf(Records.lineFeed) + 1
 })
 
 /** Refuses the journal unless everything from its first bad line on is a torn write. */
@@ -92,7 +92,7 @@ const requireTorn = Effect.fnUntraced(function* (
     for (const line of yield* Reader.readLines(file.source(), offset, file.size())) {
       offset = line.end
       if (!provesDamage(line)) continue
-      const advice = "restore a backup, or move it away, and this node learns again what the other nodes know"
+      const advice = `restore a backup, or move ${target.folder} out of the data folder to start empty`
       return yield* refusal(`${target.path} is damaged at byte ${from}, and not by an unfinished write: ${advice}`)
     }
   }
@@ -174,7 +174,7 @@ const replay = Effect.fnUntraced(function* (
     if (record !== undefined) yield* file.run(AppendFile.append(Uint8Array.of(Records.lineFeed)))
   })
 
-  for (let offset = yield* readHeader(file, path); offset < file.size();) {
+  for (let offset = yield* readHeader(file, target); offset < file.size();) {
     for (const line of yield* Reader.readLines(file.source(), offset, file.size())) {
       offset = line.end
       if (line.bytes.length === 0) {

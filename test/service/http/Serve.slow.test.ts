@@ -23,17 +23,34 @@ const takenPort = Effect.gen(function* () {
 })
 
 describe.concurrent("serve --standalone", () => {
-  it.live("a standalone node needs no NATS client, and ignores NATS_URL", () =>
+  it.live("a standalone node loads neither the NATS client nor the OTLP exporter, and ignores NATS_URL", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const folder = yield* emptyFolder
         yield* fs.copy(yield* dist, folder)
         yield* fs.remove(`${folder}/cli/Nats.cjs`)
+        yield* fs.remove(`${folder}/cli/Otlp.cjs`)
         const { port, seen } = yield* takenPort
         const { put } = yield* serve(["--standalone"], { folder, env: { NATS_URL: `nats://127.0.0.1:${port}` } })
         assert.strictEqual((yield* put("a", "1")).status, 200)
         assert.strictEqual(seen.connections, 0)
+      })
+    )
+  )
+
+  it.live("with the manual's systemd unit, a node refuses to start beside a folder from another machine", () =>
+    live(
+      Effect.gen(function* () {
+        const state = yield* emptyFolder
+        const old = yield* standalone("--data", `${state}/gossip`, "--node", "old-machine")
+        yield* old.put("a", "1")
+        yield* old.kill
+        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/OPERATIONS.md"))
+        const [, command = ""] = /^ExecStart=.* (serve .*?) --http-port/m.exec(page) ?? assert.fail("there is no unit")
+        const args = command.replace("%S", state).replace("%H", "new-machine").split(" ")
+        const env = { NATS_URL: `nats://127.0.0.1:${(yield* takenPort).port}` }
+        assertRefused(yield* run("", { args: [...args, "--log-level", "error"], env }), "--node old-machine")
       })
     )
   )

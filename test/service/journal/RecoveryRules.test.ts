@@ -117,7 +117,7 @@ describe("the lines of a journal", () => {
 
   it.each([null, { journal: "other", version: 1 }, { journal: "maelstrom-gossip", version: "1" }])(
     "a line with the right checksum and %j is no header",
-    (json) => assert.isUndefined(Records.decodeHeader(line(json).subarray(0, -1)))
+    (json) => assert.isUndefined(Records.decodeHeader(line(json)))
   )
 
   it("a line that is not UTF-8 is no record, though its checksum is right", () => {

@@ -75,13 +75,14 @@ const acquire: (
   }
 )
 
-/** Whether a process is known to hold a folder. The folder's lock file stays as it is. */
+/** Whether a process is known to hold a folder. It changes no file, and keeps no node from starting. */
 export const isHeld = Effect.fnUntraced(function* (folder: string) {
   const holder = Holder.parse((yield* read(`${folder}/lock`)) ?? "")
   if (holder === undefined) return false
   if ((yield* Holder.liveness(folder, holder, yield* Holder.self(folder, ""))) === "alive") return true
   // Of a holder in another container, only its flock tells.
-  return holder.guard === "flock" && (yield* Effect.scoped(Flock.tryLock(`${folder}/lock.flock`))) === "busy"
+  const [fs, path] = [yield* FileSystem.FileSystem, `${folder}/lock.flock`]
+  return holder.guard === "flock" && (yield* fs.exists(path)) && (yield* Flock.isLocked(path))
 })
 
 /** Holds a folder until the scope closes. */
