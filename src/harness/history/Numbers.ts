@@ -43,19 +43,6 @@ export const asClojure: ReadNumber = (literal) => {
   return /^-?\d+$/.test(String(float)) ? `${marker}${float}.0` : float
 }
 
-/**
- * Whether a literal or a sealed number is a float beyond 2^53, as programs print it. For 2^62, that is its exact value
- * 4611686018427387904, its shortest form 4611686018427388000, or its form under `%.17g`, 4.6116860184273879e+18.
- */
-export const isLargeFloat = (text: string): boolean => {
-  const literal = digitsOf(text)
-  const float = Number(literal)
-  if (!Number.isFinite(float) || Math.abs(float) <= Number.MAX_SAFE_INTEGER) return false
-  // Where `%.17g` rounds, it prints an exponent. A sealed number no longer shows whether it had an exponent.
-  const rounded = /e/i.test(literal) || isSealed(text) ? [float.toPrecision(17)] : []
-  return [BigInt(float), float, ...rounded].some((form) => normalize(String(form)) === normalize(literal))
-}
-
 /** Whether a value is a sealed number. */
 export const isSealed = (value: unknown): value is string => Predicate.isString(value) && value.startsWith(marker)
 

@@ -4,8 +4,8 @@
  * Nodes are black boxes, so this is inferred. Replies and copies are matched exactly, by `msg_id`. For any other
  * message, each node is modelled as an event loop: a request is a task that is ready when it arrives, blocks when it
  * calls another server, and is ready again when the reply arrives. A new message belongs to the task whose turn it is.
- * Background traffic that coincides with a request may be attributed to it. So a note that assigns a message between
- * servers to a request must say "probably".
+ * Background traffic that coincides with a request may be attributed to it. So the result only selects the messages
+ * to show: no note may assign a message between servers to a request.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"

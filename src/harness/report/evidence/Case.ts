@@ -92,7 +92,7 @@ export class Case {
     return this.run.errorReplies().get(message)
   }
 
-  /** The messages that an operation caused. */
+  /** The messages that are attributed to an operation. Only those of its client are certain to belong to it. */
   messagesOf(operation: Operation): ReadonlyArray<Transmission> {
     return this.run.attribution().messagesOf(operation)
   }
@@ -105,12 +105,5 @@ export class Case {
   /** The messages of an operation that went to or from its client. */
   clientMessagesOf(operation: Operation): ReadonlyArray<Transmission> {
     return this.messagesOf(operation).filter(({ dest, src }) => src === operation.client || dest === operation.client)
-  }
-
-  /** The reads and writes that an operation had made at the key-value services by {@link provenAt}. */
-  accessesOf(operation: Operation): ReadonlyArray<Stores.Access> {
-    return this.messagesOf(operation)
-      .flatMap((message) => this.run.accesses().get(message) ?? [])
-      .filter(({ reply }) => reply.sent <= this.provenAt)
   }
 }

@@ -2,8 +2,8 @@
  * The evidence for the findings of a run: the requests that prove each, the messages and faults behind them, and notes
  * on what stands out. The terminal and the page show the same evidence.
  *
- * The requests are proof. The rest is inferred from the messages of a program that the harness cannot look into, so
- * notes state what happened, and leave the conclusion to the reader.
+ * Readers take a note for the cause. So a note names a cause only if the run proves it, and many findings get none. A
+ * message or a fault that is merely close to the requests is shown among the steps, without a claim.
  */
 import * as Arr from "effect/Array"
 import * as Anomaly from "../../checker/Anomaly.ts"
@@ -17,7 +17,6 @@ import * as Pending from "../../history/Pending.ts"
 import { Case, index, type Run } from "./Case.ts"
 import * as Counter from "./Counter.ts"
 import * as Excerpt from "./Excerpt.ts"
-import * as Ids from "./Ids.ts"
 import * as Logs from "./Logs.ts"
 import * as Network from "./Network.ts"
 import * as NodeFaults from "./NodeFaults.ts"
@@ -53,8 +52,6 @@ const showLastMessages = (found: Case, { at, node }: NonNullable<Finding.Finding
   found.show([...read.slice(-maxLastMessages), ...written.slice(-maxLastMessages)])
 }
 
-const showAllMessages = (found: Case): void => found.show(found.operations.flatMap((one) => found.messagesOf(one)))
-
 const setKinds = new Set(["lost", "missing", "duplicated", "unexpected"])
 
 /** Runs the analyses that suit the kind of a finding. */
@@ -62,24 +59,15 @@ const analyze = (found: Case): void => {
   const { event, kind, value } = found.finding
   if (event !== undefined) showLastMessages(found, event)
   if (found.operations.length === 0) return
-  if (setKinds.has(kind) && value !== undefined) {
-    SetValue.analyze(found, value)
-    return Services.noteStaleReads(found)
-  }
-  showAllMessages(found)
-  if (kind === "duplicate-id" && value !== undefined) Ids.noteRounding(found, value)
-  Services.noteStaleReads(found)
+  if (setKinds.has(kind) && value !== undefined) return SetValue.analyze(found, value)
+  found.show(found.operations.flatMap((one) => found.messagesOf(one)))
   if (kind === "wrong-sum" && typeof value === "number") return Counter.analyze(found, value)
-  Services.noteOverwrites(found)
-  Services.noteReorderedWrites(found)
-  if (kind === "nonlinearizable" && Network.noteReplayedWrite(found)) return showAllMessages(found)
-  NodeFaults.noteCrash(found)
-  NodeFaults.notePause(found)
-  NodeFaults.noteClock(found)
-  Network.noteRepeats(found)
-  Network.noteDrops(found)
-  Network.noteSilence(found)
-  Network.noteLocalReplies(found)
+  if (kind === "nonlinearizable" && value !== undefined) Services.noteStaleRegister(found, value)
+  if (kind === "duplicate-id" || kind === "inconsistent-offsets") Services.noteRace(found)
+  if (kind === "duplicate-id") NodeFaults.noteRepeatedTime(found)
+  NodeFaults.showFaults(found)
+  Network.noteTimeouts(found)
+  Network.noteNoTraffic(found)
 }
 
 /** `told` has the notes of the earlier findings, which are not repeated. This finding's notes are added to it. */

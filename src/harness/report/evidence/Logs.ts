@@ -25,9 +25,9 @@ const describe = (crashes: ReadonlyArray<Crash>, verb: string): ReadonlyArray<st
 }
 
 /**
- * Notes the crashes in the nodes' logs, starting with the node of the finding. A crashed thread is usually the cause of
- * the failure, even if its process kept running. Returns the sentences for the crashes that were logged only after the
- * finding: they are not its cause, but would be easy to overlook.
+ * Notes the crashes in the nodes' logs, starting with the node of the finding. A crashed thread is easy to miss if its
+ * process kept running. Returns the sentences for the crashes that were logged only after the
+ * finding: they are not its cause.
  */
 export const noteCrashes = ({ finding: { event }, notes, provenAt, run }: Case): ReadonlyArray<string> => {
   const { crashes = {}, crashTimes = {} } = run.history

@@ -3,7 +3,6 @@
  */
 import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
-import * as MessageType from "../../history/MessageType.ts"
 
 /** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time)} ms`
@@ -19,7 +18,3 @@ export const formatDrop = ({ dest, fate }: Transmission): string | undefined => 
   const reasons = { partition: "partition", loss: "loss", crash: `${dest} was down`, nobody: "unknown name" }
   return `dropped (${reasons[fate.why]})`
 }
-
-/** Names a message, as in "the cas from n0 to lin-kv". */
-export const nameOf = ({ dest, src, type }: Transmission): string =>
-  `the ${MessageType.noun(type)} from ${src} to ${dest}`

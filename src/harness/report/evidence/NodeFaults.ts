@@ -21,80 +21,40 @@ export const describeCrash = ({ fault }: FaultPeriod): string | undefined => {
   return fault.disks === true ? "was killed" : "crashed and lost all its state"
 }
 
-/** The first crash of a node that began between `since` and the end of the finding's operations. */
-export const firstCrash = ({ provenAt, run }: Case, node: NodeId, since: number): FaultPeriod | undefined =>
+/** The crashes of a node that began between `since` and the end of the finding's operations, earliest first. */
+export const crashesOf = ({ provenAt, run }: Case, node: NodeId, since: number): ReadonlyArray<FaultPeriod> =>
   run.history.faults
     .filter((period) => describeCrash(period) !== undefined && descriptorOf(period.fault).nodes.includes(node))
     .filter(({ from }) => since <= from && from <= provenAt)
-    .toSorted((a, b) => a.from - b.from)[0]
+    .toSorted((a, b) => a.from - b.from)
 
-/** Notes the first node that took part in an operation of the finding, and crashed before the last operation ended. */
-export const noteCrash = (found: Case): void => {
-  for (const operation of found.operations.toSorted((a, b) => a.invoked - b.invoked)) {
-    for (const node of new Set([operation.node, ...found.messagesOf(operation).map(({ dest }) => dest)])) {
-      const crash = firstCrash(found, node, operation.invoked)
-      if (crash === undefined) continue
-      const when = crash.from < operation.completed ? "during" : `${ms(crash.from - operation.completed)} after`
-      found.faults.add(crash)
-      found.notes.push(`${node} ${describeCrash(crash)} at ${ms(crash.from)}, ${when} ${found.cite(operation)}`)
-      return
-    }
-  }
-}
-
-/** Notes the first pause that held up a request that did not succeed. */
-export const notePause = (found: Case): void => {
-  for (const operation of found.operations.filter(({ ending }) => ending !== "ok")) {
-    const involved = new Set([operation.node, ...found.messagesOf(operation).map(({ dest }) => dest)])
-    for (const period of found.run.history.faults) {
-      const { fault, from, to } = period
-      const node = fault._tag === "Pause" ? fault.nodes.find((one) => involved.has(one)) : undefined
-      if (node === undefined || to <= operation.invoked || from >= operation.completed) continue
-      found.faults.add(period)
-      found.notes.push(`${node} was paused from ${ms(from)} to ${ms(to)}, during ${found.cite(operation)}`)
-      return
-    }
-  }
-}
-
-/** The clock of an operation's node when it read the request. */
-const clockAt = (found: Case, operation: Operation) => {
-  const [request] = found.messagesOf(operation)
-  const at = (request && readAt(request)) ?? operation.invoked
-  const errors = found.run.history.faults.flatMap((period) => {
+/** Shows the crashes, pauses and wrong clocks of the finding's nodes, from its first operation to its last. */
+export const showFaults = ({ faults, operations, provenAt, run }: Case): void => {
+  const since = Math.min(...operations.map(({ invoked }) => invoked))
+  for (const period of run.history.faults) {
     const { fault, from, to } = period
-    const [, error] =
-      (fault._tag === "Clock" ? fault.errors.find(([node]) => node === operation.node) : undefined) ?? []
-    return error !== undefined && from <= at && at < to ? [{ period, offset: offsetAfter(error, at - from) }] : []
-  })
-  return { operation, at, offset: 0, period: undefined, ...errors.at(-1) }
+    const isOfNodes = describeCrash(period) !== undefined || fault._tag === "Pause" || fault._tag === "Clock"
+    if (!isOfNodes || to < since || from > provenAt) continue
+    if (operations.some(({ node }) => descriptorOf(fault).nodes.includes(node))) faults.add(period)
+  }
 }
 
-const formatOffset = (offset: number): string =>
-  offset === 0 ? "right" : `${ms(Math.abs(offset))} ${offset > 0 ? "ahead" : "behind"}`
-
-/** Notes that a node's clock went back between two operations, or else that it was wrong at one. */
-export const noteClock = (found: Case): void => {
-  const readings = found.operations.map((operation) => clockAt(found, operation)).toSorted((a, b) => a.at - b.at)
-  const wrong = readings.find(({ period }) => period !== undefined)
-  if (wrong?.period === undefined) return
-  for (const [index, early] of readings.entries()) {
-    const { node } = early.operation
-    const late = readings.slice(index + 1).find((one) => one.operation.node === node && one.offset < early.offset)
-    if (late === undefined) continue
-    const [first, second] = [early, late].map(({ operation }) => found.cite(operation))
-    const [earlyTime, lateTime] = [early.at + early.offset, late.at + late.offset]
-    for (const { period } of [early, late]) if (period !== undefined) found.faults.add(period)
-    found.notes.push(
-      `the clock of ${node} went back: it was ${formatOffset(early.offset)} at ${first}, and ${formatOffset(late.offset)} at ${second}`,
-      Math.abs(earlyTime - lateTime) < 1
-        ? `so it showed the same millisecond at ${first} and at ${second}`
-        : `so it showed ${ms(earlyTime)} at ${first}, and ${ms(lateTime)} at ${second}`
-    )
-    return
-  }
-  found.faults.add(wrong.period)
-  found.notes.push(
-    `the clock of ${wrong.operation.node} was ${formatOffset(wrong.offset)} at ${found.cite(wrong.operation)}`
+/** When an operation's node read the request, and what its clock showed then. */
+const clockAt = (found: Case, operation: Operation) => {
+  const [request] = found.clientMessagesOf(operation)
+  const at = (request && readAt(request)) ?? operation.invoked
+  const offsets = found.run.history.faults.flatMap(({ fault, from, to }) =>
+    fault._tag === "Clock" && from <= at && at < to
+      ? fault.errors.flatMap(([node, error]) => (node === operation.node ? [offsetAfter(error, at - from)] : []))
+      : []
   )
+  return { node: operation.node, at, shown: at + (offsets.at(-1) ?? 0) }
+}
+
+/** Notes that a node made one id twice when its clock, which had gone back, showed one millisecond twice. */
+export const noteRepeatedTime = (found: Case): void => {
+  const [first, second] = found.operations.map((operation) => clockAt(found, operation))
+  if (first === undefined || second?.node !== first.node) return
+  if (Math.abs(first.at - second.at) < 1 || Math.abs(first.shown - second.shown) >= 1) return
+  found.notes.push(`the clock of ${first.node} went back, and showed the same millisecond at #1 and at #2`)
 }

@@ -12,11 +12,18 @@ import { areValues, isComposite, key, type Value } from "../../../node/protocol/
 import { formatErrorReply } from "../../../node/text/Untrusted.ts"
 import { abbreviate, number, plural } from "../../../node/text/Words.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
-import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
+import {
+  betweenServers,
+  type FaultPeriod,
+  type History,
+  type Operation,
+  type Transmission
+} from "../../history/History.ts"
 import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
 import { formatDrop, ms } from "./Messages.ts"
-import { describeCrash, firstCrash } from "./NodeFaults.ts"
+import { crashesOf, describeCrash } from "./NodeFaults.ts"
+import * as Services from "./Services.ts"
 import * as MessageType from "../../history/MessageType.ts"
 
 const maxDepth = 8
@@ -222,44 +229,55 @@ const noteUnreached = (
   else if (sentOnlyToSelf.length === 0) found.notes.push(`no message between nodes mentions ${id}`)
 }
 
-/** Notes a node that had the value since a given time and lacks it in the end, and whether it crashed in between. */
-const noteHolder = (found: Case, id: string, addition: Operation, node: NodeId, since: number): void => {
-  const crash = firstCrash(found, node, since)
-  if (crash !== undefined) found.faults.add(crash)
-  const acknowledged =
-    node === addition.node && addition.ending === "ok" && addition.completed <= (crash?.from ?? Infinity)
-  const [verb, at] = acknowledged ? ["acknowledged", addition.completed] : ["received", since]
-  found.notes.push(
-    crash === undefined
-      ? `${node} ${verb} ${id} at ${ms(at)}, but its last read misses it`
-      : `${node} ${verb} ${id} at ${ms(at)} and ${describeCrash(crash)} ${ms(crash.from - at)} later; ` +
-          `it did not recover ${id} after its restart`
-  )
-}
-
 /** A node that got the value, with the first message that brought the value, and when the node read that message. */
 type Receiver = readonly [node: NodeId, message: Transmission | undefined, at: number]
 
+/**
+ * Notes a node that got the value, and lacks it in the end. A crash is named only if it is the one crash between the
+ * node's last sign of the value (its acknowledgement, or a read) and its next read, and if no message has brought the
+ * value back since.
+ */
+const noteHolder = (found: Case, value: Value, addition: Operation, [node, , since]: Receiver, flow: Flow): void => {
+  const id = key(value)
+  const replies = found.run.history.operations.filter((one) => one.node === node && one.ending === "ok")
+  const sign = replies.findLast((one) => one === addition || shows(one, value))
+  const at = sign?.completed ?? since
+  const miss = replies.find(({ invoked, isQuery }) => isQuery && invoked > at)
+  const [crash, second] = crashesOf(found, node, at)
+  for (const one of [crash, second]) if (one !== undefined) found.faults.add(one)
+  const isCause = ({ from }: FaultPeriod) =>
+    from < (miss?.invoked ?? Infinity) &&
+    (second === undefined || second.from > (miss?.completed ?? Infinity)) &&
+    flow.arrivalsAt(node).every((message) => endedAt(message) <= from)
+  const verb = sign === undefined ? "received" : sign === addition ? "acknowledged" : "showed"
+  found.notes.push(
+    sign !== undefined && crash !== undefined && isCause(crash)
+      ? `${node} ${verb} ${id} at ${ms(at)} and ${describeCrash(crash)} ${ms(crash.from - at)} later; ` +
+          `it did not recover ${id} after its restart`
+      : `${node} ${verb} ${id} at ${ms(at)}, but its last read misses it`
+  )
+}
+
 /** Notes a node that got the value and lacks it in the end: either it refused every copy, or it lost the value. */
-const noteReceiver = (found: Case, id: string, addition: Operation, [node, first, at]: Receiver, flow: Flow): void => {
+const noteReceiver = (found: Case, value: Value, addition: Operation, receiver: Receiver, flow: Flow): void => {
+  const [node, first, at] = receiver
   // A node may acknowledge an addition and then send an error too. Its client has seen only the acknowledgement.
   const hasAcknowledged = node === addition.node && addition.ending === "ok"
   const error = first === undefined || hasAcknowledged ? undefined : found.errorOf(first)
-  if (first === undefined || error === undefined) return noteHolder(found, id, addition, node, at)
+  // An error without `in_reply_to` may answer another message.
+  if (first === undefined || error === undefined || !found.isReply(error))
+    return noteHolder(found, value, addition, receiver, flow)
   const accepted = flow.arrivalsAt(node).find((message) => found.errorOf(message) === undefined)
   if (accepted !== undefined) {
     found.show([accepted])
-    return noteHolder(found, id, addition, node, endedAt(accepted))
+    return noteHolder(found, value, addition, [node, accepted, endedAt(accepted)], flow)
   }
   found.highlight(first)
   found.highlight(error)
-  // An error such as 13 leaves open whether the node stored the value, so a later crash may still be the cause.
-  const crash = firstCrash(found, node, at)
-  if (crash !== undefined) found.faults.add(crash)
+  // An error such as 13 leaves open whether the node stored the value, so a later crash may matter too.
+  for (const crash of crashesOf(found, node, at).slice(0, 1)) found.faults.add(crash)
   found.notes.push(
-    `${node} got ${id} in ${describe(first)}, and answered with ${formatErrorReply(bodyOf(error))}` +
-      (crash === undefined ? "" : `; it ${describeCrash(crash)} ${ms(crash.from - at)} later`) +
-      (found.isReply(error) ? "" : "; the message has no msg_id, so the error may answer another message")
+    `${node} got ${key(value)} in ${describe(first)}, and answered with ${formatErrorReply(bodyOf(error))}`
   )
 }
 
@@ -267,7 +285,13 @@ const noteReceiver = (found: Case, id: string, addition: Operation, [node, first
 const countIn = (reply: object, id: string): number =>
   Arr.countBy(Object.values(reply).filter(Array.isArray).flat(), (element) => key(element) === id)
 
-const lists = (reply: object, id: string): boolean => countIn(reply, id) > 0
+/** Whether a list holds a value. This runs on every read of a run, so scalars are compared without printing them. */
+const holds = (list: unknown, value: Value): boolean =>
+  Array.isArray(list) && (isComposite(value) ? list.map(key).includes(key(value)) : list.includes(value))
+
+/** Whether the reply of an operation lists a value. */
+const shows = ({ reply }: Operation, value: Value): boolean =>
+  Object.values(reply ?? {}).some((field) => holds(field, value))
 
 /**
  * Notes the repeated deliveries of a value to a node, if its read lists the value once for each delivery. Otherwise
@@ -328,7 +352,12 @@ export const analyze = (found: Case, value: Value): void => {
   for (const read of reads) {
     found.show(found.messagesOf(read))
     const reply = found.clientMessagesOf(read).at(-1)
-    if (reply !== undefined && !lists(read.reply ?? {}, id)) found.highlight(reply, `without ${id}`)
+    if (reply === undefined || shows(read, value)) continue
+    found.highlight(reply, `without ${id}`)
+    const hiding = Services.staleReadsDuring(found, read).filter(
+      (stale) => holds(stale.previous.value, value) && !holds(stale.value, value)
+    )
+    Services.noteStaleReads(found, read, hiding)
   }
   if (addition === undefined || history.transmissions.length === 0) return
   found.show(found.clientMessagesOf(addition))
@@ -337,19 +366,17 @@ export const analyze = (found: Case, value: Value): void => {
 
   const [request] = found.clientMessagesOf(addition)
   const start = (request && readAt(request)) ?? addition.invoked
-  const finalReads = history.operations.flatMap(({ final, node, reply }) =>
-    final && reply !== undefined ? [{ node, hasValue: lists(reply, id) }] : []
-  )
+  const finalReads = history.operations.filter(({ final, reply }) => final && reply !== undefined)
   // A node with several clients has several final reads. The checker judges only the last read of each node.
-  const showsValue = new Map(finalReads.map(({ hasValue, node }) => [node, hasValue]))
+  const showsValue = new Map(finalReads.map((read) => [read.node, shows(read, value)]))
   const lacking = new Set([...showsValue].flatMap(([node, hasValue]) => (hasValue ? [] : [node])))
   const flow = follow(history, addition.node, start, carries, lastReadTimes(found, lacking))
   const isReached = (node: NodeId) => node === addition.node || flow.deliveries.has(node)
   const arrivals = [...flow.deliveries].map(([node, message]): Receiver => [node, message, endedAt(message)])
   const origin: Receiver = [addition.node, request, start]
   const receivers = [origin, ...arrivals].filter(([node]) => lacking.has(node)).slice(0, maxNodes)
-  for (const receiver of receivers) noteReceiver(found, id, addition, receiver, flow)
-  if (finalReads.some(({ hasValue, node }) => hasValue && !isReached(node))) {
+  for (const receiver of receivers) noteReceiver(found, value, addition, receiver, flow)
+  if (history.operations.some((one) => !isReached(one.node) && shows(one, value))) {
     const why = isInSomeField(found, value, addition, carries) ? "" : ": no field holds it as it is"
     found.notes.push(`the messages do not show how ${id} spread${why}`)
     highlightCandidates(found, addition)

@@ -12,6 +12,7 @@ import type { Case } from "./Case.ts"
 import * as Excerpt from "./Excerpt.ts"
 import { formatDrop, ms } from "./Messages.ts"
 import { describeCrash } from "./NodeFaults.ts"
+import { isStale } from "./Stores.ts"
 
 /** A message, at the time when it was read or dropped. */
 export interface MessageStep {
@@ -21,7 +22,7 @@ export interface MessageStep {
   readonly id: number
   readonly src: NodeId
   readonly dest: NodeId
-  /** The operation that caused it, such as `#2`; empty if that is not part of the evidence. */
+  /** For a message from or to a client: its operation, such as `#2`, if that is part of the evidence. Else empty. */
   readonly label: string
   /** Its type and an excerpt of its fields. */
   readonly text: string
@@ -66,13 +67,18 @@ const messageStep = (found: Case, message: Transmission, focus: Excerpt.Focus): 
   const { by, dest, id, sent, src, type } = message
   const at = endedAt(message)
   const operation = found.run.attribution().operationOf(message)
-  const index = operation === undefined ? -1 : found.operations.indexOf(operation)
+  const isOfClient = operation !== undefined && [src, dest].includes(operation.client)
+  const index = isOfClient ? found.operations.indexOf(operation) : -1
   // Show `msg_id` and `in_reply_to` only where they may matter: a client rejected or missed a reply, or a node failed.
-  const isRejected = operation !== undefined && operation.ending !== "ok" && causeOf(operation) !== "error"
-  const showsIds = found.finding.event !== undefined || (isRejected && [src, dest].includes(operation.client))
+  const isRejected = isOfClient && operation.ending !== "ok" && causeOf(operation) !== "error"
+  const showsIds = found.finding.event !== undefined || isRejected
   const omitted = [...(type === "" ? [] : ["type"]), ...(showsIds ? [] : ["msg_id", "in_reply_to"])]
+  const access = found.run.accesses().get(message)
   const remarks = [
     formatDrop(message),
+    access !== undefined && isStale(access)
+      ? `stale: the latest value is ${Excerpt.ofValue(access.previous.value, focus)}`
+      : "",
     found.highlights.get(message),
     by === undefined ? "" : `written by ${by}`,
     at - sent < slowMs ? "" : `sent at ${ms(sent)}`

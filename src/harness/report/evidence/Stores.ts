@@ -48,6 +48,13 @@ export const replay = ({ services, transmissions }: History, { requestOf }: Call
   return accesses
 }
 
-/** Whether a read returned something other than the latest write. */
-export const isStale = ({ isWrite, previous, value }: Access): boolean =>
-  !isWrite && previous !== undefined && (value === undefined || print(value) !== print(previous.value))
+/** A read that returned something other than the latest write. */
+export interface StaleRead extends Access {
+  readonly previous: Access
+}
+
+/** Whether an access is a stale read. */
+export const isStale = (access: Access): access is StaleRead => {
+  const { isWrite, previous, value } = access
+  return !isWrite && previous !== undefined && (value === undefined || print(value) !== print(previous.value))
+}

@@ -1,9 +1,7 @@
 /** The notes on dropped messages are whole sentences, whatever the number and the type of the messages. */
 import { assert, it } from "@effect/vitest"
-import { nameOf } from "../../../../src/harness/report/evidence/Messages.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { assertMentions } from "../../../Mentions.ts"
-import { message } from "../../checker/Histories.ts"
 import { evidenceOf, lost, Script } from "./Script.ts"
 
 it.each([
@@ -32,7 +30,3 @@ it.each([
     assert.strictEqual(notes.includes("no field"), !isHeld)
   }
 )
-
-it("the name of a message without a type has no gap", () => {
-  assert.match(nameOf(message("n0", "n1", { type: "" }, 0)), /^the \w+ from n0/)
-})

@@ -2,9 +2,7 @@
  * The evidence for typical bugs, on handwritten histories.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { ClockError, Fault } from "../../../../src/harness/history/History.ts"
-import { byValue } from "../../../../src/harness/history/Numbers.ts"
-import { gCounter } from "../../../../src/harness/workload/Counter.ts"
+import { ClockError, type Fate, Fault } from "../../../../src/harness/history/History.ts"
 import { gSet } from "../../../../src/harness/workload/GSet.ts"
 import { kafka } from "../../../../src/harness/workload/Kafka.ts"
 import { linKv } from "../../../../src/harness/workload/LinKv.ts"
@@ -106,6 +104,41 @@ describe("the evidence for a set", () => {
     assertMentions(steps.join("\n"), "add_ok", "n0 was killed", "n0 restarted", "without 7")
   })
 
+  it.each([
+    { what: "a read missed it before", script: adding().ask("n0", read, readOk([]), [12, 13]) },
+    { what: "a read showed it afterwards", script: adding().ask("n0", read, readOk([7]), [400, 401]) },
+    {
+      what: "a message brought it back",
+      script: adding()
+        .send("n0", "n1", { type: "share", item: 7 }, 12)
+        .send("n1", "n0", { type: "share", item: 7 }, 400)
+    }
+  ])("a crash is not named as the cause of a lost value if $what", ({ script }) => {
+    const faults = [{ fault: Fault.Crash({ nodes: ["n0"] }), from: 16, to: 300 }]
+    const { notes } = evidenceOf(endingWith(script, [], [], []).report(gSet, { faults }), "lost")
+    assertMentions(notes[0], "n0", "7", "last read")
+    assert.notInclude(notes.join(), "crashed")
+  })
+
+  it("a dropped message is not named as the cause if a read shows that the value came in another way", () => {
+    const script = adding()
+      .send("n0", "n1", { type: "share", item: 7 }, 20, lost(20))
+      .send("n0", "n1", { type: "repair", bitmap: "gA==" }, 100)
+      .ask("n1", read, readOk([7]), [200, 201])
+    assert.notInclude(evidenceOf(endingWith(script, [7], [], []).report(gSet), "lost").notes.join(), "dropped")
+  })
+
+  it.each([
+    { latest: [1, 7], isCause: true },
+    { latest: [1, 2], isCause: false }
+  ])("a stale read of a set whose latest value is $latest hides 7: $isCause", ({ isCause, latest }) => {
+    const script = adding()
+      .call("n0", "seq-kv", { type: "write", key: "set", value: latest }, { type: "write_ok" }, 10)
+      .call("n2", "seq-kv", { type: "read", key: "set" }, readOk([1]), 921)
+    const { notes } = evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost")
+    assert.strictEqual(notes.join().includes("stale"), isCause)
+  })
+
   it("a value that is listed twice is shown with both messages that brought it", () => {
     const script = adding()
       .send("n0", "n1", { type: "share", item: 7 }, 20)
@@ -116,135 +149,53 @@ describe("the evidence for a set", () => {
   })
 })
 
-describe("the evidence for a counter", () => {
-  const cas = (from: number, to: number) => ({ type: "cas", key: "sum", from, to })
-  const casOk = { type: "cas_ok" }
-  const get = { type: "read", key: "sum" }
-  const adding = (store: string) =>
-    new Script().ask("n0", { type: "add", delta: 2 }, addOk, [10, 19]).call("n0", store, cas(0, 2), casOk, 11)
-
-  it("a stale sum is shown with what seq-kv answered, and the write that it lacks", () => {
-    const script = adding("seq-kv")
-      .ask("n1", { type: "add", delta: 3 }, addOk, [50, 59])
-      .call("n1", "seq-kv", cas(2, 5), casOk, 51)
-      .call("n2", "seq-kv", get, readOk(2), 921)
-    const { highlighted, notes } = evidenceOf(endingWith(script, 5, 5, 2).report(gCounter), "wrong-sum")
-    assertEachMentions(notes, ["seq-kv", "probably", "#1", "stale", "2", "n1", '"sum"', "5"])
-    assertEachMentions(highlighted, ["n1 → seq-kv", '"to": 5'], ["#1 seq-kv → n2", '"value": 2', "stale"])
-  })
-
-  it("a wrong stored sum is traced to the first addition that changed it by another amount", () => {
-    const script = adding("lin-kv")
-      .ask("n1", { type: "add", delta: 3 }, addOk, [5, 59])
-      .call("n1", "lin-kv", get, readOk(0), 6)
-      .call("n1", "lin-kv", cas(0, 3), { type: "error", code: 22 }, 20)
-      .call("n1", "lin-kv", get, readOk(2), 30)
-      .call("n1", "lin-kv", cas(2, 3), casOk, 40)
-    const { highlighted, notes, requests } = evidenceOf(endingWith(script, 3, 3, 3).report(gCounter), "wrong-sum")
-    assertMentions(requests[1], "#2", "n1", '"delta": 3')
-    assertMentions(notes[0], "#2", "3", "probably", "lin-kv", "from 2 to 3")
-    assertMentions(highlighted.at(-1), "#2 n1 → lin-kv", '"from": 2, "to": 3', "5", "if", "#2")
-  })
-
-  const sharing = (...fates: ReadonlyArray<ReturnType<typeof lost>>) =>
-    fates.reduce(
-      (script, fate) => script.send("n0", "n1", { type: "delta", delta: 2 }, 12, fate),
-      new Script().ask("n0", { type: "add", delta: 2 }, addOk, [10, 11])
-    )
-
-  it("a sum that is too high is shown with the message that came twice", () => {
-    const report = endingWith(sharing(deliveredAt(20), deliveredAt(35)), 2, 4, 2).report(gCounter)
-    assertMentions(
-      evidenceOf(report, "wrong-sum").notes[0],
-      "delta",
-      "n0",
-      "n1",
-      "probably",
-      "#2",
-      "twice",
-      "20 ms",
-      "35 ms",
-      "network"
-    )
-  })
-
-  it("a sum that is too low is shown with the message that was dropped", () => {
-    const report = endingWith(sharing(lost(12)), 2, 0, 2).report(gCounter)
-    assertMentions(evidenceOf(report, "wrong-sum").notes[0], "delta", "n0", "n1", "probably", "#2", "dropped")
-  })
-})
-
 describe("the evidence for other workloads", () => {
   const write = (value: number) => ({ type: "write", key: 0, value })
   const writeOk = { type: "write_ok" }
 
-  it("a register's wrong value is traced to a refused request whose message came twice", () => {
-    const cas = { type: "cas", key: 0, from: 1, to: 2 }
-    const pass = { type: "pass", request: cas, msg_id: 9 }
-    const script = new Script()
-      .ask("n1", cas, { type: "error", code: 22, text: "differs" }, [10, 25])
-      .send("n1", "n0", pass, 11, deliveredAt(20))
-      .send("n1", "n0", pass, 11, deliveredAt(60))
-      .ask("n0", write(1), writeOk, [40, 41])
-      .ask("n0", { type: "read", key: 0 }, readOk(2), [70, 71])
-    const { highlighted, notes } = evidenceOf(script.report(linKv), "nonlinearizable")
-    assertMentions(notes[0], "pass", "n1", "n0", "twice", "20 ms", "60 ms")
-    assertEachMentions(highlighted, ["n1 → n0 pass"], ["n1 → n0 pass", "again"])
-  })
-
-  it("a stale read is shown to have been answered by its node alone", () => {
+  it("a dropped or repeated message is listed without a request's number, and is not named as the cause", () => {
     const script = new Script()
       .ask("n0", write(1), writeOk, [10, 15])
-      .send("n0", "n1", { type: "replicate", value: 1 }, 11)
       .ask("n0", write(2), writeOk, [40, 45])
       .send("n0", "n1", { type: "replicate", value: 2 }, 41, lost(41))
+      .send("n0", "n2", { type: "replicate", value: 2 }, 41)
+      .send("n0", "n2", { type: "replicate", value: 2 }, 41, deliveredAt(50))
       .ask("n1", { type: "read", key: 0 }, readOk(1), [70, 71])
-    assertEachMentions(
-      evidenceOf(script.report(linKv), "nonlinearizable").notes,
-      ["replicate", "n0", "n1", "#1", "dropped"],
-      ["n1 answered #2 without a message"]
-    )
+    const { notes, steps } = evidenceOf(script.report(linKv), "nonlinearizable")
+    assert.isEmpty(notes)
+    assert.match(steps.find((step) => step.includes("dropped")) ?? "", /^ n0 → n1 replicate/)
   })
 
-  it("a node is not said to have answered alone if its message may belong to either of two requests", () => {
+  it.each([
+    { stale: 1, isCause: true },
+    { stale: 0, isCause: false }
+  ])("a register shows 1 after seq-kv has answered $stale, which is the cause: $isCause", ({ isCause, stale }) => {
     const script = new Script()
       .ask("n0", write(1), writeOk, [10, 15])
       .ask("n0", write(2), writeOk, [40, 45])
-      .ask("n1", { type: "read", key: 0 }, readOk(2), [69, 80])
+      .call("n0", "seq-kv", write(2), writeOk, 41)
       .ask("n1", { type: "read", key: 0 }, readOk(1), [70, 75])
-      .call("n1", "seq-kv", { type: "read", key: 0 }, readOk(1), 72)
-    assert.notInclude(evidenceOf(script.report(linKv), "nonlinearizable").notes.join(), "n1 answered")
+      .call("n1", "seq-kv", { type: "read", key: 0 }, readOk(stale), 72)
+    const { notes, steps } = evidenceOf(script.report(linKv), "nonlinearizable")
+    assertEachMentions(notes, ...(isCause ? [["seq-kv", "stale", "1", "n0", "2"]] : []))
+    assertMentions(steps.join("\n"), "seq-kv → n1", "stale", "2")
   })
+
+  const sending = (script: Script, node: string, msg: number, at: number) =>
+    script
+      .ask(node, { type: "send", key: "k", msg }, { type: "send_ok", offset: 0 }, [at, at + 30])
+      .call(node, "lin-kv", { type: "read", key: "k" }, readOk([]), at + 1)
+      .call(node, "lin-kv", { type: "write", key: "k", value: [msg] }, writeOk, at + 20)
+  const racing = () => sending(sending(new Script(), "n0", 1, 10), "n1", 2, 15)
 
   it("one offset for two messages is traced to a write that overwrote another", () => {
-    const sending = (script: Script, node: string, msg: number, at: number) =>
-      script
-        .ask(node, { type: "send", key: "k", msg }, { type: "send_ok", offset: 0 }, [at, at + 30])
-        .call(node, "lin-kv", { type: "read", key: "k" }, readOk([]), at + 1)
-        .call(node, "lin-kv", { type: "write", key: "k", value: [msg] }, writeOk, at + 20)
-    const report = sending(sending(new Script(), "n0", 1, 10), "n1", 2, 15).report(kafka())
-    assertEachMentions(evidenceOf(report, "inconsistent-offsets").notes, [
-      "n1",
-      '"k" in lin-kv',
-      "probably",
-      "#2",
-      "compare-and-set",
-      "n0"
-    ])
+    const { notes } = evidenceOf(racing().report(kafka()), "inconsistent-offsets")
+    assertEachMentions(notes, ["#2", "n1", '"k" in lin-kv', "compare-and-set", "n0", "#1"])
   })
 
-  it("an unseen message is traced to an older write that arrived after its own", () => {
-    const notesOf = (sentAt: number) => {
-      const script = new Script()
-        .send("n0", "lin-kv", { type: "write", key: "k", value: [], msg_id: 9 }, sentAt, deliveredAt(50))
-        .send("lin-kv", "n0", { ...writeOk, in_reply_to: 9 }, 50)
-        .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: 0 }, [20, 30])
-        .call("n0", "lin-kv", { type: "write", key: "k", value: [1] }, writeOk, 21)
-        .ask("n0", { type: "poll", offsets: { k: 0 } }, { type: "poll_ok", msgs: {} }, [900, 901])
-      return evidenceOf(script.report(kafka()), "unseen").notes
-    }
-    assertEachMentions(notesOf(10), ['"k" in lin-kv', "out of order", "10 ms", "probably", "21 ms"])
-    assert.isEmpty(notesOf(40))
+  it("an overwritten write is not named as the cause if it may belong to another request", () => {
+    const script = racing().ask("n1", { type: "send", key: "j", msg: 1 }, { type: "send_ok", offset: 0 }, [14, 50])
+    assert.isEmpty(evidenceOf(script.report(kafka()), "inconsistent-offsets").notes)
   })
 
   const sameIds = () =>
@@ -253,23 +204,22 @@ describe("the evidence for other workloads", () => {
       new Script()
     )
 
-  it("a duplicate id is shown with the clock that went back", () => {
-    const faults = [{ fault: Fault.Clock({ errors: [["n0", ClockError.Offset({ offset: 400 })]] }), from: 0, to: 200 }]
-    const { notes } = evidenceOf(sameIds().report(uniqueIds, { faults }), "duplicate-id")
-    assertEachMentions(notes, ["n0", "went back", "400 ms ahead", "#1", "#2"], ["same millisecond"])
+  it.each([
+    { offset: 400, isCause: true },
+    { offset: 300, isCause: false }
+  ])("a clock that goes back by $offset ms between two equal ids is their cause: $isCause", ({ isCause, offset }) => {
+    const faults = [{ fault: Fault.Clock({ errors: [["n0", ClockError.Offset({ offset })]] }), from: 0, to: 200 }]
+    const { notes, steps } = evidenceOf(sameIds().report(uniqueIds, { faults }), "duplicate-id")
+    assertEachMentions(notes, ...(isCause ? [["n0", "went back", "same millisecond", "#1", "#2"]] : []))
+    assertMentions(steps.join("\n"), "wrong clock", "#1", "clock set right", "#2")
   })
 
-  it("a duplicate id is shown with the restart in between, and not with that of another node", () => {
-    const faults = ["n1", "n0"].map((node, index) => ({
-      fault: Fault.Crash({ nodes: [node] }),
-      from: 200 + index,
-      to: 300
-    }))
-    assertEachMentions(evidenceOf(sameIds().report(uniqueIds, { faults }), "duplicate-id").notes, [
-      "n0 crashed",
-      "201 ms",
-      "#1"
-    ])
+  it("a duplicate id is shown with the restart in between, but no note blames it", () => {
+    const faults = ["n1", "n0"].map((node) => ({ fault: Fault.Crash({ nodes: [node] }), from: 200, to: 300 }))
+    const { notes, steps } = evidenceOf(sameIds().report(uniqueIds, { faults }), "duplicate-id")
+    assert.isEmpty(notes)
+    assertMentions(steps.join("\n"), "#1", "n0 crashed", "#2")
+    assert.notInclude(steps.join(), "n1 crashed")
   })
 })
 
@@ -311,17 +261,22 @@ describe("the evidence for requests that did not succeed", () => {
     assert.strictEqual(notes.join().includes("sent nothing"), isSilent)
   })
 
-  it("a timeout is shown with the call that was dropped", () => {
+  it("a timeout is shown with a call that was dropped, but no note blames that call", () => {
     const script = succeeding()
       .ask("n1", generate, undefined, [40, 540])
       .send("n1", "n0", { type: "pass", msg_id: 1 }, 41, lost(41))
-    assertEachMentions(evidenceOf(script.report(uniqueIds, {}, 1), "unavailable").notes, [
-      "pass",
-      "n1",
-      "n0",
-      "#1",
-      "loss"
-    ])
+    const { notes, steps } = evidenceOf(script.report(uniqueIds, {}, 1), "unavailable")
+    assertEachMentions(notes, ["n1", "#1", "never answered"])
+    assertMentions(steps.join("\n"), "n1 → n0 pass", "loss")
+  })
+
+  it.each<{ fate: Fate; facts: Array<string> }>([
+    { fate: { _tag: "Dropped", at: 40, why: "crash" }, facts: ["#1", "n0 was down"] },
+    { fate: { _tag: "Delivered", at: 40, read: 700 }, facts: ["n0", "#1", "700 ms", "after the timeout"] }
+  ])("a timeout is explained by a request that its node did not read in time: $facts", ({ facts, fate }) => {
+    const script = ignoring()
+    const transmissions = script.history().transmissions.map((one) => (one.sent === 40 ? { ...one, fate } : one))
+    assertEachMentions(evidenceOf(script.report(uniqueIds, { transmissions }, 1), "unavailable").notes, facts)
   })
 
   it("a request type that never succeeded is shown with what the node sent instead, ids included", () => {
@@ -361,42 +316,11 @@ describe("the evidence for requests that did not succeed", () => {
 })
 
 it("the evidence follows a message whose unset fields are null, as serde prints them", () => {
-  const push = { type: "push", delta: 2, key: null, msg_id: null, in_reply_to: null }
+  const push = { type: "push", key: null, msg_id: null, in_reply_to: null }
   const report = new Script()
-    .ask("n0", { type: "add", delta: 2 }, { type: "add_ok" }, [10, 11])
+    .ask("n0", { type: "generate" }, { type: "generate_ok", id: 1 }, [10, 11])
     .send("n0", "n1", push, 10)
-    .send("n0", "n1", push, 10, deliveredAt(20))
-    .ask("n1", { type: "read" }, { type: "read_ok", value: 4 }, [900, 901])
-    .report(gCounter)
-  assertMentions(evidenceOf(report, "wrong-sum").notes.join(), "push", "twice")
-})
-
-it.each([
-  { id: "1152921504606846976", literal: "1152921504606846976", isNoted: true },
-  { id: "-9007199254740992", literal: "-9007199254740992", isNoted: true },
-  { id: "1.152921504606847e+18", literal: "1.152921504606847e+18", isNoted: true },
-  { id: byValue("1152921504606846976"), literal: undefined, isNoted: true },
-  { id: "1152921504606846976", literal: '"1152921504606846976"', isNoted: false },
-  { id: "4611686018427388000", literal: "4611686018427388000", isNoted: true },
-  { id: "4611686018427387904.0", literal: "4611686018427387904.0", isNoted: true },
-  { id: "4.6116860184273879e+18", literal: "4.6116860184273879e+18", isNoted: true },
-  { id: byValue("4.6116860184273879e+18"), literal: undefined, isNoted: true },
-  { id: "4.6116860184273878e+18", literal: "4.6116860184273878e+18", isNoted: false },
-  { id: 1e21, literal: "1e+21", isNoted: true },
-  { id: "4611686018427387905", literal: "4611686018427387905", isNoted: false },
-  { id: "4611686018427387900", literal: "4611686018427387900", isNoted: false },
-  { id: "-9007199254740993", literal: "-9007199254740993", isNoted: false },
-  { id: byValue("4611686018427387905"), literal: undefined, isNoted: false },
-  { id: byValue("1e999"), literal: undefined, isNoted: false },
-  { id: 9007199254740991, literal: "9007199254740991", isNoted: false }
-])("a duplicated id that was sent as $literal gets a note on rounding: $isNoted", ({ id, isNoted, literal }) => {
-  const [request, reply] = [{ type: "generate" }, { type: "generate_ok", id }]
-  const script = new Script().ask("n0", request, reply, [10, 11]).ask("n0", request, reply, [20, 21])
-  // A history that `judge` has read has no messages.
-  const transmissions =
-    literal === undefined
-      ? []
-      : script.history().transmissions.map((one) => ({ ...one, text: one.text.replace(JSON.stringify(id), literal) }))
-  const { notes } = evidenceOf(script.report(uniqueIds, { transmissions }), "duplicate-id")
-  assert.strictEqual(notes.join().includes("2^53"), isNoted)
+    .ask("n1", { type: "generate" }, { type: "generate_ok", id: 1 }, [50, 51])
+    .report(uniqueIds)
+  assertMentions(evidenceOf(report, "duplicate-id").steps.join(), "n0 → n1 push")
 })

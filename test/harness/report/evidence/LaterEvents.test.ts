@@ -6,7 +6,7 @@ import { page } from "../../../../src/harness/report/RunPage.ts"
 import { account } from "../../../../src/harness/report/TextReport.ts"
 import * as Workloads from "../../../../src/harness/workload/Workloads.ts"
 import { assertMentions } from "../../../Mentions.ts"
-import { deliveredAt, evidenceOf, lost, Script } from "./Script.ts"
+import { evidenceOf, Script } from "./Script.ts"
 
 const reportOf = (name: Workloads.Name, script: Script, rest: Partial<History> = {}) =>
   Workloads.workloads[name]((make) => script.report(make(), rest))
@@ -17,10 +17,9 @@ const sameOffset = () =>
     .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: 0 }, [10, 20])
     .ask("n1", { type: "send", key: "k", msg: 2 }, { type: "send_ok", offset: 0 }, [190, 200])
 
-const crashAt = (from: number) => ({ faults: [{ fault: Fault.Crash({ nodes: ["n0"] }), from, to: from + 5 }] })
+const crashAt = (from: number) => ({ faults: [{ fault: Fault.Amnesia({ nodes: ["n0"] }), from, to: from + 5 }] })
 const withLoggedCrash = (at: number) =>
   reportOf("kafka", sameOffset(), { crashes: { n0: "KeyError" }, crashTimes: { n0: at } })
-const copy = { type: "copy", msg_id: 7 }
 
 it.each<[string, string, RegExp, (at: number) => Report.Report]>([
   [
@@ -30,31 +29,6 @@ it.each<[string, string, RegExp, (at: number) => Report.Report]>([
     (at) => reportOf("kafka", sameOffset(), { silences: [{ node: "n0", at, dest: "c77", type: "poll_ok" }] })
   ],
   ["a logged crash", "inconsistent-offsets", /KeyError/, withLoggedCrash],
-  [
-    "a message that arrives twice",
-    "inconsistent-offsets",
-    /twice/,
-    (at) => reportOf("kafka", sameOffset().send("n0", "n1", copy, 11).send("n0", "n1", copy, at))
-  ],
-  [
-    "a message that is dropped",
-    "inconsistent-offsets",
-    /dropped/,
-    (at) => reportOf("kafka", sameOffset().send("n0", "n1", copy, 11, lost(at)))
-  ],
-  [
-    "a write that overtakes another",
-    "inconsistent-offsets",
-    /out of order/,
-    (at) =>
-      reportOf(
-        "kafka",
-        sameOffset()
-          .send("n0", "lin-kv", { type: "write", key: "k", value: [], msg_id: 9 }, 5, deliveredAt(at))
-          .send("lin-kv", "n0", { type: "write_ok", in_reply_to: 9 }, at)
-          .call("n0", "lin-kv", { type: "write", key: "k", value: [1] }, { type: "write_ok" }, 11)
-      )
-  ],
   [
     "a crash of the node that had a value",
     "lost",

@@ -39,24 +39,27 @@ it("a node that refused a value and later accepted it is said to have received i
 it("a node that answered a value with error 13 and then crashed is shown with both", () => {
   const faults = [{ fault: Fault.Crash({ nodes: ["n2"] }), from: 400, to: 500 }]
   const { notes, steps } = missingAt("n2", adding().call("n0", "n2", share, error(13), 20), { faults })
-  assertEachMentions(notes, ["n2", "error 13", "crashed", "380 ms"])
+  assertEachMentions(notes, ["n2", "error 13"])
   assertMentions(steps.join("\n"), "no thanks", "n2 crashed")
 })
 
-it("a message without a msg_id is shown with the error that its receiver sent after it, as a guess", () => {
+it("a message without a msg_id is shown with the error that its receiver sent after it, but no note pairs them", () => {
   const script = adding()
     .send("n0", "n2", share, 20)
     .send("n2", "n0", { ...error(10), in_reply_to: null }, 21)
-  assertEachMentions(missingAt("n2", script).notes, ["n2", "share", "error 10", "no thanks", "msg_id", "may"])
+  const { notes, steps } = missingAt("n2", script)
+  assertEachMentions(notes, ["n2 received 7"])
+  assertMentions(steps.join("\n"), "n0 → n2", "share", "n2 → n0", "no thanks")
 })
 
 it.each([
-  { text: "unknown type 'share'", facts: ["n2", "share", "error 10"] },
-  { text: "unknown type 'ping'", facts: ["n2 received 7"] },
-  { text: "unknown type", facts: ["n2 received 7"] }
-])("among two types without a msg_id, the error $text refers only to a type that it names", ({ facts, text }) => {
+  { text: "unknown type 'share'", isShown: true },
+  { text: "unknown type 'ping'", isShown: false },
+  { text: "unknown type", isShown: false }
+])("among two types without a msg_id, the error $text is shown only with a type that it names", ({ isShown, text }) => {
   const script = adding().send("n0", "n2", { type: "ping" }, 19).send("n0", "n2", share, 20)
-  assertEachMentions(missingAt("n2", script.send("n2", "n0", { ...error(10), text }, 21)).notes, facts)
+  const { steps } = missingAt("n2", script.send("n2", "n0", { ...error(10), text }, 21))
+  assert.strictEqual(steps.join().includes(text), isShown)
 })
 
 it("a node that acknowledged an addition and then sent an error is said to have acknowledged it", () => {

@@ -1,0 +1,106 @@
+/** The evidence for a counter's wrong sum cites only what the run proves. */
+import { assert, it } from "@effect/vitest"
+import { Fault, type FaultPeriod, type History } from "../../../../src/harness/history/History.ts"
+import { gCounter, pnCounter } from "../../../../src/harness/workload/Counter.ts"
+import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
+import { deliveredAt, evidenceOf, lost, Script } from "./Script.ts"
+
+const add = (delta: number) => ({ type: "add", delta })
+const addOk = { type: "add_ok" }
+const readOk = (value: number) => ({ type: "read_ok", value })
+const share = { type: "share" }
+const wipe = (node: string, from: number, disks = false): FaultPeriod => ({
+  fault: Fault.Amnesia({ nodes: [node], disks }),
+  from,
+  to: from + 10
+})
+
+/** n0 acknowledges an addition of 5. */
+const adding = () => new Script().ask("n0", add(5), addOk, [10, 11])
+
+/** The evidence if the last read of n1 shows `value`. */
+const evidenceFor = (script: Script, value: number, rest: Partial<History> = {}) =>
+  evidenceOf(script.ask("n1", { type: "read" }, readOk(value), [900, 905]).report(gCounter, rest), "wrong-sum")
+
+it("an addition is cited if every later message of its node was dropped", () => {
+  const { notes, requests, steps } = evidenceFor(adding().send("n0", "n1", share, 12, lost(12)), 0)
+  assertMentions(requests[1], "#2", "n0", '"delta": 5')
+  assertEachMentions(notes, ["#2", "#1", "n0"])
+  assertMentions(steps.join("\n"), "n0 → n1", "dropped")
+})
+
+it("an addition is cited with the amnesia that erased it, also if it had reached another node with amnesia", () => {
+  const script = adding().send("n0", "n2", share, 12).send("n0", "n1", share, 300).send("n2", "n1", share, 300)
+  const { notes } = evidenceFor(script, 0, { faults: [wipe("n0", 100), wipe("n2", 200)] })
+  assertEachMentions(notes, ["#2", "n0 crashed", "89 ms"])
+})
+
+it("amnesia is not named as the cause if the node never reaches the read anyway", () => {
+  const { notes } = evidenceFor(adding(), 0, { faults: [wipe("n0", 100)] })
+  assert.lengthOf(notes, 1)
+  assert.notInclude(notes.join(), "crashed")
+})
+
+it("the lost additions are counted and summed, whatever their signs", () => {
+  const script = adding().ask("n2", add(-7), addOk, [20, 21]).ask("n1", add(1), addOk, [30, 31])
+  const report = script.ask("n1", { type: "read" }, readOk(1), [900, 905]).report(pnCounter)
+  assertMentions(evidenceOf(report, "wrong-sum").notes[1], "1 other addition", "-2")
+})
+
+const dropped = () => adding().send("n0", "n1", share, 12, lost(12))
+
+it.each<{ what: string; script: Script; value?: number; rest?: Partial<History> }>([
+  { what: "a later message of any type got through", script: dropped().send("n0", "n1", { type: "ping" }, 500) },
+  {
+    what: "a third node can have relayed it",
+    script: dropped().send("n0", "n2", share, 20).send("n2", "n1", share, 20)
+  },
+  {
+    what: "it can have gone through a service",
+    script: adding().send("n0", "lin-kv", share, 10).send("lin-kv", "n1", share, 902)
+  },
+  {
+    what: "its node lost its state after it had spread",
+    script: adding().send("n0", "n1", share, 100, deliveredAt(150)),
+    rest: { faults: [wipe("n0", 100)] }
+  },
+  {
+    what: "its node was killed, and may have kept a file",
+    script: adding().send("n0", "n1", share, 300),
+    rest: { faults: [wipe("n0", 100, true)] }
+  },
+  {
+    what: "a message arrived twice",
+    script: adding().send("n0", "n1", share, 10).send("n0", "n1", share, 10, deliveredAt(20)),
+    value: 10
+  },
+  { what: "the sum shows that the nodes share state without messages", script: adding(), value: 3 },
+  { what: "the history has no messages", script: adding(), rest: { transmissions: [] } }
+])("no addition is cited if $what", ({ rest, script, value = 0 }) => {
+  const { notes, requests } = evidenceFor(script, value, rest)
+  assert.deepStrictEqual([notes, requests.length], [[], 1])
+})
+
+it.each([
+  { what: "accounts for the error", stored: 5, stale: 2, isCause: true },
+  { what: "would be wrong too if it were the latest", stored: 4, stale: 2, isCause: false }
+])("a stale sum from seq-kv is the cause only if it accounts for the error: it $what", ({ isCause, stale, stored }) => {
+  const script = adding()
+    .call("n0", "seq-kv", { type: "write", key: "sum", value: stored }, { type: "write_ok" }, 10)
+    .call("n1", "seq-kv", { type: "read", key: "sum" }, readOk(stale), 901)
+  const { notes, steps } = evidenceFor(script, stale)
+  assertEachMentions(notes, ...(isCause ? [["#1", "seq-kv", "stale", "2", "n0", '"sum"', "5"]] : []))
+  assertMentions(steps.join("\n"), "seq-kv → n1", "stale", `${stored}`)
+})
+
+it("a wrong sum in a service is shown with the last writes of its key, but no addition is blamed", () => {
+  const cas = (from: number, to: number) => ({ type: "cas", key: "sum", from, to })
+  const script = adding()
+    .call("n0", "lin-kv", cas(0, 5), { type: "cas_ok" }, 10)
+    .ask("n1", add(3), addOk, [20, 25])
+    .call("n1", "lin-kv", cas(5, 3), { type: "cas_ok" }, 21)
+    .call("n1", "lin-kv", { type: "read", key: "sum" }, readOk(3), 901)
+  const { notes, requests, steps } = evidenceFor(script, 3)
+  assert.deepStrictEqual([notes, requests.length], [[], 1])
+  assertMentions(steps.join("\n"), '"from": 0, "to": 5', '"from": 5, "to": 3', "#1")
+})
