@@ -10,6 +10,7 @@
  * @since 0.2.0
  */
 import * as HashMap from "effect/HashMap"
+import * as HashSet from "effect/HashSet"
 import * as Option from "effect/Option"
 import type * as Random from "effect/Random"
 import * as Record from "effect/Record"
@@ -18,7 +19,7 @@ import * as Schema from "effect/Schema"
 import * as KafkaChecker from "../checker/kafka/Kafka.ts"
 import { highestOffsets } from "../checker/kafka/LogOrder.ts"
 import * as Message from "../../node/protocol/Message.ts"
-import { Value } from "../../node/protocol/Value.ts"
+import { key as canonical, Value } from "../../node/protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
 import * as Keys from "./Keys.ts"
 import { nullAsEmpty, withLateReplies } from "./MaelstromClient.ts"
@@ -136,6 +137,8 @@ interface State {
   readonly crashAt: number | undefined
   /** When the client in each slot began its final polls. */
   readonly finalSince: HashMap.HashMap<number, number>
+  /** Each message that a client has tried to send, with the clients that have had a final poll end with it. */
+  readonly readers: HashMap.HashMap<string, HashSet.HashSet<Message.NodeId>>
 }
 
 /** The mean lifetime of a client before it crashes. */
@@ -155,25 +158,6 @@ const poll = Workload.update(Poll, AcceptedPollOk, (reply) => {
   const offsets = highestOffsets(reply)
   return Object.keys(offsets).length === 0 ? undefined : commit.ask({ type: "commit_offsets", offsets })
 })
-
-type PollOperation = Operation<typeof Poll.Type, typeof PollOk.Type>
-
-/** Whether a poll has shown a message at or after the offset that it asked for. */
-const hasNewMessages = ({ reply, request }: PollOperation): boolean =>
-  reply !== undefined &&
-  Object.entries(highestOffsets(reply)).some(([key, offset]) => offset >= (request.offsets[key] ?? 0))
-
-/**
- * A client whose final poll has brought new messages polls again at once. Otherwise a node that returns a few messages
- * per poll could not show a long log before the clients give up.
- */
-const eagerPoll: Workload.Call<PollOperation> = {
-  ...poll,
-  ask: (body) => {
-    const asked = poll.ask(body)
-    return asked && { ...asked, skipsInterval: hasNewMessages }
-  }
-}
 
 /**
  * Converts an operation from a Jepsen history. Jepsen records `assign` where a client fetches committed offsets (or, at
@@ -206,7 +190,26 @@ const raiseMarks = (logs: State["logs"], offsets: Offsets, by: keyof HighWaterMa
     return HashMap.set(all, key, { ...known, [by]: Math.max(known[by], offset) })
   }, logs)
 
-const learn = (state: State, operation: KafkaOperation): State => {
+const messageId = (key: string, msg: Value): string => canonical([key, msg])
+
+/**
+ * The progress of a final poll: the last message that it shows of each key, if some client has sent that message, and
+ * no earlier final poll of this client has ended with it. Offsets prove no progress, because a node can make them up.
+ */
+const progressOf = ({ readers }: State, operation: KafkaOperation): ReadonlyArray<string> =>
+  Object.entries(operation.f === "poll" && operation.final ? (operation.reply?.msgs ?? {}) : {})
+    .flatMap(([key, messages]) => messages.slice(-1).map(([, msg]) => messageId(key, msg)))
+    .filter((id) => Option.exists(HashMap.get(readers, id), (clients) => !HashSet.has(clients, operation.client)))
+
+const updateReaders = (state: State, operation: KafkaOperation): State["readers"] =>
+  operation.f === "send"
+    ? HashMap.set(state.readers, messageId(operation.request.key, operation.request.msg), HashSet.empty())
+    : progressOf(state, operation).reduce(
+        (readers, id) => HashMap.modify(readers, id, HashSet.add(operation.client)),
+        state.readers
+      )
+
+const updateOffsets = (state: State, operation: KafkaOperation): State => {
   const { client } = operation
   if (operation.ending !== "ok") {
     return operation.ending === "fail" ? state : { ...state, positions: HashMap.remove(state.positions, client) }
@@ -295,7 +298,7 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
     name: "kafka",
     calls: [
       Workload.update(Send, SendOk),
-      withJepsenRestore(eagerPoll),
+      withJepsenRestore(poll),
       withJepsenRestore(withLateReplies(Workload.query(ListCommittedOffsets, ListCommittedOffsetsOk))),
       Workload.leave(Crash)
     ],
@@ -306,11 +309,14 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
         logs: HashMap.empty(),
         positions: HashMap.empty(),
         crashAt: undefined,
-        finalSince: HashMap.empty()
+        finalSince: HashMap.empty(),
+        readers: HashMap.empty()
       }),
       next: (state, turn, random) => next(state, turn, random, maxWritesPerKey),
       last,
-      learn,
+      // Otherwise a node that returns a few messages per poll could not show a long log before the clients give up.
+      skipsInterval: (state, operation) => progressOf(state, operation).length > 0,
+      learn: (state, operation) => ({ ...updateOffsets(state, operation), readers: updateReaders(state, operation) }),
       goOn,
       // Poll from the client's current offsets, not from the recorded ones. The logs may differ in a replay, and the
       // client would then skip or repeat messages.

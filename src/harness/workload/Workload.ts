@@ -153,6 +153,13 @@ export interface Learning<State, Op extends Operation> {
     turn: Turn,
     random: Random.Random
   ) => readonly [request: Op["request"] | undefined, state: State]
+  /**
+   * Whether a client sends its next final request at once after this operation, instead of waiting 200 ms. It gets the
+   * state in which the request was made. Default: never.
+   *
+   * @since 0.10.0
+   */
+  readonly skipsInterval?: (state: State, operation: Op) => boolean
   readonly learn: (state: State, operation: Op) => State
   /**
    * Updates the state when a client sends a follow-up request within the same operation, whatever its outcome; see
@@ -517,7 +524,9 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
       last: (turn) => {
         const [request, after] = requests.last?.(state, turn, random) ?? [isFirstTurn(turn) ? final : undefined, state]
         state = after
-        return request === undefined ? undefined : withFollowUp(request, turn)
+        if (request === undefined) return undefined
+        const skipsInterval = requests.skipsInterval?.bind(requests, after)
+        return { ...withFollowUp(request, turn), ...(skipsInterval !== undefined && { skipsInterval }) }
       },
       learn: (operation) => {
         state = requests.learn(state, operation)

@@ -50,11 +50,37 @@ const findStaleOffsets = (operations: ReadonlyArray<LogOperation>): ReadonlyArra
   return stale
 }
 
+/**
+ * The poll that committed the listed offset, if that can have been the last commit of the key before the listing. A
+ * node that stores each commit as it comes then lists that offset, without having lost anything.
+ */
+const findLowerCommit = (
+  operations: ReadonlyArray<LogOperation>,
+  { key, listed, listing }: StaleOffset
+): Poll | undefined => {
+  const commits = operations.flatMap((poll) => {
+    if (poll.f !== "poll" || poll.ending !== "ok" || poll.invoked > listing.completed) return []
+    const offset = new Map(Object.entries(highestOffsets(poll.reply))).get(key)
+    return offset === undefined ? [] : [{ poll, offset }]
+  })
+  const lastBegin = commits
+    .filter(({ poll }) => poll.completed < listing.invoked)
+    .reduce((latest, { poll }) => Math.max(latest, poll.invoked), -Infinity)
+  return commits.findLast(({ offset, poll }) => offset === listed && poll.completed >= lastBegin)?.poll
+}
+
 /** Warns of listed offsets that are below an acknowledged commit. */
 export const check = (operations: ReadonlyArray<LogOperation>): ReadonlyArray<Finding.Finding> =>
-  Finding.report("stale-committed-offset", findStaleOffsets(operations), ({ commit, key, listed, listing }) => ({
-    text:
-      `#1 lists ${listed === undefined ? "no offset" : `offset ${listed}`} for key ${canonical(key)}, although the ` +
-      `commit of offset ${commit.offset} after the poll #2 had been acknowledged; a committed offset should never go back`,
-    operations: [listing, commit.poll]
-  })).map(Finding.asWarning)
+  Finding.report("stale-committed-offset", findStaleOffsets(operations), (stale) => {
+    const { commit, key, listed, listing } = stale
+    const lower = findLowerCommit(operations, stale)
+    const when = lower !== undefined && lower.invoked > commit.poll.completed ? "later" : "concurrently"
+    return {
+      text:
+        `#1 lists ${listed === undefined ? "no offset" : `offset ${listed}`} for key ${canonical(key)}, although the ` +
+        `commit of offset ${commit.offset} after the poll #2 had been acknowledged; ` +
+        (lower === undefined ? "" : `a client ${when} committed the lower offset ${listed}, after the poll #3; `) +
+        "a node should keep the highest offset",
+      operations: [listing, commit.poll, ...(lower === undefined ? [] : [lower])]
+    }
+  }).map(Finding.asWarning)

@@ -38,6 +38,36 @@ it.each([
   assert.isEmpty(verdict.findings)
 })
 
+/** Polls commit offsets at the given times, and a listing at 500 ms then shows offset 1. */
+const warningAfter = (...commits: ReadonlyArray<readonly [offset: number, at: number]>) => {
+  const script = new Script()
+  for (const [offset, at] of commits) {
+    script.ask("n0", { type: "poll", offsets: {} }, { type: "poll_ok", msgs: { k: [[offset, offset]] } }, [at, at + 10])
+  }
+  const listed = { type: "list_committed_offsets_ok", offsets: { k: 1 } }
+  script.ask("n0", { type: "list_committed_offsets", keys: ["k"] }, listed, [500, 510])
+  return script.report(kafka()).verdict.findings?.find((one) => one.kind === kind)
+}
+
+it.each([
+  { at: 200, word: "later" },
+  { at: 95, word: "concurrently" },
+  { at: 505, word: "later" }
+])("the warning shows the commit of the listed offset that a client made $word, at $at ms", ({ at, word }) => {
+  const warning = warningAfter([3, 100], [1, at])
+  assertMentions(warning?.text, "offset 1", "offset 3", "#2", word, "offset 1", "#3")
+  assert.strictEqual(warning?.operations[2]?.invoked, at)
+})
+
+it.each([
+  { what: "came before the higher commit", warning: warningAfter([1, 50], [3, 100]) },
+  { what: "came after the listing", warning: warningAfter([3, 100], [1, 600]) },
+  { what: "has another offset", warning: warningAfter([3, 100], [2, 200]) },
+  { what: "was followed by another commit", warning: warningAfter([3, 100], [1, 200], [3, 300]) }
+])("the warning does not cite a lower commit that $what", ({ warning }) => {
+  assert.lengthOf(warning?.operations ?? [], 2)
+})
+
 it.effect("the example node gets no warning under faults", () =>
   Effect.gen(function* () {
     const nemesis = ["partition", "crash", "pause"] as const

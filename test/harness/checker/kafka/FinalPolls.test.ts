@@ -36,17 +36,21 @@ it.effect("a client whose final polls bring nothing new waits between them", () 
   })
 )
 
-it.effect("the final polls end, although a node makes up a new message for each of them", () =>
+it.effect.each([
+  { what: "makes up a new message for each of them", msgAt: (offset: number) => -offset },
+  { what: "repeats a message under ever new offsets", msgAt: () => 1 }
+])("the final polls keep their interval if a node $what", ({ msgAt }) =>
   Effect.gen(function* () {
     let next = 0
     const { history, scenario } = yield* Proxy.runWith(workload, {
       scenario: { latency: 0 },
       bug: (reply) => {
         if (reply.type === "send_ok") return { ...reply, offset: reply.offset + 1e15 }
-        return reply.type === "poll_ok" ? { ...reply, msgs: Record.map(reply.msgs, () => [[next++, -next]]) } : reply
+        if (reply.type !== "poll_ok") return reply
+        return { ...reply, msgs: Record.map(reply.msgs, () => [[++next, msgAt(next)]]) }
       }
     })
-    assert.isBelow(history.operations.length, 2000)
+    assert.isAtMost(history.operations.filter(({ f, final }) => final && f === "poll").length, 6 * 51)
     assert.notStrictEqual(Report.assess(scenario, workload, history).verdict.valid, true)
   })
 )
