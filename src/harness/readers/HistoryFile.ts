@@ -42,14 +42,11 @@ const explainNoHistory = Effect.fnUntraced(function* (folder: string) {
   const run = yield* findWithHistory(names.toSorted().map((name) => path.join(folder, name)))
   if (run !== undefined) return `holds folders of runs; name one, such as ${run}`
   if (!names.includes(JepsenLog.fileName)) return `holds no history; ${forms}`
-  const message = yield* Effect.orElseSucceed(
-    JepsenCrash.findMessage(path.join(folder, JepsenLog.fileName)),
-    () => undefined
+  const ending = yield* Effect.orElseSucceed(
+    JepsenCrash.readEnding(path.join(folder, JepsenLog.fileName)),
+    (): JepsenCrash.Ending => ({ exception: "", rejections: new Map() })
   )
-  // The log need not give a reason: the run may have been interrupted, or may still be going on.
-  return message === undefined
-    ? "has no history.edn; see the end of its jepsen.log for how far the run got"
-    : `has no history.edn; ${JepsenCrash.explain(message)}`
+  return `has no history.edn; ${JepsenCrash.explain(ending)}`
 })
 
 /**

@@ -173,11 +173,11 @@ const readLog = Effect.fnUntraced(function* (historyFile: string) {
   const folder = path.dirname(historyFile)
   if (!(yield* Store.list(folder)).includes(JepsenLog.fileName)) return undefined
   const file = path.join(folder, JepsenLog.fileName)
-  const [head, message = ""] = yield* Effect.mapError(
-    Effect.all([Stream.mkString(JepsenLog.read(file, logHeadBytes)), JepsenCrash.findMessage(file)]),
+  const [head, { exception }] = yield* Effect.mapError(
+    Effect.all([Stream.mkString(JepsenLog.read(file, logHeadBytes)), JepsenCrash.readEnding(file)]),
     (error) => refuse(file, error.message, historyFile)
   )
-  return parseLog(head, JepsenCrash.parse(message))
+  return parseLog(head, JepsenCrash.parse(exception))
 })
 
 /**

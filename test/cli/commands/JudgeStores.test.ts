@@ -49,6 +49,88 @@ describe("a run without a history", () => {
   )
 })
 
+describe("a run whose setup failed", () => {
+  const logged = (thread: string, text: string) => `2025-01-20 12:08:02,053{GMT}\tWARN\t[${thread}] ${text}\n`
+  const rejected = (node: string, exception: string) =>
+    logged(`${node} stdout`, `maelstrom.process: Error!\n${exception}\n\tat a.Frame(a.clj:1)`)
+  const tearingDown = logged("jepsen node n0", "maelstrom.db: Tearing down n0")
+  const crashed = (message: string, ...frames: ReadonlyArray<string>) =>
+    entry(`Test crashed!\nclojure.lang.ExceptionInfo: ${[message, ...frames].join("\n\tat maelstrom.")}`)
+  const initTimeout = crashed("Expected node n1 to respond to an init message, but node did not respond.")
+  const notJson =
+    "clojure.lang.ExceptionInfo: Node n1 printed a line to STDOUT which was not well-formed JSON:\n" +
+    "2025-01-20 12:08:02,053 [main] app: hello\nDid you mean to encode this line as JSON?"
+  const invalid = (what: string) =>
+    `java.lang.AssertionError: Assert failed: Invalid ${what} for message #maelstrom.net.message.Message` +
+    '{:id 2, :src "n1", :dest "c7", :body {:type "init_ok"}}\n(get queues (:dest m))'
+  const refusalOf = Effect.fnUntraced(function* (log: string, ...facts: ReadonlyArray<string>) {
+    const result = yield* run(["judge", yield* folderWith({ "jepsen.log": log })])
+    assertRefused(result, ...facts)
+    assert.notMatch(result.stderr, /Exception|Frame|queues/)
+    return result.stderr
+  })
+
+  it.live.each([
+    { exception: notJson, facts: ["well-formed JSON", "hello"] },
+    {
+      exception:
+        "clojure.lang.ExceptionInfo: Malformed network message. Node n1 tried to send the following message via " +
+        `STDOUT:\n\n{:src "n1",\n :body {:text "${"x".repeat(500)}"}}\n\nThis is malformed because:\n\n` +
+        "{:dest missing-required-key}\n\nSee doc/protocol.md for more guidance.",
+      facts: ["Malformed", ":dest missing-required-key"]
+    },
+    { exception: invalid("dest"), facts: ["Invalid dest", "c7"] },
+    { exception: invalid("source"), facts: ["Invalid source"] },
+    { exception: "java.lang.UnsupportedOperationException: nth not supported", facts: ["nth not supported"] }
+  ])("judge quotes why Maelstrom rejected a line, and does not say that the node was silent: $facts", (one) =>
+    live(
+      Effect.gen(function* () {
+        const log = rejected("n1", one.exception) + tearingDown + initTimeout
+        for (const text of [log, log.replaceAll("\n", "\r\n")]) {
+          assert.notMatch(yield* refusalOf(text, "init", "n1", "rejected", ...one.facts), /did not\s+answer|flush/)
+        }
+      })
+    )
+  )
+
+  it.live("a rejected line is found in a log in JSON", () => {
+    const entries = [
+      { logger_name: "maelstrom.process", thread_name: "n1 stdout", message: "Error!", stack_trace: invalid("dest") },
+      { message: "Test crashed!", stack_trace: "a.B: Expected node n1 to respond to an init message" }
+    ]
+    return live(refusalOf(entries.map((one) => JSON.stringify(one)).join("\n"), "n1", "Invalid dest"))
+  })
+
+  it.live.each([
+    { what: "in the teardown", log: tearingDown + rejected("n1", invalid("dest")) },
+    { what: "as its client closed", log: rejected("n1", 'a.B: No such node in network: "c7"') }
+  ])("a reply that Maelstrom rejected $what is called late, and the advice to flush stays", ({ log }) =>
+    live(refusalOf(log + initTimeout, "n1", "flush", "after the timeout", "c7"))
+  )
+
+  it.live.each([
+    { what: "another node's rejected line", log: rejected("n0", invalid("dest")) },
+    { what: "a line on stderr", log: logged("n1 stderr", "maelstrom.process: Error!") }
+  ])("$what does not explain why n1 left init unanswered", ({ log }) =>
+    live(Effect.map(refusalOf(log + initTimeout, "n1", "in_reply_to"), (text) => assert.notInclude(text, "rejected")))
+  )
+
+  const [topology, init] = ["workload.broadcast$fn__1$topology_BANG___2.invoke", "db$db$reify__3.setup_BANG_"]
+  const error = 'throw+: {:type :rpc-error, :code 10, :name :not-supported, :body {:text "no handler"}}'
+  const malformed =
+    "Malformed RPC response. Maelstrom sent node n0 the following request:\n... but instead received\n\n{:a 1}\n\n" +
+    "This is malformed because:\n\n{:a disallowed-key}\n\nSee doc/protocol.md for more guidance."
+
+  it.live.each([
+    { log: crashed("Client read timeout", topology), facts: ["topology", "timed out"] },
+    { log: crashed(error, topology), facts: ["topology", "not-supported", "no handler"] },
+    { log: crashed(malformed, topology), facts: ["topology", ":a disallowed-key"] },
+    { log: crashed(error, init), facts: ["init", "no handler"] },
+    { log: rejected("n1", notJson) + crashed("Client read timeout", topology), facts: ["topology", "n1", "hello"] },
+    { log: rejected("n1", notJson), facts: ["end", "jepsen.log", "n1", "hello"] }
+  ])("judge says where the run stopped, and why: $facts", ({ facts, log }) => live(refusalOf(log, ...facts)))
+})
+
 describe("a store with several runs", () => {
   const [oldest, older] = ["lin-kv/20250120T090000.000Z", "lin-kv/20250120T100000.000Z"]
   const wrong = ok(0, "read", "[0 nil]", "[0 9]")
