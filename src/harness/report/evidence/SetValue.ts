@@ -241,15 +241,16 @@ const noteHolder = (found: Case, value: Value, addition: Operation, [node, , sin
   const id = key(value)
   const replies = found.run.history.operations.filter((one) => one.node === node && one.ending === "ok")
   const sign = replies.findLast((one) => one === addition || shows(one, value))
-  const at = sign?.completed ?? since
-  const miss = replies.find(({ invoked, isQuery }) => isQuery && invoked > at)
-  const [crash, second] = crashesOf(found, node, at)
+  const heldAt = sign?.completed ?? since
+  const miss = replies.find(({ invoked, isQuery }) => isQuery && invoked > heldAt)
+  const [crash, second] = crashesOf(found, node, heldAt)
   for (const one of [crash, second]) if (one !== undefined) found.faults.add(one)
   const isCause = ({ from }: FaultPeriod) =>
     from < (miss?.invoked ?? Infinity) &&
     (second === undefined || second.from > (miss?.completed ?? Infinity)) &&
     flow.arrivalsAt(node).every((message) => endedAt(message) <= from)
-  const verb = sign === undefined ? "received" : sign === addition ? "acknowledged" : "showed"
+  const hasAcknowledged = replies.includes(addition) && addition.completed <= (crash?.from ?? Infinity)
+  const [verb, at] = hasAcknowledged ? ["acknowledged", addition.completed] : ["received", since]
   found.notes.push(
     sign !== undefined && crash !== undefined && isCause(crash)
       ? `${node} ${verb} ${id} at ${ms(at)} and ${describeCrash(crash)} ${ms(crash.from - at)} later; ` +
