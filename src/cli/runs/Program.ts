@@ -135,23 +135,14 @@ export interface Result extends Report.Report<Driver.Scenario> {
   readonly history: LockstepRun.Result<Operation>
 }
 
-/** Runs the program, and checks the history. */
-export const run = (program: Program, spec: Run, observers: Observers = {}) =>
-  Workloads.workloads[spec.workload]((make) => {
-    const workload = make(spec.options)
-    return Effect.map(historyOf(program, spec, workload, observers), (history): Result =>
-      assessWith(program, history, (one) => Report.assess(spec.scenario, workload, one))
-    )
-  })
-
 /** The history of a run, and the function that checks it. */
 export interface Unchecked {
   readonly history: History
-  readonly assess: () => Report.Report<Driver.Scenario>
+  readonly assess: () => Result
 }
 
 /**
- * Like {@link run}, but leaves the check to the caller. The check of a broadcast run also tells how values propagated,
+ * Runs the program, and leaves the check to the caller. The check of a broadcast run also tells how values propagated,
  * if the messages show it.
  */
 export const runUnchecked = (program: Program, spec: Run, observers: Observers) =>
@@ -167,6 +158,10 @@ export const runUnchecked = (program: Program, spec: Run, observers: Observers) 
           assess: () => assessWith(program, history, (one) => Report.assess(spec.scenario, workload, one))
         }))
       })
+
+/** Runs the program, and checks the history. */
+export const run = (program: Program, spec: Run, observers: Observers = {}) =>
+  Effect.map(runUnchecked(program, spec, observers), ({ assess }) => assess())
 
 /** Makes a run in virtual time again, and returns where it differs from `first`. Runs in real time are not compared. */
 export const findDivergence = ({ launch }: Program, spec: Run, first: History) =>
