@@ -10,7 +10,7 @@ import { finalReadFailed, isRequest } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
-import type { Judgement } from "../checker/Verdict.ts"
+import type { Judgement, Verdict } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import { shortenSentence } from "./PlainText.ts"
 import * as Terminal from "./Terminal.ts"
@@ -25,6 +25,9 @@ export const proven = ({ convergence_checked, figures, findings = [] }: Judgemen
   const names = new Set(findings.map(nameOf))
   return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
 }
+
+/** Whether a run has any figures. It has none if a node failed before the first request was answered. */
+export const hasBegun = ({ failures, ops }: Verdict): boolean => ops > 0 || failures === undefined
 
 const StableValues = Schema.Struct({
   stable_count: Schema.Finite,
@@ -89,7 +92,7 @@ export const untilAbort = ({ convergence_checked }: Judgement): string =>
 
 /** The predicate for the values that did not reach every node. In an aborted run, they still might have. */
 export const describeUnreached = ({ convergence_checked }: Judgement): string =>
-  convergence_checked === false ? "did not before the abort" : "never did"
+  convergence_checked === false ? "did not reach every node before the abort" : "never reached every node"
 
 /** The label of a figure: `in_doubt` becomes "in doubt". */
 export const label = (name: string): string => name.replaceAll("_", " ")

@@ -64,3 +64,20 @@ const cycle = /^G(?:0|1c|2|-single|-nonadjacent)/
 /** Explains the name of a kind; undefined if it is not a built-in one. */
 export const meaning = (name: string): string | undefined =>
   meanings.get(name) ?? (cycle.test(name) ? "each of these transactions must come before another of them" : undefined)
+
+const incompleteKinds = new Set([
+  "node-failed",
+  "final-read-failed",
+  "no-final-read",
+  "missing",
+  "duplicated",
+  "diverged",
+  "unseen",
+  "empty-transaction-graph",
+  "divergent-key",
+  "hidden-version",
+  "not-current"
+])
+
+/** Whether a failure of this built-in kind keeps a run from being complete. */
+export const makesIncomplete = (name: string): boolean => incompleteKinds.has(name)

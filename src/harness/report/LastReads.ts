@@ -4,6 +4,7 @@
 import { memoize } from "effect/Function"
 import { key } from "../../node/protocol/Value.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
+import type { Incomplete } from "../checker/set/SetFull.ts"
 
 /** A node's last answered read. */
 export interface LastRead {
@@ -23,6 +24,22 @@ export const find = memoize(({ history: { nodes, operations } }: BroadcastReport
     return read === undefined ? [] : [{ node, shown: new Set(read.reply.messages.map(key)), isFinal: read.final }]
   })
 })
+
+/**
+ * The known values that a final read lacks, each with the nodes of those reads. The checker's list `incomplete` also
+ * has the nodes that list a value twice, and those whose final read failed.
+ */
+export const missing = (report: BroadcastReport): ReadonlyArray<Incomplete> => {
+  const { history, verdict } = report
+  const shownAt = new Map(
+    find(report).flatMap(({ isFinal, node, shown }) => (isFinal ? [[history.nodes[node], shown]] : []))
+  )
+  return verdict.set.incomplete.flatMap(({ nodes: all, value }) => {
+    const id = key(value)
+    const nodes = all.filter((node) => shownAt.get(node)?.has(id) === false)
+    return nodes.length === 0 ? [] : [{ value, nodes }]
+  })
+}
 
 /**
  * Whether a node's final read lacks a value that the coverage credits to that node, for example because the node

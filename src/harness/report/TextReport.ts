@@ -8,7 +8,7 @@ import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Range from "../../node/text/Range.ts"
-import { key } from "../../node/protocol/Value.ts"
+import { key, type Value } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
 import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
@@ -90,8 +90,8 @@ const chooseWording = (tracedReport: Report.BroadcastReport | undefined): Wordin
     : { had: "had", learned: "learned", caveat: "" }
 
 /**
- * The propagation table: when each node learned each of the first values, in ms after the broadcast reached the
- * cluster. Values that reached every node at once, as most do without latency, are only counted.
+ * The propagation table: when each node learned each of the first values, in ms after the first node did.
+ * Values that reached every node at once, as most do without latency, are only counted.
  */
 const propagationTable = (
   { courses, history, scenario, verdict }: Report.BroadcastReport,
@@ -122,7 +122,7 @@ const propagationTable = (
     ...(history.nodes.length > maxNodes ? [plural(history.nodes.length - maxNodes, "more node", "more nodes")] : [])
   ]
   return [
-    `who ${had} it when (ms after the broadcast):`,
+    `who ${had} it when (ms after the first node):`,
     row(["value", "at", ...nodes]),
     ...rows.map(row),
     ...(hidden.length === 0 ? [] : [`  … ${hidden.join(", ")}${flags ? ": see --explain VALUE" : ""}`]),
@@ -131,20 +131,23 @@ const propagationTable = (
   ]
 }
 
-const missing = ({ history, verdict }: Report.BroadcastReport, suggestsExplain: boolean): ReadonlyArray<string> => {
-  const { duplicated, duplicated_count } = verdict.set
-  const { incomplete } = SetFindings.proven(history, verdict.set)
-  const [first] = incomplete
+const missing = (report: Report.BroadcastReport, suggestsExplain: boolean): ReadonlyArray<string> => {
+  const all = LastReads.missing(report)
+  const [first] = all
   if (first === undefined) return []
-  const repeated = `the ${duplicated_count === 1 ? "value" : "values"} ${formatValues(duplicated)}`
   return entry(
     "missing       ",
-    `${plural(incomplete.length, "value is", "values are")} missing at some nodes` +
-      `${duplicated_count === 0 ? "" : `, or listed more than once (${repeated})`}; the first is ` +
+    `${plural(all.length, "value is", "values are")} missing at some nodes; the first is ` +
       `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
       (suggestsExplain ? ` (--explain ${key(first.value)} shows why)` : "")
   )
 }
+
+/** A line that counts some wrong values, says `what` is wrong with them, and lists the first. */
+const wrongValues = (heading: string, values: ReadonlyArray<Value>, what: string): ReadonlyArray<string> =>
+  values.length === 0
+    ? []
+    : entry(heading, `${plural(values.length, "value was", "values were")} ${what}: ${formatValues(values)}`)
 
 /** The values that were never acknowledged: no node has promised to keep them. */
 const unacknowledged = (report: Report.BroadcastReport): ReadonlyArray<string> => {
@@ -153,9 +156,10 @@ const unacknowledged = (report: Report.BroadcastReport): ReadonlyArray<string> =
 }
 
 /** Separates the missing values that amnesia explains from those that it does not. */
-const forgottenLines = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
+const forgottenLines = (report: Report.BroadcastReport): ReadonlyArray<string> => {
+  const { forgotten } = report
   if (forgotten.length === 0) return []
-  const others = Forgotten.inexcusable(verdict.set.incomplete, forgotten)
+  const others = Forgotten.inexcusable(LastReads.missing(report), forgotten)
   return [
     `${number(forgotten.length)} of them forgotten by every node that had them:`,
     ...forgotten
@@ -225,17 +229,14 @@ const latencyLines = ({ latencies }: Verdict.Verdict): ReadonlyArray<string> => 
 }
 
 /** How long values took to reach every node, and how many never did. */
-const spreadTime = (
-  { spread: { partial_count, times }, verdict }: Report.BroadcastReport,
-  { had }: Wording
-): ReadonlyArray<string> => {
+const spreadTime = ({ spread: { partial_count, times }, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
   const none = `spread time   none: no value reached every node${Figures.untilAbort(verdict)}`
   if (times === null) return partial_count === 0 ? [] : [none]
   const others =
     partial_count === 0
       ? ""
       : `; ${plural(partial_count, "other value", "other values")} ${Figures.describeUnreached(verdict)}`
-  return entry("spread time   ", `${Figures.formatQuantiles(times)} until all nodes ${had} a value${others}`)
+  return entry("spread time   ", `${Figures.formatQuantiles(times)} from first node to last${others}`)
 }
 
 /** How far, how fast and at what cost values spread. These figures rest on the trace. */
@@ -244,7 +245,7 @@ const spreadLines = (report: Report.BroadcastReport, wording: Wording): Readonly
   const coverage = `${percent(spread.coverage)} of the nodes ${wording.learned} a value`
   return [
     ...entry("coverage      ", `${coverage}${Figures.untilAbort(verdict)}${wording.caveat}`),
-    ...spreadTime(report, wording),
+    ...spreadTime(report),
     `redundancy    ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
     `hops          ${number(spread.ldh, 2)} from a value's first node to its last`
   ]
@@ -254,7 +255,7 @@ const spreadLines = (report: Report.BroadcastReport, wording: Wording): Readonly
 const broadcastLines = (report: Report.BroadcastReport, options: Options, wording: Wording): ReadonlyArray<string> => {
   const { verdict } = report
   const { set } = verdict
-  const { lost } = SetFindings.proven(report.history, set)
+  const lost = SetFindings.provenLost(report.history, set.lost)
   const whyUntraceable = Traceability.whyUntraceable(report)
   const isTraced = whyUntraceable === undefined
   return [
@@ -263,19 +264,13 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options, wordin
     ...(isTraced ? healingLines(report, wording) : []),
     ...missing(report, isTraced && options.flags === true),
     ...(isTraced ? forgottenLines(report) : []),
-    ...(lost.length === 0
-      ? []
-      : entry(
-          "lost          ",
-          `${plural(lost.length, "value was", "values were")} known, but the newest reads no longer show ` +
-            `${lost.length === 1 ? "it" : "them"}: ${formatValues(lost)}`
-        )),
-    ...(set.unexpected.length === 0
-      ? []
-      : entry(
-          "unexpected    ",
-          `${plural(set.unexpected.length, "value was", "values were")} read that no client broadcast: ${formatValues(set.unexpected)}`
-        )),
+    ...wrongValues(
+      "lost          ",
+      lost,
+      `known, but the newest reads no longer show ${lost.length === 1 ? "it" : "them"}`
+    ),
+    ...wrongValues("duplicated    ", set.duplicated, "listed more than once by a read"),
+    ...wrongValues("unexpected    ", set.unexpected, "read that no client broadcast"),
     ...unacknowledged(report)
   ]
 }
@@ -380,9 +375,8 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { history, verdict, workload } = report
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
-  // After a storm, the figures on values would only show how far the nodes happened to get.
   const { storm } = history
-  const tracedReport = storm === undefined ? Traceability.ifTraceable(report) : undefined
+  const tracedReport = Traceability.ifMeasurable(report)
   const wording = chooseWording(tracedReport)
   const shown = selectEvidence(report, options)
   const [outcome, problems] = outcomeOf(report, options, wording)
@@ -399,7 +393,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ),
     ...outcome
   ]
-  const hasBegun = verdict.ops > 0 || verdict.failures === undefined
+  const hasBegun = Figures.hasBegun(verdict)
   const lines = [
     ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",

@@ -93,3 +93,10 @@ export const whyValueUntraceable = (report: Report.BroadcastReport, id: string):
 /** The same report, if it is that of a broadcast run whose values can be traced. Otherwise undefined. */
 export const ifTraceable = (report: Report.Report): Report.BroadcastReport | undefined =>
   Report.isBroadcast(report) && whyUntraceable(report) === undefined ? report : undefined
+
+/**
+ * Like {@link ifTraceable}, but also undefined after a message storm. Figures on values would then only show how far
+ * the nodes happened to get.
+ */
+export const ifMeasurable = (report: Report.Report): Report.BroadcastReport | undefined =>
+  report.history.storm === undefined ? ifTraceable(report) : undefined

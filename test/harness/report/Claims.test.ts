@@ -113,3 +113,32 @@ it("a node that generates the same id twice is named once", () => {
   const { problems } = UniqueIds.check({ ...history([]), operations: [generated, generated] })
   assert.deepStrictEqual(problems.join().match(/n0/g), ["n0"])
 })
+
+it.each([
+  { reason: "more than once", reads: [read([1, 1], 20, { final: true }), read([1], 20, { node: "n1", final: true })] },
+  { reason: "not reached", reads: [read([], 20, { final: true }), read([1], 21, { node: "n1", final: true })] },
+  // The last read misses the value, so this run is not valid either.
+  { reason: "not reached", reads: [read([1], 20, { final: true }), read([], 21, { node: "n1", final: true })] },
+  {
+    reason: "did not show",
+    reads: [read([1], 20, { final: true }), read([], 21, { node: "n1", final: true, ending: "fail" })]
+  }
+])("the HTML report says why a run is not complete: $reason", ({ reads, reason }) => {
+  const [, sentence] = /not complete: (.*?)</.exec(pageOf(assess(history([added, ...reads], { nodes })))) ?? []
+  assertMentions(sentence, reason)
+})
+
+it.each(formats)("the $format report withholds the figures on values after a message storm", ({ render }) => {
+  const reads = nodes.map((node) => read([1], 20, { node, final: true }))
+  const transmissions = [request, message("n0", "n1", { type: "tell", message: 1 }, 11)]
+  const calm = history([added, ...reads], { nodes, transmissions })
+  for (const figure of [/coverage/i, /spread time/i, /stable latency/i]) {
+    assert.match(render(assess(calm)), figure)
+    assert.notMatch(render(assess({ ...calm, storm: "1 has circled" })), figure)
+  }
+})
+
+it.each(formats)("the $format report has no figures if a node failed before the first request", ({ render }) => {
+  const failures = [{ node: "n0", at: 0, text: "exited", hasRun: false, cause: "exit" } as const]
+  assert.notMatch(render(assess(history([], { failures }))), /per request|%/)
+})

@@ -161,7 +161,7 @@ describe("the text report", () => {
 
   it("the text report distinguishes values that a read shows twice from those that a node misses", () => {
     const operations = [broadcast(7, [0, 10]), ...nodes.map((node) => read([7, 7], 900, { node, final: true }))]
-    assertMentions(textOf(render(history(operations, { nodes }))), "missing", "more than once", "value 7")
+    assertMentions(textOf(render(history(operations, { nodes }))), "duplicated", "more than once", "7")
   })
 
   it("the text report lists faults in the order in which they began, in lines that fit into a terminal", () => {

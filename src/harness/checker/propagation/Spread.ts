@@ -10,7 +10,7 @@
  */
 import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import { type Course, type Courses, started } from "./Propagation.ts"
-import { convergedAt, isDisturbed } from "./Trace.ts"
+import { convergedAt } from "./Trace.ts"
 import type { FaultPeriod, History } from "../../history/History.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -148,7 +148,7 @@ export const healings = (courses: Courses, { faults, nodes }: History): Readonly
         fault: descriptorOf(period.fault).name,
         at: to,
         after: converged === Infinity ? null : converged - to,
-        undisturbed: !isDisturbed(period, faults, converged)
+        undisturbed: !faults.some((other) => other.to > to && other.from < converged)
       }
     })
     .toSorted((a, b) => a.at - b.at)

@@ -56,14 +56,14 @@ export interface Interval {
   readonly to: number
 }
 
-/** The intervals in which some node lacked a value, after the first node had learned it at `start`. */
+/** The intervals in which some node lacked a value, which has existed since `start`. */
 export interface Absence {
   readonly start: number
   readonly gaps: ReadonlyArray<Interval>
 }
 
 /**
- * The first time at or after `moment` when no node lacks a value that any node had by `moment`; infinite if there is
+ * The first time at or after `moment` when no node lacks a value that existed by `moment`; infinite if there is
  * none.
  */
 export const convergedAt = (values: ReadonlyArray<Absence>, moment: number): number =>
@@ -71,7 +71,3 @@ export const convergedAt = (values: ReadonlyArray<Absence>, moment: number): num
     .flatMap(({ gaps, start }) => (start <= moment ? gaps.filter(({ to }) => to > moment) : []))
     .toSorted((a, b) => a.from - b.from)
     .reduce((converged, { from, to }) => (from <= converged ? Math.max(converged, to) : converged), moment)
-
-/** Whether another fault was active between the end of `fault` and convergence. */
-export const isDisturbed = (fault: Interval, faults: ReadonlyArray<Interval>, converged: number): boolean =>
-  faults.some((other) => other !== fault && other.to > fault.to && other.from < converged)

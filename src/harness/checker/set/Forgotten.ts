@@ -10,11 +10,12 @@
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
+import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import { carriages } from "../propagation/Propagation.ts"
 import { descriptorOf, survivors } from "../../faults/Fault.ts"
-import type { History } from "../../history/History.ts"
+import type { History, Operation } from "../../history/History.ts"
 import type { Incomplete } from "./SetFull.ts"
 import { list, number } from "../../../node/text/Words.ts"
 
@@ -80,6 +81,10 @@ const deliveryTimes = (
   return found
 }
 
+/** The values that an operation shows, if it is a final read. */
+const finallyShown = ({ final, reply }: Operation): ReadonlyArray<Value> =>
+  final && Predicate.hasProperty(reply, "messages") && Array.isArray(reply.messages) ? reply.messages : []
+
 /**
  * Finds the values that are missing on every node because each node that had them lost its state. `incomplete` is the
  * set checker's list of values that some final read does not show exactly once.
@@ -89,9 +94,11 @@ const deliveryTimes = (
  */
 export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): ReadonlyArray<Forgotten> => {
   const survivorCount = survivors(history.nodes, history.faults).length
-  const missing = incomplete.filter(({ nodes }) => nodes.length === survivorCount)
   const byNode = stateLosses(history)
-  if (missing.length === 0 || Object.keys(byNode).length === 0) return []
+  if (incomplete.length === 0 || Object.keys(byNode).length === 0) return []
+  // A value is also incomplete at a node that lists it twice.
+  const shown = new Set(history.operations.flatMap(finallyShown).map(key))
+  const missing = incomplete.filter(({ nodes, value }) => nodes.length === survivorCount && !shown.has(key(value)))
   const deliveries = deliveryTimes(history, new Set(missing.map(({ value }) => key(value))))
   /**
    * When a node lost what it had received at time `at`; infinite if it never did. A node that is shutting down still

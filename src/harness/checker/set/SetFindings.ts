@@ -32,33 +32,23 @@ interface Accessors<Op> {
   readonly shown: (operation: Op) => ReadonlyArray<Value> | ListView<Value> | undefined
 }
 
-/** The values that count as lost or incomplete, whether or not a successful read proves that. */
-interface Counted<Lost> {
-  readonly lost: ReadonlyArray<Lost>
-  readonly incomplete: Violations["missing"]
-}
-
 /**
- * Keeps only the lost and incomplete values that successful reads prove. A failed final read says nothing about the
- * values of its node. If all final reads failed, no value is proven lost: the reads during the workload may just have
- * come before the value arrived.
+ * The values among `lost` that successful reads prove lost. If all final reads failed, there are none: the reads during
+ * the workload may just have come before the value arrived.
  */
-export const proven = <Lost>(
+export const provenLost = <Lost>(
   history: Pick<History, "nodes" | "operations">,
-  { incomplete, lost }: Counted<Lost>
-): Counted<Lost> => {
-  const unread = new Set(nodesWithoutFinalRead(history))
-  return {
-    lost: unread.size === history.nodes.length && history.operations.some(({ final }) => final) ? [] : lost,
-    incomplete: incomplete.flatMap(({ nodes: all, value }) => {
-      const nodes = all.filter((node) => !unread.has(node))
-      return nodes.length === 0 ? [] : [{ value, nodes }]
-    })
-  }
-}
+  lost: ReadonlyArray<Lost>
+): ReadonlyArray<Lost> =>
+  nodesWithoutFinalRead(history).length === history.nodes.length && history.operations.some(({ final }) => final)
+    ? []
+    : lost
 
 /** The lists of wrong values among the figures of a set. */
-interface WrongValues extends Counted<Value> {
+interface WrongValues {
+  readonly lost: ReadonlyArray<Value>
+  /** Only the values that a successful final read lacks. */
+  readonly incomplete: Violations["missing"]
   readonly duplicated: ReadonlyArray<Value>
   readonly unexpected: ReadonlyArray<Value>
 }
@@ -67,7 +57,6 @@ interface WrongValues extends Counted<Value> {
 export const formatProblems = (set: WrongValues, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
   const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
     values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
-  const duplicated = new Set(set.duplicated.map(key))
   return [
     ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
     ...about(set.duplicated, "is shown more than once by a read", "are shown more than once by a read"),
@@ -77,11 +66,10 @@ export const formatProblems = (set: WrongValues, unread: ReadonlyArray<string>):
       "are shown by reads, but no client added them"
     ),
     ...Words.truncateLines(
-      set.incomplete.map(({ nodes, value }) => {
-        const what = duplicated.has(key(value)) ? "missing or repeated" : "missing"
-        return `${key(value)} is ${what} in the last read of ${Words.shortList(nodes)}`
-      }),
-      `values that are ${duplicated.size === 0 ? "missing" : "missing or repeated"} in a last read`
+      set.incomplete.map(
+        ({ nodes, value }) => `${key(value)} is missing in the last read of ${Words.shortList(nodes)}`
+      ),
+      "values that are missing in a last read"
     ),
     ...unread
   ]

@@ -259,8 +259,14 @@ const listedOnce = (listed: ReadonlyArray<Element>): ReadonlySet<Element> => {
 }
 
 /** The known values that some successful final read misses, each with the nodes of those reads. */
-const absentFrom = (finalReads: Scan["finalReads"], added: ReadonlyArray<Element>): ReadonlyArray<Incomplete> => {
-  const contents = [...finalReads].map(([node, listed]) => ({ node, elements: new Set(listed) }))
+const absentFrom = (
+  all: ReadonlyArray<NodeId>,
+  finalReads: Scan["finalReads"],
+  added: ReadonlyArray<Element>
+): ReadonlyArray<Incomplete> => {
+  const contents = all
+    .filter((node) => finalReads.has(node))
+    .map((node) => ({ node, elements: new Set(finalReads.get(node)) }))
   return added.flatMap((element) => {
     const nodes = contents.filter(({ elements }) => !elements.has(element)).map(({ node }) => node)
     return element.known === Infinity || nodes.length === 0 ? [] : [{ value: element.value, nodes }]
@@ -321,21 +327,22 @@ export const check = <Op extends Operation>(
     unexpected: unexpected.map(valueOf),
     stable_latencies: quantiles(latencies)
   }
-  const proven = SetFindings.proven({ nodes, operations }, { lost, incomplete })
+  const provenLost = SetFindings.provenLost({ nodes, operations }, lost)
+  const missing = incomplete.length === 0 ? [] : absentFrom(nodes, finalReads, added)
   return {
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     ...(lost.length + stable.length === 0 && { unknown_reason: explainUnknown(added) }),
     complete: incomplete.length === 0 && unread.length === 0,
     problems: SetFindings.formatProblems(
-      { ...figures, ...proven, lost: proven.lost.map(valueOf) },
+      { ...figures, lost: provenLost.map(valueOf), incomplete: missing },
       Failures.explainFailedFinalReads(unread, operations)
     ),
     findings: [
       ...SetFindings.find(operations, set, {
-        lost: proven.lost,
+        lost: provenLost,
         unexpected,
         duplicated: [...duplicated].map(([{ value }, read]) => ({ value, read })),
-        missing: incomplete.length === 0 ? [] : absentFrom(finalReads, added),
+        missing,
         isFinalReadDuplicated: [...finalReads].some(([node, { length }]) => shownLast.get(node)?.size !== length)
       }),
       ...Failures.findFailedFinalReads(unread, operations)

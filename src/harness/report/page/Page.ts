@@ -4,12 +4,16 @@
 import charting from "../../../../build/page/Charts.js.txt"
 import licences from "../../../../build/page/Licences.txt"
 import viewing from "../../../../build/page/View.js.txt"
+import * as Arr from "effect/Array"
 import * as Figures from "../Figures.ts"
+import * as Kinds from "../Kinds.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
+import { nameOf } from "../../checker/Finding.ts"
 import type { Spread } from "../../checker/propagation/Spread.ts"
 import type { SetFigures } from "../../checker/set/SetFull.ts"
 import { key } from "../../../node/protocol/Value.ts"
+import { introduce } from "../recording/Headline.ts"
 import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
 import * as Findings from "./Findings.ts"
@@ -54,8 +58,7 @@ const spreadFigures = (
     spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
     spread.times === null
       ? `no value reached every node${Figures.untilAbort(verdict)}`
-      : `until all nodes ${isCoverageContradicted ? "received" : "have"} a value; ` +
-          `at most ${number(spread.times["1"])} ms` +
+      : `from the first node that received a value to the last; at most ${number(spread.times["1"])} ms` +
           (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} ${Figures.describeUnreached(verdict)}`)
   ),
   figure(
@@ -101,10 +104,27 @@ const latencyFigure = ({ latencies }: PageData["verdict"]): ReadonlyArray<string
   return [figure("Request latency, median", Figures.formatLatency(all["0.5"]), hint)]
 }
 
-const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData): string => {
+/** The figures of the workload's checker, and those on the spread of values. */
+const outcomeFigures = ({ charts, values, verdict }: PageData): ReadonlyArray<string> => [
+  ...stableLatencyFigure(verdict),
+  ...(values === undefined
+    ? checkerFigures(verdict)
+    : values.spread === undefined
+      ? valueFigures(values.set, verdict)
+      : spreadFigures(values.spread, values.set, charts, verdict))
+]
+
+const stormNote =
+  "<p>The figures on the workload are left out. " +
+  "After a message storm, they only show how far the nodes happened to get.</p>"
+
+/** The figures of a run. The page withholds the same figures as the text report. */
+const figures = (data: PageData): string => {
+  const { hasQuietTime, hasStorm, requests, verdict } = data
+  if (!Figures.hasBegun(verdict)) return ""
   const { net, quiet } = verdict
   const { servers } = net
-  return [
+  const all = [
     figure(
       "Messages per request",
       number(servers.msgs_per_op, 2),
@@ -112,20 +132,16 @@ const figures = ({ charts, hasQuietTime, requests, values, verdict }: PageData):
     ),
     figure(
       "Availability",
-      percent(requests.successRate),
+      requests.count === 0 ? "—" : percent(requests.successRate),
       `of ${Words.plural(requests.count, "request", "requests")} succeeded`
     ),
     ...latencyFigure(verdict),
-    ...stableLatencyFigure(verdict),
-    ...(values === undefined
-      ? checkerFigures(verdict)
-      : values.spread === undefined
-        ? valueFigures(values.set, verdict)
-        : spreadFigures(values.spread, values.set, charts, verdict)),
+    ...(hasStorm ? [] : outcomeFigures(data)),
     ...(hasQuietTime
       ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
       : [])
-  ].join("\n")
+  ]
+  return `<dl>\n${all.join("\n")}\n</dl>${hasStorm ? stormNote : ""}`
 }
 
 const untraceableNote = ({ whyUntraceable }: PageData): string =>
@@ -146,7 +162,7 @@ const valueCharts = ({ isCoverageContradicted = false }: Charts): string =>
       "everywhere",
       "Values that reached every node",
       `Among the values that reached any node, the share that every node ${isCoverageContradicted ? "has received" : "knows"} ` +
-        "this long after the broadcast."
+        "this long after the first node."
     )
   ].join("\n")
 
@@ -158,7 +174,7 @@ const problemTables = ({ problems, values, verdict }: PageData): string => {
   return [
     table(
       "Values with problems",
-      ["value", "problem", "nodes"],
+      ["value", "problem", "nodes that lack it"],
       values.problems.map(({ nodes, value, what }) => [value, what, Words.abbreviate(nodes, ", ")]),
       verdict.complete ? "None: every final read shows every known value." : "None that the reads show."
     ),
@@ -176,10 +192,23 @@ const problemTables = ({ problems, values, verdict }: PageData): string => {
   ].join("\n")
 }
 
+/** Says why a run is not complete. If the run is valid, every failure is such a reason. */
+const whyIncomplete = ({ findings = [], valid }: PageData["verdict"]): string => {
+  const reasons = Arr.dedupeWith(
+    findings.filter(({ fails }) => fails),
+    (a, b) => nameOf(a) === nameOf(b)
+  )
+    .filter((finding) => valid === true || Kinds.makesIncomplete(nameOf(finding)))
+    .map((finding) => Kinds.meaning(nameOf(finding)) ?? introduce(finding.text))
+  const subject = valid === true ? "The run passes Maelstrom's rules, but is" : "The run is"
+  return reasons.length === 0 ? "" : `<p>${subject} not complete: ${sentence(reasons.join("; "))}.</p>`
+}
+
 /** Says what the verdict means for this run. If it is not valid, the findings say so. */
-const terms = ({ hasFinalRequests, values, verdict: { complete, findings = [], valid } }: PageData): string => {
+const terms = ({ hasFinalRequests, values, verdict }: PageData): string => {
+  const { complete, findings = [], valid } = verdict
+  if (!complete) return whyIncomplete(verdict)
   if (valid !== true) return ""
-  if (!complete) return "<p>The run passes Maelstrom's rules, but something is missing at the end.</p>"
   if (values !== undefined) return "<p>No value was lost, and every final read shows every acknowledged value.</p>"
   // A warning may be about a wrong answer that the checker lets pass, such as a value that nobody wrote.
   if (findings.length > 0) return "<p>The checker accepts the run, but see the warnings.</p>"
@@ -213,7 +242,7 @@ const more = (data: PageData): string => {
   const { charts, types, verdict } = data
   const isGossip = types.some(({ type }) => meaning(type) !== undefined)
   return `${charts.curves === undefined ? "" : valueCharts(charts)}
-${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was active.")}
+${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was active. The table of faults also has those whose names find no room here.")}
 ${table(
   "Messages",
   ["type", "between nodes", "with clients", "dropped", ...(isGossip ? ["meaning"] : [])],
@@ -274,11 +303,10 @@ ${terms(data)}${data.verdict.convergence_checked === false ? `<p>Convergence was
 ${Findings.failures(data)}
 ${viewer(data)}
 ${Findings.warnings(data)}
-<dl>
-${figures(data)}
-</dl>${untraceableNote(data)}${Findings.errors(data)}
+${figures(data)}${untraceableNote(data)}${Findings.errors(data)}
 <details id="more"><summary>More: charts and tables</summary>
-<p>Drag over a chart to zoom in, double-click to zoom out.</p>
+<p>Drag over a chart to zoom in, double-click to zoom out.
+Charts and diagrams with the same time axis zoom together.</p>
 ${more(data)}
 </details>
 <footer>

@@ -28,9 +28,9 @@ import * as Recording from "../recording/Recording.ts"
 import * as MessageType from "../../history/MessageType.ts"
 import * as Traceability from "../Traceability.ts"
 
-/** Coverage over the time since the broadcast. Each array has one entry per sample time. */
+/** Coverage over the time since the first node had a value. Each array has one entry per sample time. */
 export interface Curves {
-  /** The sample times, in ms since the broadcast. */
+  /** The sample times, in ms. */
   readonly after: ReadonlyArray<number>
   /** The mean share of nodes that know a value. */
   readonly mean: ReadonlyArray<number>
@@ -85,6 +85,7 @@ export interface TypeCount {
 export interface Problem {
   readonly value: string
   readonly what: string
+  /** The nodes whose final read lacks it. */
   readonly nodes: ReadonlyArray<string>
 }
 
@@ -112,6 +113,7 @@ export interface PageData {
   readonly fates: ReadonlyArray<MessageFate>
   readonly hasQuietTime: boolean
   readonly hasFinalRequests: boolean
+  readonly hasStorm: boolean
   /** The command that reproduces the run; empty if there is none. */
   readonly command: string
   readonly workload: string
@@ -137,7 +139,7 @@ export interface PageData {
   readonly diagrams: Diagrams | undefined
   readonly charts: Charts
   readonly types: ReadonlyArray<TypeCount>
-  /** The results for the values of a broadcast run; undefined for other workloads. */
+  /** The results for the values of a broadcast run; undefined for other workloads, and after a message storm. */
   readonly values:
     | { readonly spread?: Spread; readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> }
     | undefined
@@ -247,23 +249,26 @@ const typeCounts = (history: History): ReadonlyArray<TypeCount> => {
   return [...found.values()].toSorted((a, b) => b.betweenNodes + b.withClients - a.betweenNodes - a.withClients)
 }
 
-const problems = (report: Report.BroadcastReport, set: SetFigures): ReadonlyArray<Problem> => {
-  const finalReads = LastReads.find(report).filter(({ isFinal }) => isFinal)
-  // A value is also incomplete if every final read shows it, and one of them does so twice.
-  const isMissing = (value: Value): boolean => finalReads.some(({ shown }) => !shown.has(key(value)))
+/** The wrong values of a broadcast run, the worst first. */
+const problems = (report: Report.BroadcastReport): ReadonlyArray<Problem> => {
+  const { history, verdict } = report
+  const { set } = verdict
+  const missing = LastReads.missing(report)
   const unacknowledged = new Set(set.unacknowledged.map(key))
+  // In a run that was aborted early, a value that no read shows may have been on its way.
+  const neverRead = verdict.convergence_checked === false ? [] : set.never_read
   const found: ReadonlyArray<readonly [what: string, values: ReadonlyArray<Value>]> = [
-    ["lost", set.lost],
-    ["missing at the end", set.incomplete.map(({ value }) => value).filter(isMissing)],
-    ["never read", set.never_read.filter((value) => !unacknowledged.has(key(value)))],
+    ["lost", SetFindings.provenLost(history, set.lost)],
+    ["missing at the end", missing.map(({ value }) => value)],
     ["shown more than once by a read", set.duplicated],
+    ["never read", neverRead.filter((value) => !unacknowledged.has(key(value)))],
     ["read, but never broadcast", set.unexpected]
   ]
   const descriptions = new Map<string, ReadonlyArray<string>>()
   for (const [what, values] of found) {
     for (const id of values.map(key)) descriptions.set(id, [...(descriptions.get(id) ?? []), what])
   }
-  const nodesOf = new Map(set.incomplete.map(({ nodes, value }) => [key(value), nodes]))
+  const nodesOf = new Map(missing.map(({ nodes, value }) => [key(value), nodes]))
   return [...descriptions].map(([value, what]) => ({ value, what: what.join(", "), nodes: nodesOf.get(value) ?? [] }))
 }
 
@@ -291,12 +296,15 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const charts = { traffic: traffic(history), faults: faultRows(history) }
   const evidence = Evidence.collect(history, verdict.findings ?? [])
   const recording = record(report, evidence)
+  const hasStorm = history.storm !== undefined
+  const hasValues = Report.isBroadcast(report) && !hasStorm
   const general = {
     scenario,
     description: describeScenario(scenario, history),
     fates: appliedFates(scenario, history),
     hasQuietTime: quietTimeOf(history) !== undefined,
     hasFinalRequests: history.operations.some(({ final }) => final),
+    hasStorm,
     command,
     workload,
     verdict,
@@ -308,7 +316,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     evidence,
     servers: [...history.nodes, ...history.services],
     problems: ProblemText.select(
-      Report.isBroadcast(report) ? troubles(history, scenario.availability) : verdict.problems,
+      hasValues ? troubles(history, scenario.availability) : verdict.problems,
       history,
       verdict,
       evidence
@@ -317,12 +325,10 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     diagrams: diagrams(recording, history),
     types: typeCounts(history)
   }
-  if (!Report.isBroadcast(report)) return { ...general, charts, values: undefined }
+  if (!hasValues) return { ...general, charts, values: undefined }
   const unacknowledged = Figures.unansweredValues(report)
   const set = { ...report.verdict.set, unacknowledged, unacknowledged_count: unacknowledged.length }
-  // In a run that was aborted early, a value that no read shows may have been on its way.
-  const never_read = verdict.convergence_checked === false ? [] : set.never_read
-  const values = { set, problems: problems(report, { ...set, ...SetFindings.proven(history, set), never_read }) }
+  const values = { set, problems: problems(report) }
   const whyUntraceable = Traceability.whyUntraceable(report)
   if (whyUntraceable !== undefined) return { ...general, charts, values, whyUntraceable }
   const { courses, spread } = report

@@ -1,17 +1,19 @@
 /**
- * The headline of a run, in a few sentences: its worst fault and its outcome.
+ * The headline of a run, in a few sentences.
+ *
+ * A fault that stands beside a failure reads as its cause, and a fault that overlaps a delay need not have caused it.
+ * So the headline of a failed run names no fault, and no headline ranks faults. The evidence and the value trace say
+ * which messages a fault has dropped.
  */
 import * as Record from "effect/Record"
 import { isRequest } from "../../checker/Failures.ts"
 import type { OperationCause } from "../../history/History.ts"
 import { causeOf } from "../../history/OperationCause.ts"
 import { shortenSentence } from "../PlainText.ts"
-import { isDisturbed } from "../../checker/propagation/Trace.ts"
 import * as Report from "../../checker/Report.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import { capitalize, list, number, percent, plural, shortList } from "../../../node/text/Words.ts"
 import { descriptorOf, survivors } from "../../faults/Fault.ts"
-import type { Impact } from "../../faults/Impact.ts"
 import type { FaultPeriod } from "../../history/History.ts"
 import { spread, convergedAt } from "./Knowledge.ts"
 import { firstFailure } from "./Recorder.ts"
@@ -24,78 +26,37 @@ import * as Traceability from "../Traceability.ts"
 const formatDuration = (ms: number): string =>
   ms < 100 ? `${number(ms)} ms` : `${number(ms / 1000, ms < 1000 ? 2 : 1)} s`
 
-interface WorstFault {
-  readonly period: FaultPeriod
-  readonly impact: Impact
-  /** Its score; 0 if no fault did measurable harm, so that this fault is merely the longest. */
-  readonly harm: number
-  /** The number of harmful faults, of which this is the worst. */
-  readonly harmfulCount: number
-}
-
-const describeFault = ({
-  harm,
-  harmfulCount,
-  impact: { isPlural, nodes, condition, subject: who },
-  period: { fault, from, to }
-}: WorstFault): string => {
-  // Do not capitalize a node's name.
-  const subject = nodes.some((node) => who.startsWith(node)) ? who : capitalize(who)
-  const rank = harmfulCount === 1 ? "" : `, the ${harm > 0 ? "worst" : "longest"} of ${number(harmfulCount)} faults`
-  const duration = descriptorOf(fault).isPermanent === true ? "" : ` for ${formatDuration(to - from)}`
-  return `${subject} ${isPlural ? "were" : "was"} ${condition}${duration}${rank}.`
-}
-
-/** Picks the fault that did the most harm; the longest one on a tie. Faults without an impact are ignored. */
-const findWorstFault = (
-  faults: ReadonlyArray<FaultPeriod>,
-  harm: (period: FaultPeriod, lossRate: number) => number
-): WorstFault | undefined => {
-  const harmful = faults.flatMap((period) => {
-    const found = descriptorOf(period.fault).impact
-    return found === undefined ? [] : [{ period, impact: found, harm: harm(period, found.lossRate) }]
+/** Describes the only fault of a run, or counts its faults. Faults without an impact are ignored. */
+const describeFaults = (periods: ReadonlyArray<FaultPeriod>): string | undefined => {
+  const [first, ...others] = periods.flatMap(({ fault, from, to }) => {
+    const { impact, isPermanent = false } = descriptorOf(fault)
+    return impact === undefined ? [] : [{ impact, duration: isPermanent ? "" : ` for ${formatDuration(to - from)}` }]
   })
-  const [first] = harmful.toSorted(
-    (a, b) => b.harm - a.harm || b.period.to - b.period.from - (a.period.to - a.period.from)
-  )
-  return first && { ...first, harmfulCount: harmful.length }
+  if (first === undefined) return undefined
+  if (others.length > 0) return `The run had ${number(others.length + 1)} faults.`
+  const { condition, isPlural, nodes, subject } = first.impact
+  // Do not capitalize a node's name.
+  const who = nodes.some((node) => subject.startsWith(node)) ? subject : capitalize(subject)
+  return `${who} ${isPlural ? "were" : "was"} ${condition}${first.duration}.`
 }
-
-/** Scores a fault by its loss rate times its overlap with the interval from `since` to `until`. */
-const lossDuring =
-  (since: number, until: number) =>
-  ({ from, to }: FaultPeriod, lossRate: number): number =>
-    lossRate * Math.max(0, Math.min(to, until) - Math.max(from, since))
-
-/** Scores a fault by the number of values that it wiped and that no node has at the end. */
-const valuesWiped =
-  (forgotten: Report.BroadcastReport["forgotten"]) =>
-  ({ fault, from }: FaultPeriod): number => {
-    const { lostMs = 0, nodes } = descriptorOf(fault)
-    return lostMs === 0
-      ? 0
-      : forgotten.filter(({ by }) => by.some(({ forgot, node }) => forgot === from && nodes.includes(node))).length
-  }
 
 /**
  * Describes the values that are missing at the end, with `example` as the example; undefined if that is not missing.
  */
-const describeMissing = (report: Report.BroadcastReport, recording: Recording, example: Value): string | undefined => {
-  const missed = new Map(recording.values.map(({ missing, text }) => [text, missing]))
-  const nodesWithout = (value: Value) => (missed.get(key(value)) ?? []).map((node) => recording.names[node] ?? "")
-  if (nodesWithout(example).length === 0) return undefined
-  const count = report.verdict.set.incomplete.filter(({ value }) => nodesWithout(value).length > 0).length
+const describeMissing = (report: Report.BroadcastReport, example: Value): string | undefined => {
+  const isExample = ({ value }: { readonly value: Value }): boolean => key(value) === key(example)
+  const all = LastReads.missing(report)
+  const nodes = all.find(isExample)?.nodes
+  if (nodes === undefined) return undefined
   const text = truncate(key(example))
-  if (report.forgotten.length === count) {
-    return count === 1
-      ? `Value ${text} is forgotten: every node that had it lost its state.`
-      : `${number(count)} values are forgotten: every node that had them lost its state.`
+  const subject =
+    all.length === 1 ? `Value ${text}` : `${number(all.length)} values are missing somewhere; value ${text}`
+  const holders = report.forgotten.find(isExample)?.by.map(({ node }) => node)
+  if (holders !== undefined) {
+    const whose = holders.length === 1 ? "its" : "their"
+    return `${subject} is forgotten: it reached only ${shortList(holders)}, which lost ${whose} state.`
   }
-  const where = `missing at ${shortList(nodesWithout(example))}`
-  const missing =
-    count === 1
-      ? `Value ${text} is ${where}.`
-      : `${number(count)} values are missing somewhere; value ${text} is ${where}.`
+  const missing = `${subject} is missing at ${shortList(nodes)}.`
   return LastReads.contradictCoverage(report)
     ? missing
     : `${missing} Coverage: on average, a value reached ${percent(report.spread.coverage)} of the nodes.`
@@ -116,12 +77,21 @@ const describeUnanswered = (report: Report.Report, values: ReadonlyArray<Value>)
   return `${sentence} ${values.length === 1 ? "It" : "They"} ${reach}.`
 }
 
+/** Says how long after the end of the last fault the nodes caught up; empty if they had nothing to catch up on. */
+const describeRecovery = (recording: Recording): string => {
+  const { faults } = recording
+  const endUs = faults.reduce((latest, { to }) => Math.max(latest, to), 0)
+  const delayUs = convergedAt(recording, endUs) - endUs
+  if (faults.length === 0 || delayUs === 0 || delayUs === Infinity) return ""
+  const fault = faults.length === 1 ? "the fault" : "the last fault"
+  return ` The nodes caught up ${formatDuration(delayUs / 1000)} after ${fault} ended.`
+}
+
 /** Describes how far and how fast values spread in a run without a failure, apart from the `unanswered` values. */
 const describeSpread = (
-  { history, spread: { times }, verdict }: Report.BroadcastReport,
+  { history, verdict }: Report.BroadcastReport,
   recording: Recording,
-  unanswered: ReadonlyArray<Value>,
-  fault: FaultPeriod | undefined
+  unanswered: ReadonlyArray<Value>
 ): string | undefined => {
   const excluded = new Set(unanswered.map(key))
   const spreads = recording.values.flatMap(({ text }, index) => (excluded.has(text) ? [] : [spread(recording, index)]))
@@ -131,17 +101,14 @@ const describeSpread = (
   if (verdict.complete && survivors(history.nodes, history.faults).length < history.nodes.length) {
     return `In the end, every remaining node had every ${value}.`
   }
-  const partialCount = spreads.filter((one) => (one?.everywhere ?? Infinity) === Infinity).length
-  if (partialCount > 0 || times === null) {
+  const timesMs = spreads.map((one) => (one === undefined ? Infinity : (one.everywhere - one.start) / 1000))
+  const partialCount = timesMs.filter((time) => time === Infinity).length
+  if (partialCount > 0) {
     return `${plural(partialCount, value, `${value}s`)} did not reach every node${Figures.untilAbort(verdict)}.`
   }
-  const convergedMs = fault === undefined ? 0 : convergedAt(recording, 1000 * fault.to) / 1000
-  if (fault === undefined || convergedMs <= fault.to || convergedMs === Infinity) {
-    return `Every node had every ${value} ${times["1"] === 0 ? "at once" : `within ${formatDuration(times["1"])}`}.`
-  }
-  const delay = formatDuration(convergedMs - fault.to)
-  const when = excluded.size === 0 ? `everything ${delay} after that` : `every ${value} ${delay} after the fault ended`
-  return `Every node had ${when}${isDisturbed(fault, history.faults, convergedMs) ? ", with other faults meanwhile" : ""}.`
+  const longestMs = timesMs.reduce((most, time) => Math.max(most, time))
+  const when = longestMs === 0 ? "at once" : `within ${formatDuration(longestMs)} of its broadcast`
+  return `Every node had every ${value} ${when}.${describeRecovery(recording)}`
 }
 
 const causeWords: Record<Exclude<OperationCause, "client-crash">, string> = {
@@ -172,47 +139,27 @@ export const introduce = (text: string): string =>
   )
 
 /** Describes why a run failed; undefined if it did not, or merely had too little to check. */
-const describeFailure = (report: Report.Report, recording: Recording): string | undefined => {
+const describeFailure = (report: Report.Report): string | undefined => {
   const finding = firstFailure(report)
   if (finding === undefined) return undefined
-  const tracedReport = Traceability.ifTraceable(report)
+  const measured = Traceability.ifMeasurable(report)
   const { kind, text, value } = finding
-  const isAboutValue = tracedReport !== undefined && value !== undefined && (kind === "lost" || kind === "missing")
-  return (
-    (isAboutValue ? describeMissing(tracedReport, recording, value) : undefined) ?? `What is wrong: ${introduce(text)}.`
-  )
+  const isAboutValue = measured !== undefined && value !== undefined && (kind === "lost" || kind === "missing")
+  return (isAboutValue ? describeMissing(measured, value) : undefined) ?? `What is wrong: ${introduce(text)}.`
 }
 
-/** Summarizes a run in a few sentences: its worst fault and its outcome. */
+/** Summarizes a run in a few sentences: its first failure, or else its faults and its outcome. */
 export const headline = (report: Report.Report, recording: Recording): string => {
-  const { history } = report
-  // An unacknowledged value may never reach some nodes, and the run is still complete.
-  const known = [...recording.values.keys()]
-    .flatMap((value) => spread(recording, value) ?? [])
-    .filter(({ everywhere }) => everywhere < Infinity)
-  const slowest = known.reduce(
-    (one, other) => (other.everywhere - other.start > one.everywhere - one.start ? other : one),
-    { start: 0, everywhere: 0 }
-  )
-  const tracedReport = Traceability.ifTraceable(report)
-  const forgotten = tracedReport?.forgotten ?? []
-  const harm =
-    forgotten.length > 0 ? valuesWiped(forgotten) : lossDuring(slowest.start / 1000, slowest.everywhere / 1000)
-  const worstFault = findWorstFault(history.faults, harm)
-  const failure = describeFailure(report, recording)
-  // Among several faults, the worst need not be the one behind a failure, and naming it would mislead.
-  const namesFault = failure === undefined || forgotten.length > 0 || worstFault?.harmfulCount === 1
+  const failure = describeFailure(report)
+  const measured = Traceability.ifMeasurable(report)
   const unanswered = findUnanswered(report)
-  const describeSuccess = () =>
-    tracedReport === undefined
-      ? describeAvailability(report)
-      : describeSpread(tracedReport, recording, unanswered, worstFault?.period)
-  return [
-    worstFault !== undefined && namesFault ? describeFault(worstFault) : undefined,
-    failure,
-    describeUnanswered(report, unanswered),
-    failure === undefined ? describeSuccess() : undefined
-  ]
-    .filter((sentence) => sentence !== undefined)
-    .join(" ")
+  const sentences =
+    failure === undefined
+      ? [
+          describeFaults(report.history.faults),
+          describeUnanswered(report, unanswered),
+          measured === undefined ? describeAvailability(report) : describeSpread(measured, recording, unanswered)
+        ]
+      : [failure, describeUnanswered(report, unanswered)]
+  return sentences.filter((sentence) => sentence !== undefined).join(" ")
 }

@@ -39,7 +39,7 @@ const gaps = (recording: Recording, value: number): ReadonlyArray<Span> => {
 
 /** When a value's propagation started and finished. */
 export interface Spread {
-  /** When the first node learned it. */
+  /** When a client broadcast it. A paused node may have read that request much later. */
   readonly start: number
   /** When every node had learned it; infinite if some node never did, or lacks it at the end. */
   readonly everywhere: number
@@ -47,23 +47,24 @@ export interface Spread {
 
 /** Computes when a value's propagation started and finished; undefined if no node ever learned it. */
 export const spread = ({ messages, nodeCount, values }: Recording, value: number): Spread | undefined => {
-  const { deliveries = [], missing = [] } = values[value] ?? {}
+  const { deliveries = [], missing = [], sentAt: start = 0 } = values[value] ?? {}
   const had = new Set<number>()
-  let [start, everywhere] = [Infinity, Infinity]
+  let everywhere = Infinity
   for (const delivery of deliveries) {
     const { ended = 0, to = 0 } = messages[delivery] ?? {}
-    start = Math.min(start, ended)
     had.add(to)
     if (had.size === nodeCount && missing.length === 0) everywhere = Math.min(everywhere, ended)
   }
   return had.size === 0 ? undefined : { start, everywhere }
 }
 
-/** When the cluster had converged after `moment`. Values that never reached every node are ignored. */
+/** When every node had all values that were broadcast by `moment`. Those that never reached every node are ignored. */
 export const convergedAt = (recording: Recording, moment: number): number => {
   const values = [...recording.values.keys()].flatMap((value) => {
     const { everywhere = Infinity, start = Infinity } = spread(recording, value) ?? {}
-    return everywhere === Infinity ? [] : [{ start, gaps: gaps(recording, value) }]
+    return everywhere === Infinity
+      ? []
+      : [{ start, gaps: [{ from: start, to: everywhere }, ...gaps(recording, value)] }]
   })
   return Trace.convergedAt(values, moment)
 }

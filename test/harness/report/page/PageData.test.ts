@@ -97,7 +97,7 @@ describe("the page data", () => {
     assert.sameDeepMembers(
       [...(pageData(run, "").values?.problems ?? [])],
       [
-        { value: "1", what: "shown more than once by a read", nodes: ["n0"] },
+        { value: "1", what: "shown more than once by a read", nodes: [] },
         { value: "2", what: "missing at the end", nodes: ["n0"] }
       ]
     )

@@ -45,7 +45,7 @@ describe("the headline of a run", () => {
   )
 
   it("the headline of a run says how long values took if there was no fault", () => {
-    assertMentions(headlineOf(late(200)), "Every node", "0.20 s")
+    assertMentions(headlineOf(late(200)), "Every node", "0.21 s")
     const reads = ["n0", "n1"].map((node) => read([], 90, { node, final: true }))
     assertMentions(headlineOf(happened({ operations: reads })), "No value")
   })
@@ -55,14 +55,34 @@ describe("the headline of a run", () => {
     assert.strictEqual(headlineOf(late(200, [alone])), headlineOf(late(200)))
   })
 
-  it("the headline of a run names the fault during which the slowest value was late, not the longest one", () => {
-    const lossy = { fault: Fault.Loss({ share: 0.1 }), from: 0, to: 9000 }
-    assertMentions(headlineOf(late(4340, [lossy, cutOff])), "n1", "cut off", "4.0 s", "2 faults", "other faults")
+  it("the headline of a run with several faults counts them, and blames none", () => {
+    const lossy = { fault: Fault.Loss({ share: 0.1 }), from: 0, to: 3000 }
+    const text = headlineOf(late(4340, [lossy, cutOff]))
+    assertMentions(text, "2 faults", "4.4 s", "0.35 s", "last fault")
+    assert.notMatch(text, /cut off|%/)
   })
 
-  it("the headline of a run calls no fault the worst if none delayed a value", () => {
-    const faults = [5000, 7000].map((from) => ({ ...cutOff, from, to: from + 1000 }))
-    assertMentions(headlineOf(late(200, faults)), "longest", "2 faults")
+  it("the headline of a run counts from the client's broadcast, even if a paused node read it much later", () => {
+    const run = happened({
+      operations: [broadcast(1, [0, 10]), ...["n0", "n1"].map((node) => read([1], 9000, { node, final: true }))],
+      transmissions: [
+        message(500, ["c0", "n0"], "broadcast", 1, { _tag: "Delivered", at: 500, read: 8000 }),
+        message(8490, ["n0", "n1"], "gossip", 1)
+      ],
+      faults: [{ fault: Fault.Pause({ nodes: ["n0"] }), from: 0, to: 7900 }]
+    })
+    assertMentions(headlineOf(run), "8.0 s", "0.60 s")
+  })
+
+  it("the headline of a failed run does not name a fault, even if it was the only one", () => {
+    const run = (faults: ReadonlyArray<FaultPeriod>) =>
+      happened({
+        operations: [broadcast(1, [0, 10]), read([1], 90, { final: true }), read([], 90, { node: "n1", final: true })],
+        transmissions: [message(0, ["c0", "n0"], "broadcast", 1)],
+        faults
+      })
+    const paused = { fault: Fault.Pause({ nodes: ["n0"] }), from: 50, to: 60 }
+    assert.strictEqual(headlineOf(run([paused])), headlineOf(run([])))
   })
 
   it("the headline of a run names the value that is missing, and where", () => {
@@ -124,7 +144,7 @@ describe("the headline of a run", () => {
   it("the headline of a run measures no recovery if no value was waiting when the fault ended", () => {
     const reads = ["n0", "n1"].map((node) => read([], 9000, { node, final: true }))
     assertMentions(headlineOf(happened({ operations: reads, faults: [cutOff] })), "cut off", "No value")
-    assertMentions(headlineOf(late(200, [cutOff])), "cut off", "0.20 s")
+    assertMentions(headlineOf(late(200, [cutOff])), "cut off", "0.21 s")
   })
 
   it("the headline of a run says that a value is forgotten if every node that had it forgot it", () => {
@@ -132,11 +152,10 @@ describe("the headline of a run", () => {
     const wiped = { fault: Fault.Amnesia({ nodes: ["n0"] }), from: 20, to: 50 }
     assertMentions(
       headlineOf(happened({ operations, transmissions: [message(0, ["c0", "n0"], "broadcast", 1)], faults: [wiped] })),
-      "n0",
-      "wiped",
-      "30 ms",
       "1",
-      "forgotten"
+      "forgotten",
+      "n0",
+      "state"
     )
   })
 
@@ -147,13 +166,9 @@ describe("the headline of a run", () => {
       { fault: Fault.Amnesia({ nodes: ["n0"] }), from: 30, to: 50 }
     ]
     const sent = [message(0, ["c0", "n0"], "broadcast", 1)]
-    assertMentions(
-      headlineOf(happened({ operations, transmissions: sent, faults })),
-      "n0",
-      "wiped",
-      "20 ms",
-      "2 faults"
-    )
+    const text = headlineOf(happened({ operations, transmissions: sent, faults }))
+    assertMentions(text, "forgotten", "n0")
+    assert.notInclude(text, "n1")
   })
 
   it("the headline of another workload says what was wrong, or how many requests succeeded", () => {

@@ -37,7 +37,7 @@ describe("what nodes know", () => {
         message(20, ["n0", "n1"], "gossip", 1, { _tag: "Delivered", at: 30, read: 5000 })
       ]
     })
-    assert.deepStrictEqual(spread(record(run), 0), { start: 10_000, everywhere: 5_000_000 })
+    assert.deepStrictEqual(spread(record(run), 0), { start: 0, everywhere: 5_000_000 })
     assert.strictEqual(run.courses.byKey.get("1")?.lessons.get("n1")?.at, 5000)
   })
 
@@ -58,13 +58,13 @@ describe("what nodes know", () => {
   })
 
   it("a value is everywhere once every node has had it, and never if a final read misses it", () => {
-    assert.deepStrictEqual(spread(forgetful, 0), { start: 10_000, everywhere: 3_000_000 })
+    assert.deepStrictEqual(spread(forgetful, 0), { start: 0, everywhere: 3_000_000 })
     const missing = record(
       happened({
         transmissions: [message(0, ["c0", "n0"], "broadcast", 1), message(10, ["n0", "n1"], "gossip", 1)],
         operations: [read([1], 100, { final: true }), read([], 100, { node: "n1", final: true })]
       })
     )
-    assert.deepStrictEqual(spread(missing, 0), { start: 10_000, everywhere: Infinity })
+    assert.deepStrictEqual(spread(missing, 0), { start: 0, everywhere: Infinity })
   })
 })
