@@ -55,7 +55,7 @@ const invalidReasonOf: (error: ClockError) => string | undefined = match({
 })
 
 const impactOf = (nodes: ReadonlyArray<NodeId>): Impact.Impact => {
-  const { subject, ...rest } = Impact.ofNodes(nodes, "wrong", 0)
+  const { subject, ...rest } = Impact.ofNodes(nodes, "wrong")
   return { ...rest, subject: rest.isPlural ? `the clocks of ${subject}` : `the clock of ${subject}` }
 }
 

@@ -20,7 +20,7 @@ export type Failover = TypeOf<typeof Failover>
 export const descriptor = ({ after, nodes }: Failover): Descriptor => ({
   name: "failover",
   detail: `${formatNodes(nodes)} after ${number(after)} ms`,
-  impact: Impact.ofNodes(nodes, "moved to another server", 0.5),
+  impact: Impact.ofNodes(nodes, "moved to another server"),
   nodes,
   invalidReason: invalidDurationReason("after", after),
   inflict: ({ broker, time }) => {

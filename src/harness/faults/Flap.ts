@@ -28,7 +28,7 @@ const invalidReasonOf = ({ bytes, down }: Flap): string | undefined =>
 export const descriptor = (flap: Flap): Descriptor => ({
   name: "flap",
   detail: `${formatNodes(flap.nodes)} down for ${number(flap.down)} ms after every ${number(flap.bytes)} bytes`,
-  impact: Impact.ofNodes(flap.nodes, "on a link that keeps breaking", 0.5),
+  impact: Impact.ofNodes(flap.nodes, "on a link that keeps breaking"),
   nodes: flap.nodes,
   invalidReason: invalidReasonOf(flap),
   inflict: ({ broker }) => undoAll(flap.nodes.map((node) => broker.flap(node, flap.bytes, flap.down)))

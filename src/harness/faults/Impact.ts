@@ -13,26 +13,22 @@ export interface Impact {
   readonly condition: string
   /** The affected nodes; empty for a fault of the entire network. */
   readonly nodes: ReadonlyArray<NodeId>
-  /** The approximate fraction of messages to the subject that did not arrive, from 0 to 1. */
-  readonly lossRate: number
 }
 
-/** The impact of a fault on these nodes. By default, no message reached them. */
-export const ofNodes = (nodes: ReadonlyArray<NodeId>, condition: string, lossRate = 1): Impact => ({
+/** The impact of a fault on these nodes. */
+export const ofNodes = (nodes: ReadonlyArray<NodeId>, condition: string): Impact => ({
   subject: nodes.length > 3 ? `${number(nodes.length)} nodes` : list(nodes.toSorted()),
   isPlural: nodes.length > 1,
   condition,
-  nodes,
-  lossRate
+  nodes
 })
 
 /** The impact of a fault on the entire network. `subject` is a plural noun. */
-export const ofNetwork = (subject: string, condition: string, lossRate = 0): Impact => ({
+export const ofNetwork = (subject: string, condition: string): Impact => ({
   subject,
   isPlural: true,
   condition,
-  nodes: [],
-  lossRate
+  nodes: []
 })
 
 /** Formats a fraction of the messages as a percentage, without a trailing zero. */

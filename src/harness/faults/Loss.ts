@@ -14,7 +14,7 @@ export type Loss = TypeOf<typeof Loss>
 export const descriptor = ({ share }: Loss): Descriptor => ({
   name: "loss",
   detail: `${percent(share)} lost`,
-  impact: Impact.ofNetwork(Impact.formatMessageShare(share), "lost", share),
+  impact: Impact.ofNetwork(Impact.formatMessageShare(share), "lost"),
   nodes: [],
   invalidReason: invalidShareReason(share),
   inflict: ({ lose }) => lose(share)

@@ -19,7 +19,7 @@ export type LowMemory = TypeOf<typeof LowMemory>
 export const descriptor = ({ bytes, nodes }: LowMemory): Descriptor => ({
   name: "low-memory",
   detail: `${formatNodes(nodes)} limited to ${number(bytes)} bytes`,
-  impact: Impact.ofNodes(nodes, "short of memory", 0),
+  impact: Impact.ofNodes(nodes, "short of memory"),
   nodes,
   invalidReason: bytes > 0 ? undefined : `bytes is ${bytes}; it must be above 0`,
   inflict: ({ limitMemory }) => undoAll(nodes.map((node) => limitMemory(node, bytes)))

@@ -24,7 +24,7 @@ const minBytes = 1024
 export const descriptor = ({ bytes, nodes }: LowPayload): Descriptor => ({
   name: "low-payload",
   detail: `${formatNodes(nodes)} limited to messages of ${number(bytes)} bytes`,
-  impact: Impact.ofNodes(nodes, "limited to small messages", 0),
+  impact: Impact.ofNodes(nodes, "limited to small messages"),
   nodes,
   invalidReason: bytes >= minBytes ? undefined : `bytes is ${bytes}; it must be at least ${minBytes}`,
   inflict: ({ broker }) => undoAll(nodes.map((node) => broker.limitPayload(node, bytes)))

@@ -105,7 +105,7 @@ const formatHeard = (heard: Heard): string => {
 export const descriptor = ({ heard }: MajoritiesRing): Descriptor => ({
   name: "partition",
   detail: `ring of majorities, ${formatHeard(heard)}`,
-  impact: { ...Impact.ofNetwork("every node", "cut off from some others", 0.5), isPlural: false },
+  impact: { ...Impact.ofNetwork("every node", "cut off from some others"), isPlural: false },
   nodes: heard.flatMap(([node, others]) => [node, ...others]),
   inflict: ({ cut }) => cut(cutUnheard(heard))
 })

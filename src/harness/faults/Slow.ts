@@ -19,7 +19,7 @@ export type Slow = TypeOf<typeof Slow>
 export const descriptor = ({ each, nodes }: Slow): Descriptor => ({
   name: "slow",
   detail: `${formatNodes(nodes)} at ${number(each)} ms a message`,
-  impact: Impact.ofNodes(nodes, "slow", 0),
+  impact: Impact.ofNodes(nodes, "slow"),
   nodes,
   invalidReason: invalidDurationReason("each", each),
   inflict: ({ broker }) => undoAll(nodes.map((node) => broker.throttle(node, each)))

@@ -20,7 +20,7 @@ export type Stutter = TypeOf<typeof Stutter>
 export const descriptor = ({ nodes, pause: pauseMs, run: runMs }: Stutter): Descriptor => ({
   name: "stutter",
   detail: `${formatNodes(nodes)} paused for ${number(pauseMs)} ms of every ${number(pauseMs + runMs)}`,
-  impact: Impact.ofNodes(nodes, "paused again and again", 0.5),
+  impact: Impact.ofNodes(nodes, "paused again and again"),
   nodes,
   invalidReason: invalidDurationReason("pause", pauseMs) ?? invalidDurationReason("run", runMs),
   inflict: ({ pause, time }) => {
