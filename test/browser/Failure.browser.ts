@@ -63,4 +63,35 @@ browse("the page of a failed run", (it) => {
         assert.isAtMost(yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth")), 390)
       })
   )
+
+  it.effect("the trace in a large cluster has rows for the nodes that lack the value, and says why in plain view", () =>
+    Effect.gen(function* () {
+      const plainFanout = "--meeting-ms 0 --repair-interval-ms 0 --fanout 4"
+      const folder = yield* simulate(`--node-count 150 --latency 10 --time-limit 1 ${plainFanout}`)
+      const { page } = yield* visit(`${folder}/index.html`)
+      yield* drawn(page)
+      const [headline = ""] = yield* textsOf(page, ".headline")
+      const lacking = headline.match(/n\d+/g) ?? assert.fail(headline)
+      assert.includeMembers(yield* Effect.promise(() => page.locator("#trace .name").allTextContents()), [
+        ...lacking,
+        "never",
+        "broadcast"
+      ])
+      assertMentions((yield* textsOf(page, ".words li:visible")).join(), ...lacking, "nobody sent it there")
+      assertMentions((yield* textsOf(page, "section:has(#trace)")).join(), "100 of the 150")
+    })
+  )
+
+  it.effect("the page of a search of a program traces the lost value", () =>
+    Effect.gen(function* () {
+      const folder = yield* emptyFolder
+      const flags = "-w broadcast --node-count 2 --rate 10 --time-limit 1 --nemesis loss --loss-rate 1 --jobs 1"
+      const bin = `${root}/test/browser/forwards-once.cjs`
+      yield* run("", { args: ["search", "--bin", bin, ...flags.split(" "), "--out", folder] })
+      const { page } = yield* visit(`${folder}/index.html`)
+      yield* drawn(page)
+      assert.match((yield* textsOf(page, ".heading h2")).join(), /^Trace of value \d/)
+      assertMentions((yield* textsOf(page, ".words")).join(), "never learned", "dropped")
+    })
+  )
 })

@@ -25,12 +25,14 @@ const Results = Schema.fromJsonString(
   })
 )
 
-/** Records each text that is drawn on a canvas. */
+/** Records each text that is drawn on a canvas, and how the labels of partitions are aligned. */
 const recordDrawnTexts = `{
   globalThis.drawn = []
+  globalThis.alignments = []
   const { fillText } = CanvasRenderingContext2D.prototype
   CanvasRenderingContext2D.prototype.fillText = function (text, ...position) {
     drawn.push(text)
+    if (text === "partition") alignments.push(this.textAlign)
     fillText.call(this, text, ...position)
   }
 }`
@@ -65,6 +67,24 @@ const rowsOf = (page: Page, heading: string) =>
   Effect.map(textsOf(page, `section:has(h2:text-is("${heading}")) tbody tr`), (rows) =>
     rows.map((row) => row.split("\t"))
   )
+
+/** The time under the pointer, at a fraction of a chart's width. */
+const timeUnderPointer = async (page: Page, chart: string, share: number) => {
+  const plot = page.locator(`#${chart} .u-over`)
+  await plot.hover({ position: { x: share * ((await plot.boundingBox())?.width ?? NaN), y: 100 } })
+  await page.evaluate("new Promise(requestAnimationFrame)")
+  return Number.parseFloat((await page.locator(`#${chart} .u-value`).first().innerText()).replace(",", ""))
+}
+
+/** Drags over an element, between two fractions of its width. */
+const drag = async (page: Page, selector: string, from: number, to: number) => {
+  const element = page.locator(selector)
+  const { width = NaN } = (await element.boundingBox()) ?? {}
+  await element.hover({ position: { x: from * width, y: 50 } })
+  await page.mouse.down()
+  await element.hover({ position: { x: to * width, y: 50 } })
+  await page.mouse.up()
+}
 
 const percent = (share: number) => `${(100 * share).toFixed(1)} %`
 
@@ -149,13 +169,7 @@ browse("the page of a run", (it) => {
   it.effect("a drag zooms each chart in, and a double click zooms it out", () =>
     Effect.gen(function* () {
       const { page } = yield* open("light")
-      /** The time under the pointer, at a fraction of a chart's width. */
-      const timeAt = async (chart: string, share: number) => {
-        const plot = page.locator(`#${chart} .u-over`)
-        await plot.hover({ position: { x: share * ((await plot.boundingBox())?.width ?? NaN), y: 100 } })
-        await page.evaluate("new Promise(requestAnimationFrame)")
-        return Number.parseFloat((await page.locator(`#${chart} .u-value`).first().innerText()).replace(",", ""))
-      }
+      const timeAt = (chart: string, share: number) => timeUnderPointer(page, chart, share)
       for (const chart of ["coverage", "everywhere", "traffic"]) {
         yield* Effect.promise(async () => {
           const end = await timeAt(chart, 0.99)
@@ -172,11 +186,45 @@ browse("the page of a run", (it) => {
     })
   )
 
+  it.effect("charts and diagrams with the same time axis zoom together, and a fault keeps its label", () =>
+    Effect.gen(function* () {
+      const { consoleOutput, page } = yield* open("light")
+      const endOf = (chart: string) => timeUnderPointer(page, chart, 0.99)
+      const title = page.locator(".heading h2")
+      yield* Effect.promise(async () => {
+        const whole = await endOf("everywhere")
+        await drag(page, "#coverage .u-over", 0.4, 0.6)
+        assert.isBelow(await endOf("everywhere"), whole)
+        assert.strictEqual(await endOf("everywhere"), await endOf("coverage"))
+        await page.locator("#everywhere .u-over").dblclick()
+        assert.strictEqual(await endOf("coverage"), whole)
+
+        const assertSameRange = async () => {
+          const [, to] = /to ([\d.]+) s/.exec(await title.innerText()) ?? []
+          assert.closeTo(await endOf("traffic"), Number(to), 0.25)
+        }
+        await drag(page, "#timeline", 0.1, 0.7)
+        await assertSameRange()
+        await drag(page, "#traffic .u-over", 0.1, 0.6)
+        await assertSameRange()
+        await page.locator("#traffic .u-over").dblclick()
+        assert.match(await title.innerText(), /^Trace of value/)
+        assert.isAbove(await endOf("traffic"), 15)
+
+        // The label is drawn from the left edge of its fault, so any other alignment moves it off the fault.
+        const alignments = await page.evaluate<ReadonlyArray<string>>("alignments")
+        assert.isNotEmpty(alignments)
+        for (const alignment of alignments) assert.oneOf(alignment, ["left", "start"])
+      })
+      assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
   it.effect.each([390, 700, 1200])("a logarithmic axis labels its powers of ten, %s pixels wide", (width) =>
     Effect.gen(function* () {
       const { page } = yield* open("light", width)
       const drawn = yield* Effect.promise(() => page.evaluate<ReadonlyArray<string>>("drawn"))
-      const [from, to] = ["ms since the broadcast (logarithmic)", "nodes that know the value"].map((label) =>
+      const [from, to] = ["ms after the first node (logarithmic)", "nodes that know the value"].map((label) =>
         drawn.indexOf(label)
       )
       const marks = drawn.slice((from ?? 0) + 1, to).filter((text) => text !== "")

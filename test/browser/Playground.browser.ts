@@ -11,7 +11,7 @@ import { unpack } from "../../src/harness/report/recording/Recording.ts"
 import { assertMentions } from "../Mentions.ts"
 import { dist, emptyFolder, file, run } from "../process/Executable.ts"
 import { browse, textsOf, visit } from "./Browser.ts"
-import { act, open, seekToEnd } from "./Playground.ts"
+import { act, open, seekToEnd, settle } from "./Playground.ts"
 
 const addressOf = (page: Page): string => new URL(page.url()).hash.slice(1)
 
@@ -142,9 +142,10 @@ browse("the playground", (it) => {
       const { page } = yield* visit(`${yield* dist}/playground.html${address}`)
       const script = yield* Effect.promise(async () => {
         await page.locator("#cluster svg").waitFor()
-        await seekToEnd(page)
-        await page.getByRole("button", { name: "Crash it" }).click()
-        await page.locator("#headline.alert", { hasText: "10,000 ms" }).waitFor()
+        await page.getByLabel("Value", { exact: true }).fill("9007199254740993")
+        await page.getByRole("button", { name: "Broadcast", exact: true }).click()
+        await page.locator("#headline.alert", { hasText: "2^53" }).waitFor()
+        await page.getByLabel("Value", { exact: true }).fill("news")
         await page.getByRole("button", { name: "Broadcast", exact: true }).click()
         await page.getByRole("heading", { name: 'Trace of value "news"' }).waitFor()
         return page.locator("#script code").allInnerTexts()
@@ -174,6 +175,29 @@ browse("the playground", (it) => {
         const { y = NaN } = (await page.locator("#headline").boundingBox()) ?? {}
         // The scroll position is rounded to a pixel, and the layout is not.
         assert.isAbove(y, -1)
+      })
+    })
+  )
+
+  it.effect("a reload and the Back button keep the selected value, and a click on the scene does not", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open()
+      const titled = (name: string) => page.getByRole("heading", { name: `Trace of value "${name}"` }).waitFor()
+      yield* Effect.promise(async () => {
+        const scene = page.getByRole("link", { name: "Cut off, and back" })
+        await scene.click()
+        await titled("here")
+        await page.getByRole("button", { name: "→" }).click()
+        await page.reload()
+        await settle(page)
+        assert.strictEqual(await page.locator(".heading h2").innerText(), 'Trace of value "there"')
+        await act(page, "n1", "Broadcast")
+        await page.reload()
+        await titled("news")
+        await page.goBack()
+        await titled("there")
+        await scene.click()
+        await titled("here")
       })
     })
   )

@@ -23,6 +23,9 @@ export const act = async (page: Page, node: string, action: string): Promise<voi
   await settle(page)
 }
 
+/** The lines of the script that the page shows. */
+export const scriptOf = (page: Page): Promise<Array<string>> => page.locator("#script code").allInnerTexts()
+
 /** Moves the time slider to its end. */
 export const seekToEnd = async (page: Page): Promise<void> => {
   await page.getByRole("slider", { name: "Moment" }).press("End")

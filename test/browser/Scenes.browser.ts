@@ -8,10 +8,9 @@ import type { Page } from "playwright-core"
 import { assertMentions } from "../Mentions.ts"
 import { dist, emptyFolder, run } from "../process/Executable.ts"
 import { browse, textsOf, visit } from "./Browser.ts"
-import { act, open, seekToEnd, settle } from "./Playground.ts"
+import { act, open, scriptOf, seekToEnd, settle } from "./Playground.ts"
 
 const headlineOf = (page: Page): Promise<string> => page.locator("#headline").innerText()
-const scriptOf = (page: Page): Promise<Array<string>> => page.locator("#script code").allInnerTexts()
 
 /** Follows the link to a scene, and waits for its run. */
 const choose = async (page: Page, name: string): Promise<void> => {
@@ -95,8 +94,6 @@ browse("the scenes of the playground", (it) => {
         await act(page, "n5", "Pause it")
         await act(page, "n5", "Broadcast")
         const headline = await headlineOf(page)
-        await seekToEnd(page)
-        await assertRefused(() => act(page, "n5", "Heal it"), "10,000 ms")
         await page.getByLabel("Value", { exact: true }).fill("9007199254740993")
         await assertRefused(() => act(page, "n5", "Broadcast"), "2^53")
         await assertRefused(() => submit(page, "rate", "5000"), "10,000", "simulate", "--rate 5000")
@@ -121,25 +118,45 @@ browse("the scenes of the playground", (it) => {
     })
   )
 
-  it.effect("another cluster starts with an empty script, unless the user keeps the script", () =>
+  it.effect("a scene keeps its run in another cluster, unless the user drops the script", () =>
     Effect.gen(function* () {
       const { page } = yield* open()
-      const assertEmptied = async (field: string, value: string) => {
+      const assertKept = async (field: string, value: string, lineCount: number) => {
         await choose(page, "Cut off, and back")
         await submit(page, field, value)
-        assert.strictEqual(await page.locator("#headline.alert").count(), 0)
-        assert.deepStrictEqual(await scriptOf(page), [])
+        assert.lengthOf(await scriptOf(page), lineCount)
+        assertMentions(await headlineOf(page), "cut off", "Every node")
         assertMentions(page.url(), `${field}=${value}`)
       }
       yield* Effect.promise(async () => {
-        await assertEmptied("node-count", "3")
+        await assertKept("node-count", "8", 4)
+        await assertKept("node-count", "3", 4)
         assert.strictEqual(await page.locator("#cluster .member").count(), 3)
-        await assertEmptied("time-limit", "2")
-        await choose(page, "Cut off, and back")
-        await page.getByLabel("Keep the script").check()
+        await assertKept("time-limit", "2", 3)
+        await page.getByLabel("Keep the script").uncheck()
         await submit(page, "node-count", "8")
-        assert.lengthOf(await scriptOf(page), 4)
-        assert.strictEqual(await page.locator("#cluster .member").count(), 8)
+        assert.deepStrictEqual(await scriptOf(page), [])
+      })
+    })
+  )
+
+  it.effect.each([1200, 390])("the links for K keep the number of nodes that the user chose, %i pixels wide", (width) =>
+    Effect.gen(function* () {
+      const { page } = yield* open({ width })
+      const nodeCountWith = async (link: string) => {
+        await choose(page, link)
+        return page.locator("#cluster .member").count()
+      }
+      yield* Effect.promise(async () => {
+        await choose(page, "Plain fanout")
+        await submit(page, "node-count", "10")
+        assert.isTrue(await page.getByRole("link", { name: "K = 3" }).isVisible())
+        assert.deepStrictEqual([await nodeCountWith("K = 3"), await nodeCountWith("K = 4")], [10, 10])
+        // The URL leaves out the default of five nodes.
+        await submit(page, "node-count", "5")
+        assert.strictEqual(await nodeCountWith("K = 3"), 5)
+        await choose(page, "Word gets around")
+        assert.strictEqual(await nodeCountWith("K = 3"), 25)
       })
     })
   )

@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import type { Locator, Page } from "playwright-core"
 import { assertMentions } from "../Mentions.ts"
-import { file, run } from "../process/Executable.ts"
+import { emptyFolder, file, run } from "../process/Executable.ts"
 import { browse, type PageOptions, simulate, textsOf, visit } from "./Browser.ts"
 
 /** The run of `npm start`. */
@@ -128,6 +128,19 @@ browse("the diagrams of a run", (it) => {
         bars.map((bar) => bar.split(",")[0] ?? ""),
         [...names]
       )
+    })
+  )
+
+  it.effect("the timeline draws every fault, however many overlap, and says how many labels have no room", () =>
+    Effect.gen(function* () {
+      const script = `${yield* emptyFolder}/script.txt`
+      const lines = Array.from({ length: 14 }, (_, node) => `${1000 + node} pause n${node}`)
+      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(script, lines.join("\n")))
+      const { page } = yield* open({}, `--node-count 15 --rate 1 --script ${script}`)
+      assert.lengthOf(yield* allTexts(page, "#timeline .fault title"), 14)
+      const labels = yield* allTexts(page, "#timeline text.alert:not(.name)")
+      const [caption] = yield* textsOf(page, "section:has(#timeline) > p")
+      assertMentions(caption, `${14 - labels.length} of the 14 faults`)
     })
   )
 

@@ -21,6 +21,8 @@ export interface RunData {
   readonly columns: Columns
   /** When clients started, in µs since the start of the run. The times in a script are relative to it. */
   readonly clientStartUs: number
+  /** When clients stop and all faults end, in ms since clients started. */
+  readonly timeLimitMs: number
   /** The texts of the messages. */
   readonly texts: ReadonlyArray<string>
   readonly headline: string
@@ -34,6 +36,7 @@ const toRunData = (scenario: Scenario.Scenario, history: Report.BroadcastReport[
     // Extend the recording until clients stop, because the user can add actions until then.
     columns: pack({ ...recording, end: Math.max(recording.end, clientStartUs + 1000 * scenario.time_limit) }),
     clientStartUs,
+    timeLimitMs: scenario.time_limit,
     texts: recording.messages.map(({ id }) => history.transmissions[id]?.text ?? ""),
     headline: headline(report, recording)
   }

@@ -57,7 +57,7 @@ ${numberInput("nemesis_interval", "seconds on, and then off, on average")}
 <details><summary>Settings of the nodes</summary>
 ${Record.keys(Settings.descriptions).map(settingInput).join("\n")}
 </details>
-${labelled("Keep the script of this run", '<input type="checkbox" id="keep-script">')}
+${labelled("Keep the script of this run", '<input type="checkbox" id="keep-script" checked>')}
 <button>Simulate</button>
 </form>`
 
@@ -67,7 +67,8 @@ const link = (text: string, play: Address.Play): string =>
 const sceneItem = ({ description, flags, script, task, title, variants = {} }: Scene): string => {
   const others = Record.collect(variants, (text, changes) => link(text, { flags: { ...flags, ...changes }, script }))
   return `<li>${link(title, { flags, script })}
-<p>${escape(description)} <strong>Try it:</strong> ${escape(task)} ${others.join(" ")}</p></li>`
+<p>${escape(description)} <strong>Try it:</strong> ${escape(task)}</p>
+<div class="variants">${others.join(" ")}</div></li>`
 }
 
 /** The page as HTML. */

@@ -34,7 +34,7 @@ export const scenes: ReadonlyArray<Scene> = [
   {
     title: "Plain fanout",
     description:
-      "Each of 25 nodes forwards a new value to K = 2 random peers, and that is all: no meetings, no repair. " +
+      "Each node forwards a new value to K = 2 random peers, and that is all: no meetings, no repair. " +
       "A node that nobody picks never gets the value, so the coverage stays below 100 %.",
     task: "Raise K. Can you rely on any K?",
     variants: Object.fromEntries([3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),

@@ -27,5 +27,7 @@ export const explain = (report: BroadcastReport, value: Value): ReadonlyArray<st
   if (reason !== undefined) return [`${id} cannot be traced: ${reason}`]
   const recording = record(report, [], { withValues: true })
   const index = recording.values.findIndex(({ text }) => text === id)
-  return index === -1 ? [`${id} was never broadcast in this run`] : formatTrace(recording, index)
+  return index === -1
+    ? [`${id} was never broadcast in this run`]
+    : formatTrace(recording, index).map(({ text }) => text)
 }

@@ -2,6 +2,7 @@
  * The playground's form for the settings of another cluster.
  */
 import type { Play } from "../Address.ts"
+import { fit } from "../Lines.ts"
 import { element } from "./Elements.ts"
 
 const form = element("settings", HTMLFormElement)
@@ -36,13 +37,17 @@ const readFlags = (before: Play["flags"]): Play["flags"] => {
   ])
 }
 
-/**
- * Calls `submit` with the run that the user asks for. Its script is empty unless the user keeps the current script,
- * whose nodes and times need not exist in another cluster.
- */
+const numberOf = (name: string): number => Number(fields.find((field) => field.name === name)?.value)
+
+/** Calls `submit` with the run that the user asks for. It has the current script, unless the user drops that. */
 export const onSubmit = (current: () => Play, submit: (play: Play) => void): void =>
   form.addEventListener("submit", (event) => {
     event.preventDefault()
+    // The space key must toggle playback, and not submit the form again.
+    event.submitter?.blur()
     const { flags, script } = current()
-    submit({ flags: readFlags(flags), script: keepScript.checked ? script : [] })
+    submit({
+      flags: readFlags(flags),
+      script: keepScript.checked ? fit(script, numberOf("node-count"), 1000 * numberOf("time-limit")) : []
+    })
   })

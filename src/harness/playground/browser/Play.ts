@@ -7,8 +7,11 @@ import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
 import { commandOf, type Play, read, write } from "../Address.ts"
 import type { RunData } from "../Engine.ts"
+import { insert, timeOf } from "../Lines.ts"
+import * as Actions from "./Actions.ts"
 import { element } from "./Elements.ts"
 import * as Form from "./Form.ts"
+import * as SceneLinks from "./SceneLinks.ts"
 import type { Reply } from "./Worker.ts"
 
 /** A run that is being simulated. */
@@ -18,9 +21,10 @@ interface Pending {
   readonly isFromUrl: boolean
   /** If only its script differs from the displayed run: the script time at which playback resumes. */
   readonly resumeAtMs?: number
+  /** The index of the value to select. Default: the viewer chooses one. */
+  readonly dot?: number | undefined
 }
 
-const links = [...document.querySelectorAll<HTMLAnchorElement>("#scenes a")]
 const headline = element("headline", HTMLElement)
 const container = element("viewer", HTMLElement)
 const lines = element("script", HTMLElement)
@@ -35,92 +39,52 @@ let pending: Pending | undefined
 
 /** The run in the URL. */
 let current: Play = { flags: {}, script: [] }
-/** The message texts of the displayed run. */
-let texts: ReadonlyArray<string> = []
-/** When clients started in the displayed run. Actions are timed relative to it, in ms. */
-let clientStartUs = 0
+/** The displayed run. Actions are timed in ms since its clients started. */
+let shown: Omit<RunData, "columns" | "headline"> = { clientStartUs: 0, texts: [], timeLimitMs: 0 }
 
 // Manual actions.
 
-const node = html("select", { "aria-label": "Node" })
-const value = html("input", { "aria-label": "Value", size: 8, value: "news" })
-const actions = [
-  ["Broadcast", "broadcast", "A client sends it this value"],
-  ["Pause it", "pause", "It is frozen until it is healed, and then resumes"],
-  ["Crash it", "crash", "It is down until it is healed, and restarts with its state"],
-  ["Wipe it", "wipe", "It is down until it is healed, and restarts with empty state"],
-  ["Cut it off", "cut-off", "No message reaches it or leaves it until it is healed"],
-  ["Heal it", "heal", "It runs again, and is reconnected to all others"]
-] as const
-
-/** Converts input to JSON text. Anything that is not JSON becomes a string. */
-const toJson = (text: string): string => {
-  try {
-    JSON.parse(text)
-    return text
-  } catch {
-    return JSON.stringify(text)
-  }
-}
-
-const timeOf = (line: string): number => Number.parseFloat(line)
-
 /** The displayed time, in ms since clients started. */
-const nowMs = (): number => Math.max(0, (viewer.moment() - clientStartUs) / 1000)
+const nowMs = (): number => Math.max(0, (viewer.moment() - shown.clientStartUs) / 1000)
+
+/** The displayed run, with the actions that are still being simulated. */
+const edited = (): Play => (pending?.resumeAtMs === undefined ? current : pending.play)
 
 /** Changes the script of the displayed run, after any changes that are still being simulated. */
 const edit = (change: (script: Play["script"]) => Play["script"], resumeAtMs: number): void => {
-  const { flags, script } = pending?.resumeAtMs === undefined ? current : pending.play
+  const { flags, script } = edited()
   const play = { flags, script: change(script) }
   // A URL may have several invalid lines, and the user must be able to undo one after another.
-  if (tools.inert) location.hash = write(play)
+  if (tools.element.inert) location.hash = write(play)
   else simulate({ play, isFromUrl: false, resumeAtMs })
 }
 
-/** Applies an action to the selected node at the displayed time. */
-const perform = (verb: string): void => {
-  // Two actions at the same time would have no defined order, so the second comes 1 ms later.
-  const taken = new Set((pending?.play ?? current).script.map(timeOf))
-  let at = Math.ceil(nowMs())
-  while (taken.has(at)) at++
-  const line = [at, verb, node.value, ...(verb === "broadcast" ? [toJson(value.value)] : [])].join(" ")
-  edit((script) => [...script, line].toSorted((a, b) => timeOf(a) - timeOf(b)), at)
-}
-
-const tools = html(
-  "div",
-  { class: "controls tools", role: "group", "aria-label": "Do something at this moment" },
-  "Now, at ",
-  node,
-  ...actions.flatMap(([name, verb, title]) => {
-    const button = html("button", { type: "button", title }, name)
-    button.addEventListener("click", () => perform(verb))
-    return verb === "broadcast" ? [value, button] : [button]
-  })
+const tools = Actions.make(
+  () => ({ script: edited().script, nowMs: nowMs(), timeLimitMs: shown.timeLimitMs }),
+  (line) => edit((script) => insert(script, line), timeOf(line))
 )
 
-value.addEventListener("keydown", ({ key }) => key === "Enter" && perform("broadcast"))
-
-const viewer = mount(container, (message) => Promise.resolve(texts[message] ?? ""), { element: tools, node })
+const viewer = mount(container, {
+  textOf: (message) => Promise.resolve(shown.texts[message] ?? ""),
+  // The state of a history entry survives a reload, and returns with the Back button.
+  onSelect: ({ dot }) => history.state !== dot && history.replaceState(dot, ""),
+  tools: { ...tools, breakpoint: () => shown.clientStartUs + 1000 * (shown.timeLimitMs - Actions.pauseMarginMs) }
+})
 
 // The script and the simulation.
-
-/** Suggests a value that the script does not have yet, because broadcasting a known value does nothing. */
-const suggestValue = (script: ReadonlyArray<string>): void => {
-  const isUsed = (text: string): boolean => script.some((line) => line.endsWith(` ${toJson(text)}`))
-  for (let more = 2; isUsed(value.value); more++) value.value = `news ${more}`
-}
 
 /** Renders the script, with a button that undoes each line. */
 const renderScript = (script: Play["script"]): void => {
   const undoButtons = () => [...lines.querySelectorAll("button")]
-  const focused = undoButtons().findIndex((button) => button === document.activeElement)
+  const focused = undoButtons().findIndex((button) => button.matches(":focus-visible"))
   lines.replaceChildren(
     ...script.map((line) => {
       const undo = html("button", { type: "button", "aria-label": `Undo ${line}` }, "Undo")
-      undo.addEventListener("click", () =>
+      Actions.onClick(undo, ({ detail: clickCount }) => {
+        // A user of the keyboard goes on to undo the next line.
+        if (clickCount === 0) undo.focus()
         edit((all) => all.filter((_, index) => index !== all.indexOf(line)), nowMs())
-      )
+      })
       return html("li", {}, html("code", {}, line), " ", undo)
     })
   )
@@ -128,15 +92,12 @@ const renderScript = (script: Play["script"]): void => {
   undoButtons()[Math.min(focused, script.length - 1)]?.focus({ preventScroll: true })
 }
 
-/** Identifies a cluster by its flags, ignoring the script. */
-const clusterKey = ({ flags }: Play): string => Object.entries(flags).toSorted().join("&")
-
 /** Makes a run the current one, in the list of scenes, the form, the script and the command. */
 const setCurrent = (play: Play): void => {
   current = play
-  for (const link of links) link.ariaCurrent = String(clusterKey(read(link.hash.slice(1))) === clusterKey(play))
+  SceneLinks.update(play)
   Form.fill(play.flags)
-  suggestValue(play.script)
+  tools.suggestValue(play.script)
   renderScript(play.script)
   command.textContent = commandOf(play)
 }
@@ -146,22 +107,22 @@ const setHeadline = (text: string, isBad = false): void => {
   headline.classList.toggle("alert", isBad)
 }
 
-const show = ({ isFromUrl, play, resumeAtMs }: Pending, run: RunData): void => {
+const show = ({ dot, isFromUrl, play, resumeAtMs }: Pending, run: RunData): void => {
   if (!isFromUrl) {
     history.pushState(undefined, "", `#${write(play)}`)
     setCurrent(play)
   }
   const { columns } = run
   const names = columns.names.slice(0, columns.nodeCount)
+  const { node } = tools
   const chosen = node.value
   node.replaceChildren(...names.map((name) => html("option", {}, name)))
   node.value = names.includes(chosen) ? chosen : (names[0] ?? "")
-  texts = run.texts
-  clientStartUs = run.clientStartUs
+  shown = run
   container.hidden = false
-  tools.inert = false
-  viewer.draw(columns, resumeAtMs !== undefined)
-  if (resumeAtMs !== undefined) viewer.watch(clientStartUs + 1000 * resumeAtMs)
+  tools.element.inert = false
+  viewer.draw(columns, resumeAtMs === undefined ? dot : "same")
+  if (resumeAtMs !== undefined) viewer.watch(run.clientStartUs + 1000 * resumeAtMs)
   setHeadline(run.headline)
 }
 
@@ -181,7 +142,7 @@ const stop = (): void => {
 /** Says why a run is not shown. */
 const refuse = (message: string): void => {
   // The diagrams stay only if they show the run in the URL.
-  container.hidden = tools.inert
+  container.hidden = tools.element.inert
   setHeadline(message, true)
   headline.scrollIntoView({ block: "nearest" })
 }
@@ -215,13 +176,16 @@ const simulate = (next: Pending): void => {
  * Simulates the run in the URL, or the first scene if the URL has no fragment. An empty fragment (a trailing `#`)
  * selects the defaults.
  */
-const load = (): void => {
-  const address = location.href.includes("#") ? location.hash : (links[0]?.hash ?? "")
+const load = (dot?: number): void => {
+  const address = location.href.includes("#") ? location.hash : SceneLinks.first
   setCurrent(read(address.slice(1)))
   // Until this run is displayed, an action would apply to a run that the user cannot see.
-  tools.inert = true
-  simulate({ play: current, isFromUrl: true })
+  tools.element.inert = true
+  simulate({ play: current, isFromUrl: true, dot })
 }
+
+/** Loads the run of the current history entry, and selects the value that was selected there. */
+const restore = (): void => load(typeof history.state === "number" ? history.state : undefined)
 
 stopButton.addEventListener("click", () => {
   stop()
@@ -235,9 +199,6 @@ Form.onSubmit(
     headline.scrollIntoView()
   }
 )
-addEventListener("hashchange", load)
-for (const link of links) {
-  // Clicking the current scene restarts it, although the URL does not change.
-  link.addEventListener("click", () => link.hash === location.hash && load())
-}
-load()
+addEventListener("hashchange", restore)
+SceneLinks.onRestart(load)
+restore()

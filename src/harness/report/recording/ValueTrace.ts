@@ -56,11 +56,20 @@ export const firstDeliveries = (
       .map((message) => ({ ...message, at: message.ended, isFromClient: message.from >= nodeCount }))
   ).map(({ arrival, hop }) => ({ message: arrival, hop }))
 
+/** A sentence of a trace. */
+export interface Sentence {
+  readonly text: string
+  /** `kept`: nodes learned the value. `lost`: they received it, but lack it in the end. `absent`: they never got it. */
+  readonly topic: "kept" | "lost" | "absent"
+}
+
+const neverSent = "nobody sent it there"
+
 /**
  * Traces the value at `index`, in sentences: first the nodes that learned it, in the order in which they did; then
  * those that did not. If the value was lost to amnesia, the last sentence says so.
  */
-export const formatTrace = (recording: Recording, index: number): ReadonlyArray<string> => {
+export const formatTrace = (recording: Recording, index: number): ReadonlyArray<Sentence> => {
   const { messages, names, nodeCount, types, values } = recording
   const value = values[index]
   if (value === undefined) return []
@@ -85,7 +94,7 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
 
   const whyNot = (node: number): string => {
     const towards = attempts.filter(({ to }) => to === node)
-    if (towards.length === 0) return "nobody sent it there"
+    if (towards.length === 0) return neverSent
     return groupConsecutive(towards, ({ fate, from }) => `${from} ${fate}`)
       .map(([first, ...others]) => {
         const last = others.at(-1)
@@ -103,13 +112,19 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
   const never = Array.from({ length: nodeCount }, (_, node) => node)
     .filter((node) => !had.has(node))
     .map((node) => ({ node, why: whyNot(node) }))
+    // The nodes that were sent nothing share one sentence, the last.
+    .toSorted((a, b) => Number(a.why === neverSent) - Number(b.why === neverSent))
   return [
     ...groupConsecutive(firsts, ({ hop, message: { from, to, type } }) =>
       [from, hop, type, missing.has(to)].join(" ")
-    ).map(describeDeliveries),
-    ...groupConsecutive(never, ({ why }) => why).map(
-      (group) => `${abbreviate(group.map(({ node }) => nameOf(node)))} ${unlearned}: ${group[0].why}`
-    ),
-    ...(value.forgotten === undefined ? [] : [value.forgotten])
+    ).map((group): Sentence => ({
+      text: describeDeliveries(group),
+      topic: missing.has(group[0].message.to) ? "lost" : "kept"
+    })),
+    ...groupConsecutive(never, ({ why }) => why).map((group): Sentence => ({
+      text: `${abbreviate(group.map(({ node }) => nameOf(node)))} ${unlearned}: ${group[0].why}`,
+      topic: "absent"
+    })),
+    ...(value.forgotten === undefined ? [] : [{ text: value.forgotten, topic: "lost" } as const])
   ]
 }

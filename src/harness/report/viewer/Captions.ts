@@ -8,16 +8,18 @@ import { meaning } from "../recording/Terms.ts"
 import type { ViewState } from "./ViewState.ts"
 import type { TimelineDiagram } from "./Timeline.ts"
 import { ms, seconds } from "../recording/Time.ts"
-import { maxRows } from "./SpaceTime.ts"
+import { maxRows, type SpaceTimeDiagram } from "./SpaceTime.ts"
 
 /** The legend of the timeline. */
 export const timeline = (
   { isAbortedEarly = false, isReadable, operations, suspects, values }: Recording,
-  { bars, isAnyRed, lacking }: TimelineDiagram
+  { bars, faultNotes, isAnyRed, lacking }: TimelineDiagram
 ): string => {
   const drag = "drag over a time range to see all its messages."
   if ((isReadable ? values : operations).length === 0) {
-    return `No client ${isReadable ? "broadcast a value" : "sent a request"}. You can ${drag}`
+    return [`No client ${isReadable ? "broadcast a value" : "sent a request"}.`, ...faultNotes, `You can ${drag}`].join(
+      " "
+    )
   }
   const late = isAbortedEarly ? "lacked it at the abort" : "never received it, or lacks it in the end"
   return [
@@ -29,7 +31,10 @@ export const timeline = (
     ...(suspects.length > 0 ? ["Red: it is evidence of a failure."] : []),
     ...(operations.some(({ reason }) => reason !== -1) ? ["Grey: it got an error or no reply."] : []),
     ...(bars > 0 ? ["A bar is a node: the darker, the more values it has lacked for over a second."] : []),
-    ...(bars < lacking ? [`These are the ${bars} of ${number(lacking)} nodes that lacked most.`] : []),
+    ...(bars < lacking
+      ? [`There is room for the worst ${bars} of the ${number(lacking)} nodes that lacked values.`]
+      : []),
+    ...faultNotes,
     `Click a dot, or ${drag}`
   ].join(" ")
 }
@@ -72,7 +77,11 @@ export const terms = (recording: Recording, index: number): string => {
 }
 
 /** The legend of the space-time diagram. */
-export const spaceTime = ({ isReadable, nodeCount }: Recording, { range, scene }: ViewState): string =>
+export const spaceTime = (
+  { isReadable, nodeCount }: Recording,
+  { range, scene }: ViewState,
+  { faultNotes }: SpaceTimeDiagram
+): string =>
   (isReadable
     ? `Blue arrows ${range === undefined ? "delivered the value to a node that lacked it" : "carried values"}. ` +
       "Red ones were dropped. Other messages are faint. Click one to read it."
@@ -81,7 +90,11 @@ export const spaceTime = ({ isReadable, nodeCount }: Recording, { range, scene }
   (scene.segments.some(({ isFolded }) => isFolded)
     ? " A grey band is a gap that the time axis skips, with its length in italics."
     : "") +
-  (nodeCount > maxRows ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes.` : "")
+  (nodeCount > maxRows
+    ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes. ` +
+      `Those that ${isReadable ? "lack the value" : "are evidence of a failure"} have priority.`
+    : "") +
+  faultNotes.map((note) => ` ${note}`).join("")
 
 /** The legend of the cluster diagram. */
 export const cluster = ({ faults, isReadable, values }: Recording, { dot }: ViewState, hasTools: boolean): string =>

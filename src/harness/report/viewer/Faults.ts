@@ -7,8 +7,8 @@ import { seconds } from "../recording/Time.ts"
 
 const height = 18
 
-/** More lanes than this would leave no room for the diagram. */
-const maxLanes = 5
+/** More lanes than this would leave no room for the diagram. All further faults share one extra lane. */
+const maxLanes = 10
 
 /** The bar of a fault. Its label may be wider than the bar. */
 interface Bar {
@@ -37,7 +37,10 @@ const assignLanes = (
   return found.map((lane) => lane.bars)
 }
 
-/** Draws the bars below `top`. `x` maps a time to a position, and `edge` is the diagram's right edge. */
+/**
+ * Draws the bars below `top`. `x` maps a time to a position, and `edge` is the diagram's right edge. The `notes` say
+ * what found no room, for the diagram's caption.
+ */
 export const draw = (faults: ReadonlyArray<FaultSpan>, x: (time: number) => number, top: number, edge: number) => {
   const bars = faults.map((fault): Bar => {
     const left = x(fault.from)
@@ -48,19 +51,29 @@ export const draw = (faults: ReadonlyArray<FaultSpan>, x: (time: number) => numb
   // If the labels need too many lanes, lay out the bars alone and label those that have room.
   const named = assignLanes(bars, ({ left, name: [from, to], right }) => [Math.min(left, from), Math.max(right, to)])
   const areNamed = named.length <= maxLanes
-  const lanes = areNamed ? named : assignLanes(bars, ({ left, right }) => [left, right]).slice(0, maxLanes)
-  const elements = lanes.flatMap((lane, laneIndex) =>
-    lane.flatMap(({ fault: { from, label: text, to }, left, name, right }, at) => {
-      const y = top + height * laneIndex
+  const lanes = areNamed ? named : assignLanes(bars, ({ left, right }) => [left, right])
+  const drawn = lanes.flatMap((lane, laneIndex) =>
+    lane.map(({ fault: { from, label: text, to }, left, name, right }, at) => {
+      const y = top + height * Math.min(laneIndex, maxLanes)
       const hint = svg("title", {}, `${text}, ${seconds(from)} to ${seconds(to)}`)
-      const isRoom = areNamed || (name[0] === left && name[1] <= (lane[at + 1]?.left ?? edge))
+      const isRoom = areNamed || (laneIndex < maxLanes && name[0] === left && name[1] <= (lane[at + 1]?.left ?? edge))
       return [
         svg("rect", { class: "fault", x: left, y, width: right - left, height: height - 2 }, hint),
         ...(isRoom ? [label(text, name[0] + 4, y + 12, "alert")] : [])
       ]
     })
   )
-  return { elements, height: height * lanes.length }
+  const unlabelledCount = drawn.filter(({ length }) => length === 1).length
+  const notes = [
+    ...(unlabelledCount === 0
+      ? []
+      : [
+          `There is no room for the labels of ${unlabelledCount} of the ${faults.length} faults: ` +
+            "point at a fault to read its label."
+        ]),
+    ...(lanes.length > maxLanes + 1 ? [`${lanes.slice(maxLanes).flat().length} faults share the last lane.`] : [])
+  ]
+  return { elements: drawn.flat(), height: height * Math.min(lanes.length, maxLanes + 1), notes }
 }
 
 /** Outlines each fault on the rows of the affected nodes. A row is `size` high and centred on `y`. */

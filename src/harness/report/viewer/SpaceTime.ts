@@ -16,15 +16,14 @@ import { duration, ms, seconds } from "../recording/Time.ts"
 const foldWidth = 72
 const foldLabelHeight = 14
 
-/**
- * The maximum number of rows. In a larger cluster, the nodes that passed the value on have priority, then those that
- * learned it last.
- */
+/** The maximum number of rows. */
 export const maxRows = 100
 
 /** The diagram, with its update function and hit test. */
 export interface SpaceTimeDiagram {
   readonly diagram: SVGSVGElement
+  /** Sentences on the faults that found no room. */
+  readonly faultNotes: ReadonlyArray<string>
   readonly show: (state: ViewState) => void
   /** The message nearest to these coordinates, if one is close enough. */
   readonly messageAt: (x: number, y: number) => number | undefined
@@ -47,15 +46,23 @@ const arrowhead = ([x1, y1, x2, y2]: Line): string => {
 const cross = ([, , x, y]: Line): string =>
   segment([x - 3.5, y - 3.5, x + 3.5, y + 3.5]) + segment([x - 3.5, y + 3.5, x + 3.5, y - 3.5])
 
+/**
+ * Chooses the nodes and services that get a row. In a large cluster, the first rows go to the node that got the value
+ * from a client, and to the `failed` nodes. Then come the nodes that passed the value on, and those that learned it
+ * last.
+ */
 const rowsOf = (
   { nodeCount, serviceCount }: Recording,
-  messages: ReadonlyArray<SceneMessage>
+  messages: ReadonlyArray<SceneMessage>,
+  failed: ReadonlyArray<number>
 ): ReadonlyArray<number> => {
   const all = Array.from({ length: nodeCount + serviceCount }, (_, server) => server)
   if (nodeCount <= maxRows) return all
   const delivering = messages.filter(({ role }) => role === "delivery").toReversed()
   const first = new Set([
     ...all.slice(nodeCount),
+    ...delivering.slice(-1).map(({ to }) => to),
+    ...failed,
     ...delivering.map(({ from }) => from),
     ...delivering.map(({ to }) => to),
     ...all
@@ -66,7 +73,12 @@ const rowsOf = (
     .toSorted((a, b) => a - b)
 }
 
-/** The note at the end of a node's row: when it learned the value, or that it lacks it. */
+/** The nodes that lack the selected value in the end, or the nodes of the selected request and of the evidence. */
+const suspectNodes = ({ operations, suspects, values }: Recording, dot: number): ReadonlyArray<number> =>
+  values[dot]?.missing ??
+  [dot, ...suspects.map(({ operation }) => operation)].flatMap((index) => operations[index]?.node ?? [])
+
+/** The note at the end of a node's row: how long after the broadcast it learned the value, or that it lacks it. */
 interface Note {
   readonly text: string
   readonly isBad: boolean
@@ -74,12 +86,13 @@ interface Note {
 
 const notesOn = (recording: Recording, value: number): ReadonlyArray<Note> => {
   const held = holdings(recording, value)
-  const missing = new Set(recording.values[value]?.missing)
+  const { missing: lacking, sentAt = 0 } = recording.values[value] ?? {}
+  const missing = new Set(lacking)
   return Array.from({ length: recording.nodeCount }, (_, node) => {
     const first = held.findIndex((one) => one.node === node)
     if (first === -1) return { text: recording.isAbortedEarly === true ? "not yet" : "never", isBad: true }
     if (missing.has(node)) return { text: "lacks it", isBad: true }
-    return { text: first === 0 ? "broadcast" : `+${ms((held[first]?.from ?? 0) - (held[0]?.from ?? 0))}`, isBad: false }
+    return { text: first === 0 ? "broadcast" : `+${ms((held[first]?.from ?? 0) - sentAt)}`, isBad: false }
   })
 }
 
@@ -138,13 +151,17 @@ const requestBars = (
 /** Draws the selected value, request or time range. */
 export const draw = (recording: Recording, { dot, range, scene }: ViewState, width: number): SpaceTimeDiagram => {
   const { messages, segments } = scene
-  const nodes = rowsOf(recording, messages)
+  const isValue = range === undefined && recording.isReadable
+  const notes = isValue ? notesOn(recording, dot) : []
+  const nodes = rowsOf(
+    recording,
+    messages,
+    isValue ? notes.flatMap(({ isBad }, node) => (isBad ? [node] : [])) : suspectNodes(recording, dot)
+  )
   const row = Math.max(12, Math.min(36, 400 / nodes.length))
   const size = row < 14 ? "small" : ""
 
   const left = labelColumnWidth(recording, width)
-  const isValue = range === undefined && recording.isReadable
-  const notes = isValue ? notesOn(recording, dot) : []
   const right = width - 12 - notes.reduce((most, { text }) => Math.max(most, widthOf(text)), 0)
   const on = fitAxis(segments, right - left, foldWidth)
   const x = (time: number): number => left + positionOf(on, time)
@@ -226,6 +243,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   )
   return {
     diagram,
+    faultNotes: faults.notes,
     show: ({ message: read, moment: now }) => {
       moment.style.transform = `translateX(${x(now)}px)`
       const line = arrows.find(({ message }) => message.index === read)?.line

@@ -52,12 +52,14 @@ const peakOf = (spans: ReadonlyArray<Lag>): Readonly<Record<"count" | "nextFrom"
   return { count, to: rest[last]?.to ?? 0, nextFrom: rest[last + 1]?.from ?? Infinity }
 }
 
-/** The nodes that lagged, sorted by their total lag, largest first. */
-const laggingNodes = (recording: Recording) =>
-  lags(recording)
+/** The nodes that lagged: first those that lack a value in the end, and then by their total lag, largest first. */
+const laggingNodes = (recording: Recording) => {
+  const failed = new Set(recording.values.flatMap(({ missing }) => missing))
+  return lags(recording)
     .map((all, node) => ({ node, all, sum: all.reduce((sum, { count, from, to }) => sum + count * (to - from), 0) }))
     .filter(({ sum }) => sum > 0)
-    .toSorted((a, b) => b.sum - a.sum)
+    .toSorted((a, b) => Number(failed.has(b.node)) - Number(failed.has(a.node)) || b.sum - a.sum)
+}
 
 /** The timeline, with its update function and hit tests. */
 export interface TimelineDiagram {
@@ -67,6 +69,8 @@ export interface TimelineDiagram {
   readonly lacking: number
   /** Whether some value reached some nodes, but not all. */
   readonly isAnyRed: boolean
+  /** Sentences on the faults that found no room. */
+  readonly faultNotes: ReadonlyArray<string>
   readonly show: (state: ViewState) => void
   /** Highlights the range between two x coordinates. */
   readonly mark: (from: number, to: number) => void
@@ -192,6 +196,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
   return {
     diagram,
     mark,
+    faultNotes: bands.notes,
     bars: bars.length,
     lacking: lacking.length,
     isAnyRed: positions.some((one) => one?.tone === "late"),

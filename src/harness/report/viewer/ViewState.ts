@@ -33,9 +33,8 @@ export interface Dot {
 /** The dot at an index: a value, or an operation if values cannot be traced. */
 const dotAt = (recording: Recording, index: number): Dot | undefined => {
   if (recording.isReadable) {
-    const found = spread(recording, index)
     const value = recording.values[index]
-    return value && { from: found?.start ?? value.sentAt, to: found?.everywhere ?? Infinity }
+    return value && { from: value.sentAt, to: spread(recording, index)?.everywhere ?? Infinity }
   }
   const found = recording.operations[index]
   return found && { from: found.from, to: found.isTimedOut ? Infinity : found.to }
@@ -73,11 +72,11 @@ export const selectDot = (recording: Recording, state: Pick<ViewState, "speed">,
 }
 
 /**
- * The initial state. It selects the failure, if there is one. Otherwise, with faults it selects the slowest dot, which
- * is the one worth explaining; without faults, the median one. A value that reached no node has little to show.
+ * The initial state. It selects the dot `focus`, by default that of the failure. Without one, it selects the slowest
+ * dot of a run with faults, and the median dot of any other run. A value that reached no node has little to show.
  */
-export const initial = (recording: Recording): ViewState => {
-  if (recording.focus !== undefined) return selectDot(recording, { speed: 1 }, recording.focus)
+export const initial = (recording: Recording, focus = recording.focus): ViewState => {
+  if (focus !== undefined) return selectDot(recording, { speed: 1 }, focus)
   const all = dots(recording)
     .flatMap((dot, index) =>
       dot === undefined || recording.values[index]?.deliveries.length === 0 ? [] : [{ index, took: dot.to - dot.from }]
@@ -148,19 +147,25 @@ export const togglePlayback = (state: ViewState): ViewState => {
   return { ...state, isPlaying: !state.isPlaying, moment: isOver ? (on[0]?.from ?? 0) : state.moment }
 }
 
-/** Advances playback by `seconds` of wall time. At speed 1, a message takes one second. */
-export const advance = (state: ViewState, seconds: number): ViewState => {
+/** Moves forward to `moment`, unless `breakpoint` lies on the way: then it pauses there. */
+const moveTo = (state: ViewState, moment: number, breakpoint: number): ViewState =>
+  state.moment < breakpoint && breakpoint <= moment ? seek(state, breakpoint) : { ...state, moment }
+
+/** Advances playback by `seconds` of wall time. At speed 1, a message takes one second. It pauses at `breakpoint`. */
+export const advance = (state: ViewState, seconds: number, breakpoint = Infinity): ViewState => {
   if (!state.isPlaying) return state
   const on = playbackAxis(state.scene)
   const end = on.at(-1)?.right ?? 0
   const position = positionOf(on, state.moment) + seconds * state.speed
-  return { ...state, moment: timeAt(on, Math.min(position, end)), isPlaying: position < end }
+  // Rounding must not move the time back, or playback would meet the same breakpoint again.
+  const moment = Math.max(state.moment, timeAt(on, Math.min(position, end)))
+  return moveTo({ ...state, isPlaying: position < end }, moment, breakpoint)
 }
 
-/** Seeks to the next event, wrapping around after the last. */
-export const nextEvent = (state: ViewState): ViewState => {
+/** Seeks to the next event, or to `breakpoint` if that comes first. It wraps around after the last event. */
+export const nextEvent = (state: ViewState, breakpoint = Infinity): ViewState => {
   const { events } = state.scene
-  return seek(state, events.find((at) => at > state.moment) ?? events[0] ?? 0)
+  return moveTo({ ...state, isPlaying: false }, events.find((at) => at > state.moment) ?? events[0] ?? 0, breakpoint)
 }
 
 /**

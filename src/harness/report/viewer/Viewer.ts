@@ -14,6 +14,7 @@ import { layout } from "./Layout.ts"
 import * as Timeline from "./Timeline.ts"
 import { html } from "./Svg.ts"
 import { seconds } from "../recording/Time.ts"
+import * as Sentences from "./Sentences.ts"
 import * as SpaceTime from "./SpaceTime.ts"
 
 /** Fetches the text of a message by its index in the columns, or a note on where to find it. */
@@ -24,20 +25,34 @@ export interface Tools {
   readonly element: HTMLElement
   /** Chooses the node to act on, with an option for each node. The diagram marks that node, and a click chooses it. */
   readonly node: HTMLSelectElement
+  /** The time at which playback pauses, in µs. */
+  readonly breakpoint: () => number
+  /** Called when the displayed time or the chosen node has changed. */
+  readonly update: () => void
+}
+
+/** What a viewer needs from its page. */
+export interface Options {
+  readonly textOf: TextOf
+  /** Called when a dot or a time range has been selected. */
+  readonly onSelect: (state: ViewState.ViewState) => void
+  readonly tools?: Tools
 }
 
 /** A mounted viewer. */
 export interface Viewer {
-  /** Draws a run. With `isSame`, it is a modified version of the displayed run, and the selection is kept. */
-  readonly draw: (columns: Columns, isSame?: boolean) => void
+  /**
+   * Draws a run, and selects the dot with this index. With `"same"`, the run is a modified version of the displayed
+   * run, and the selection is kept. Default: the viewer chooses a dot.
+   */
+  readonly draw: (columns: Columns, dot?: number | "same") => void
+  /** Selects a time range, or with undefined the dot again. */
+  readonly selectRange: (range: ViewState.ViewState["range"]) => void
   /** The displayed time, in µs. */
   readonly moment: () => number
   /** Starts playback at a time in µs, and selects the value that a client broadcast then, if any. */
   readonly watch: (moment: number) => void
 }
-
-/** How many sentences of a value's trace are visible before the rest is collapsed. */
-const maxSentences = 5
 
 /** How much of a message's text is shown. */
 const maxTextChars = 10_000
@@ -47,17 +62,6 @@ const maxFrameSeconds = 0.1
 
 /** How far the pointer must move for a click to become a drag. */
 const dragThresholdPx = 6
-
-const list = (sentences: ReadonlyArray<string>): HTMLElement =>
-  html("ul", {}, ...sentences.map((sentence) => html("li", {}, sentence)))
-
-const sentences = (all: ReadonlyArray<string>): ReadonlyArray<HTMLElement> =>
-  all.length <= maxSentences + 1
-    ? [list(all)]
-    : [
-        list(all.slice(0, maxSentences)),
-        html("details", {}, html("summary", {}, `${all.length - maxSentences} more`), list(all.slice(maxSentences)))
-      ]
 
 /** The pointer's coordinates relative to an element. */
 const pointerPosition = ({ clientX, clientY }: MouseEvent, element: Element): readonly [x: number, y: number] => {
@@ -76,7 +80,7 @@ interface View {
 }
 
 /** Mounts a viewer in an element. */
-export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Viewer => {
+export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Options): Viewer => {
   const parts = layout(tools?.element)
   const { cluster, timeline, trace } = parts
   container.replaceChildren(...parts.sections)
@@ -99,6 +103,7 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     cluster.scrubber.setAttribute("aria-valuetext", seconds(state.moment, 10_000))
     cluster.time.textContent = seconds(state.moment, 10_000)
     cluster.faults.textContent = Captions.faults(recording, state)
+    tools?.update()
   }
 
   /** Announces the selected message to screen readers. */
@@ -136,9 +141,9 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     trace.request.hidden = state.range !== undefined || recording.isReadable
     trace.request.textContent = recording.operations[state.dot]?.content ?? ""
     trace.title.textContent = Captions.title(recording, state)
-    trace.words.replaceChildren(...(isValue ? sentences(formatTrace(recording, state.dot)) : []))
+    trace.words.replaceChildren(...(isValue ? Sentences.render(formatTrace(recording, state.dot)) : []))
     trace.terms.textContent = isValue ? Captions.terms(recording, state.dot) : ""
-    trace.legend.textContent = Captions.spaceTime(recording, state)
+    trace.legend.textContent = view.trace === undefined ? "" : Captions.spaceTime(recording, state, view.trace)
     cluster.caption.textContent = Captions.cluster(recording, state, tools !== undefined)
     cluster.diagram.setAttribute("aria-label", cluster.caption.textContent)
     cluster.scrubber.max = String(ViewState.playbackAxis(state.scene).at(-1)?.right ?? 0)
@@ -146,6 +151,7 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     timeline.diagram.setAttribute("aria-valuetext", Captions.title(recording, state))
     announceMessage(recording, state)
     move(view)
+    onSelect(state)
   }
 
   let frame = 0
@@ -155,7 +161,7 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     frame = requestAnimationFrame((now) => {
       // A hidden page gets no frames. The cap makes it resume where it was.
       const passed = Math.min(maxFrameSeconds, (now - (before ?? now)) / 1000)
-      change((_, state) => ViewState.advance(state, passed))
+      change((_, state) => ViewState.advance(state, passed, tools?.breakpoint()))
       if (view?.state.isPlaying === true) play(now)
     })
   }
@@ -188,7 +194,7 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
   }
 
   const step = (by: 1 | -1) => change((recording, state) => ViewState.stepDot(recording, state, by))
-  const next = () => change((_, state) => ViewState.nextEvent(state))
+  const next = () => change((_, state) => ViewState.nextEvent(state, tools?.breakpoint()))
   const toggle = () => (reducedMotion.matches ? next() : change((_, state) => ViewState.togglePlayback(state)))
 
   trace.previous.addEventListener("click", () => step(-1))
@@ -269,21 +275,31 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
   }).observe(container)
 
   return {
-    draw: (columns, isSame = false) => {
+    draw: (columns, dot) => {
       const recording = unpack(columns)
       timeline.diagram.setAttribute("aria-valuemax", String(ViewState.dots(recording).length - 1))
       width = timeline.diagram.clientWidth
-      const first = { ...ViewState.initial(recording), speed: Number(cluster.speed.value) }
+      const first = {
+        ...ViewState.initial(recording, dot === "same" ? undefined : dot),
+        speed: Number(cluster.speed.value)
+      }
       // With tools, start at the beginning of the scene, where an action can still affect it.
       const begun = tools === undefined ? first : ViewState.seek(first, first.scene.span[0])
       trace.message.replaceChildren()
-      const kept = isSame ? view : undefined
+      const kept = dot === "same" ? view : undefined
       draw(
         recording,
         kept === undefined ? begun : ViewState.carryOver(recording, kept.state, kept.recording),
         undefined
       )
     },
+    selectRange: (range) =>
+      change((recording, state) => {
+        if (range?.join() === state.range?.join()) return state
+        return range === undefined
+          ? ViewState.selectDot(recording, state, state.dot)
+          : ViewState.selectRange(recording, state, ...range)
+      }),
     moment: () => view?.state.moment ?? 0,
     watch: (moment) => {
       change((recording, state) => {

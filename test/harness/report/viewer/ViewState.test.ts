@@ -43,6 +43,7 @@ describe("the viewer's state", () => {
     const waiting = message(100, ["c0", "n0"], "broadcast", 1, { _tag: "Delivered", at: 100, read: 5000 })
     const run = record(happened({ transmissions: [waiting, message(5000, ["n0", "n1"], "gossip", 1)] }))
     assert.deepStrictEqual(ViewState.initial(run).scene.span, [100_000, 5_010_000])
+    assert.deepStrictEqual(ViewState.dots(run), [{ from: 100_000, to: 5_010_000 }])
   })
 
   it("a step selects the next value, and the same one at either end", () => {
@@ -78,6 +79,19 @@ describe("the viewer's state", () => {
     assert.isFalse(over.isPlaying)
     assert.strictEqual(ViewState.advance(over, 1), over)
     assert.isBelow(ViewState.togglePlayback(over).moment, start.moment)
+  })
+
+  it("playback and stepping pause once at a breakpoint, and then go on", () => {
+    const start = ViewState.seek(ViewState.selectDot(recording, { speed: 1 }, 1), 1_020_000)
+    for (let breakpoint = 3_000_000; breakpoint < 3_000_020; breakpoint++) {
+      const paused = ViewState.advance(ViewState.togglePlayback(start), 1e6, breakpoint)
+      assert.deepStrictEqual([paused.moment, paused.isPlaying], [breakpoint, false])
+      // No time has passed at the first frame.
+      const resumed = ViewState.advance(ViewState.togglePlayback(paused), 0, breakpoint)
+      assert.isAbove(ViewState.advance(resumed, 0.1, breakpoint).moment, breakpoint)
+    }
+    const stepped = ViewState.nextEvent(start, 3_000_000)
+    assert.deepStrictEqual([stepped.moment, ViewState.nextEvent(stepped, 3_000_000).moment], [3_000_000, 5_000_000])
   })
 
   it("a value stays selected if an earlier broadcast is undone, but not if its own broadcast is undone", () => {

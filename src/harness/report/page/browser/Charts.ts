@@ -5,6 +5,7 @@
  */
 import uPlot from "uplot"
 import type { Charts, Curves, Traffic } from "../PageData.ts"
+import * as Zoom from "./Zoom.ts"
 
 const colour = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name)
 const seriesColours = 5
@@ -93,7 +94,7 @@ const logarithmic = (label: string): uPlot.Axis => ({
 type Options = Omit<uPlot.Options, "width" | "height">
 type Chart = readonly [options: Options, data: uPlot.AlignedData]
 
-/** A chart of shares over the time since the broadcast. */
+/** A chart of shares over the time since the first node had a value. */
 const shares = (
   { after, mean }: Curves,
   label: string,
@@ -109,7 +110,7 @@ const shares = (
         y: { range: [0, 1.02] }
       },
       axes: [
-        isLogarithmic ? logarithmic("ms since the broadcast (logarithmic)") : axis("ms since the broadcast"),
+        isLogarithmic ? logarithmic("ms after the first node (logarithmic)") : axis("ms after the first node"),
         shareAxis(label)
       ],
       series: [
@@ -162,6 +163,8 @@ const shade =
       ctx.fillRect(left, bbox.top, right - left, bbox.height)
       ctx.fillStyle = colour("--dropped")
       ctx.font = `${12 * devicePixelRatio}px system-ui, sans-serif`
+      // uPlot leaves the alignment of its last axis label in the context.
+      ctx.textAlign = "left"
       ctx.textBaseline = "top"
       // A label that does not fit is skipped; the table of faults has it.
       if (ctx.measureText(fault).width + 8 * devicePixelRatio > right - left) continue
@@ -208,12 +211,43 @@ const traffic = ({ dropped, from, types }: Traffic, faults: Charts["faults"]): C
 
 const charts: Charts = JSON.parse(document.getElementById("data")?.textContent ?? "")
 
-const draw = (id: string, [options, data]: Chart): void => {
+/** The ids of the charts on each time axis, and the unit of that axis. */
+const axes = {
+  spread: { ids: ["coverage", "everywhere"], unitUs: 1000 },
+  run: { ids: ["traffic"], unitUs: 1_000_000 }
+}
+
+const plots = new Map<string, uPlot>()
+const ranges = new Map<Zoom.Axis, Zoom.Range>()
+
+const applyZoom = (timeAxis: Zoom.Axis): void => {
+  const { ids, unitUs } = axes[timeAxis]
+  for (const plot of ids.flatMap((id) => plots.get(id) ?? [])) {
+    const [times] = plot.data
+    const [min = 0, max = 0] = ranges.get(timeAxis)?.map((time) => time / unitUs) ?? [times[0], times.at(-1)]
+    plot.setScale("x", { min, max })
+  }
+}
+
+const draw = (id: string, timeAxis: Zoom.Axis, [options, data]: Chart): void => {
   const container = document.getElementById(id)
   if (container === null) return
-  container.replaceChildren()
-  // oxlint-disable-next-line no-new -- it adds itself to the page
-  new uPlot({ ...options, width: container.clientWidth, height: chartHeight }, data, container)
+  plots.get(id)?.destroy()
+  const timeAt = (x: number): number => plot.posToVal(x, "x") * axes[timeAxis].unitUs
+  const publishDrag = ({ select: { left, width } }: uPlot): void =>
+    Zoom.publish(timeAxis, [timeAt(left), timeAt(left + width)])
+  const hooks = { ...options.hooks, setSelect: [publishDrag] }
+  const plot = new uPlot({ ...options, hooks, width: container.clientWidth, height: chartHeight }, data, container)
+  plot.over.addEventListener("dblclick", () => Zoom.publish(timeAxis, undefined))
+  plots.set(id, plot)
+  applyZoom(timeAxis)
+}
+
+for (const timeAxis of ["spread", "run"] as const) {
+  Zoom.subscribe(timeAxis, (range) => {
+    ranges.set(timeAxis, range)
+    applyZoom(timeAxis)
+  })
 }
 
 const more = document.querySelector<HTMLDetailsElement>("#more")
@@ -222,16 +256,16 @@ const more = document.querySelector<HTMLDetailsElement>("#more")
 const drawAll = (): void => {
   if (more?.open !== true) return
   if (charts.curves !== undefined) {
-    draw("coverage", coverage(charts.curves, charts.isCoverageContradicted))
-    draw("everywhere", everywhere(charts.curves))
+    draw("coverage", "spread", coverage(charts.curves, charts.isCoverageContradicted))
+    draw("everywhere", "spread", everywhere(charts.curves))
   }
-  draw("traffic", traffic(charts.traffic, charts.faults))
+  draw("traffic", "run", traffic(charts.traffic, charts.faults))
 }
 
 more?.addEventListener("toggle", drawAll)
 let width = innerWidth
 addEventListener("resize", () => {
-  // Drawing again resets the zoom, and a phone changes its height whenever it hides the address bar.
+  // A phone changes its height whenever it hides the address bar.
   if (innerWidth !== width) drawAll()
   width = innerWidth
 })

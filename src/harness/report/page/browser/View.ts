@@ -3,6 +3,7 @@
  */
 import type { Columns } from "../../recording/Recording.ts"
 import { mount } from "../../viewer/Viewer.ts"
+import * as Zoom from "./Zoom.ts"
 
 /** Decodes gzipped JSON from base64. */
 const unzip = async (text: string) => {
@@ -28,7 +29,9 @@ const textLookup =
 
 const show = async (container: HTMLElement): Promise<void> => {
   const columns: Columns = await unzip(dataOf("recording"))
-  mount(container, textLookup(columns)).draw(columns)
+  const viewer = mount(container, { textOf: textLookup(columns), onSelect: ({ range }) => Zoom.publish("run", range) })
+  viewer.draw(columns)
+  Zoom.subscribe("run", viewer.selectRange)
 }
 
 const container = document.getElementById("viewer")

@@ -1,0 +1,84 @@
+/**
+ * The playground's buttons: when they are offered, and that each press acts once.
+ */
+import { assert } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import type { Page } from "playwright-core"
+import { assertMentions } from "../Mentions.ts"
+import { dist } from "../process/Executable.ts"
+import { browse, visit } from "./Browser.ts"
+import { act, open, scriptOf, seekToEnd, settle } from "./Playground.ts"
+
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true })
+
+const verbsOf = async (page: Page) => (await scriptOf(page)).map((line) => line.split(" ")[1])
+
+browse("the actions of the playground", (it) => {
+  it.effect("playback pauses while a fault can still be healed, and later only a broadcast is offered", () =>
+    Effect.gen(function* () {
+      const { consoleOutput, page } = yield* open()
+      yield* Effect.promise(async () => {
+        await page.getByLabel("Speed").selectOption("4")
+        await act(page, "n3", "Cut it off")
+        await button(page, "Play").waitFor()
+        assert.isBelow(Number.parseFloat(await page.locator(".now strong").innerText()), 10)
+        assertMentions(await page.locator(".tools").innerText(), "10 s")
+        await act(page, "n3", "Heal it")
+        assert.deepStrictEqual(await verbsOf(page), ["broadcast", "cut-off", "heal"])
+
+        await page.getByRole("button", { name: /^Undo \d+ heal/ }).click()
+        await settle(page)
+        await seekToEnd(page)
+        assert.deepStrictEqual(await page.locator(".tools button:enabled").allInnerTexts(), ["Broadcast"])
+      })
+      assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
+  it.effect("Heal is offered for a fault of the script, and not for a random fault or a healthy node", () =>
+    Effect.gen(function* () {
+      const address = "#latency=100&nemesis=pause&nemesis-interval=2"
+      const { page } = yield* visit(`${yield* dist}/playground.html${address}`, { reducedMotion: "reduce" })
+      yield* Effect.promise(async () => {
+        const [heal, node] = [button(page, "Heal it"), page.getByLabel("Node", { exact: true })]
+        // The page begins at the slowest value, which a pause holds up.
+        await page.getByRole("slider", { name: "Moment" }).fill("1")
+        const paused = (await page.locator("#cluster g:has(.box)").first().textContent()) ?? ""
+        await node.selectOption(paused)
+        assert.isFalse(await heal.isEnabled())
+        await act(page, paused, "Cut it off")
+        assert.isTrue(await heal.isEnabled())
+        await node.selectOption(paused === "n0" ? "n1" : "n0")
+        assert.isFalse(await heal.isEnabled())
+        await act(page, paused, "Heal it")
+        assert.isFalse(await heal.isEnabled())
+      })
+    })
+  )
+
+  it.effect("neither a double click nor the space key repeats an action or an undo", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open({ reducedMotion: "reduce" })
+      const time = page.locator(".now strong")
+      /** Checks that the script has these verbs, and that space then steps to the next event and changes no line. */
+      const assertDone = async (...verbs: ReadonlyArray<string>) => {
+        await settle(page)
+        assert.deepStrictEqual(await verbsOf(page), [...verbs])
+        const before = await time.innerText()
+        await page.keyboard.press("Space")
+        await settle(page)
+        assert.deepStrictEqual(await verbsOf(page), [...verbs])
+        assert.notStrictEqual(await time.innerText(), before)
+      }
+      yield* Effect.promise(async () => {
+        await button(page, "Broadcast").dblclick()
+        await assertDone("broadcast", "broadcast")
+        await act(page, "n3", "Pause it")
+        await assertDone("broadcast", "broadcast", "pause")
+        // With this delay, the list has changed by the second click.
+        await page.getByRole("button", { name: "Undo" }).first().dblclick({ delay: 150 })
+        await assertDone("broadcast", "pause")
+      })
+    })
+  )
+})
