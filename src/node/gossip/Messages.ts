@@ -38,7 +38,12 @@ const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * M
 const ListedDigest = Schema.Struct({ up_to: Time, ...Digest.fields })
 
 /** Asks the receiver named in `by` to send a `gossip_ack` with this `id` once it has stored the values. */
-const AckRequest = Schema.Struct({ id: Schema.Int, by: Schema.String })
+const AckRequest = Schema.Struct({
+  id: Schema.Int,
+  by: Schema.String,
+  /** How many writes the two nodes then share that no disk has acknowledged. See transitions/VolatileCopies.ts. */
+  unsaved: Schema.optionalKey(Schema.Natural)
+})
 
 /** The fields of all variants that carry values. */
 const valueFields = { type: Schema.tag("gossip"), values: Values, ack: Schema.optional(AckRequest) }
@@ -326,7 +331,8 @@ export const GossipOffer = Message.body("gossip_offer", {
   /** Asks for a `gossip_ack` with this id once the pull is complete. */
   ack: Schema.optionalKey(Schema.Int),
   /** The sender has no disk, and is shutting down. */
-  leaving: Schema.optionalKey(Schema.Boolean)
+  leaving: Schema.optionalKey(Schema.Boolean),
+  unsaved: AckRequest.fields.unsaved
 })
 
 /**
@@ -336,7 +342,9 @@ export const GossipOffer = Message.body("gossip_offer", {
 export const GossipAck = Message.body("gossip_ack", {
   id: Schema.Int,
   /** Whether the sender has the values on a disk, so that they outlive its process. Default: false. */
-  durable: Schema.optionalKey(Schema.Boolean)
+  durable: Schema.optionalKey(Schema.Boolean),
+  /** Sent to all nodes when a node with a disk shuts down: the digest of all that is on its disk. */
+  digest: Schema.optionalKey(Digest)
 })
 
 /** Asks a node for its counters. */

@@ -244,6 +244,8 @@ export interface Snapshot {
 export interface Drain {
   /** Whether the items are on disk, so that leaving loses nothing. */
   readonly isDurable: boolean
+  /** Whether the node had caught up when the shutdown began, and none of its peers was ready. */
+  readonly isOnlyCopy?: boolean
   /** When the node stops waiting for its peers, in ms of `Env.now`. Undefined once the drain is over. */
   readonly deadlineMs: number | undefined
 }
@@ -256,8 +258,8 @@ export interface Delivery {
   /** How many retransmissions in a row went unanswered. */
   readonly retries: number
   /**
-   * For each peer without a disk, how many writes it has acknowledged. When that peer's process ends, its copies are
-   * gone, so these writes count as unacknowledged again.
+   * For each peer without a disk, how many writes this node shares only with that peer. When the peer's process ends,
+   * these writes count as unacknowledged again. See VolatileCopies.ts.
    */
   readonly volatileCopies: HashMap.HashMap<NodeId, number>
   /**
@@ -266,6 +268,8 @@ export interface Delivery {
    */
   readonly replayOfferId: number | undefined
   readonly hasHadPeers: boolean
+  /** Whether a client's write has removed an item that this node never had, and that another node may have. */
+  readonly hasRemovedUnknown: boolean
   /**
    * Since when the node has had to assume that other nodes exist, in ms of `Env.now`. Undefined while it has never had
    * a peer and is sure that it is alone.
@@ -408,6 +412,7 @@ export const initial = (
     volatileCopies: HashMap.empty(),
     replayOfferId: undefined,
     hasHadPeers: false,
+    hasRemovedUnknown: false,
     expectsPeersSinceMs: undefined,
     drain: undefined
   },
@@ -466,6 +471,10 @@ export const updatePulls = (state: State, changes: Partial<Pulls>): State =>
 /** The state with fields of its lease replaced. */
 export const updateLease = (state: State, changes: Partial<Lease>): State =>
   update(state, { lease: { ...state.lease, ...changes } })
+
+/** The state with fields of its delivery replaced. */
+export const updateDelivery = (state: State, changes: Partial<Delivery>): State =>
+  update(state, { delivery: { ...state.delivery, ...changes } })
 
 /** Counts messages that were sent to spread values. */
 export const countSent = (state: State, messages: number): State => {

@@ -77,8 +77,8 @@ const onTick = (state: State, env: Env): Step =>
     lift(state, Protocol.onTick(state.gossip, env))
   )
 
-/** What a process does last, whether it is shut down or its input ends. */
-const leave = (state: State, env: Env): Step => Own.withdrawAll(Upkeep.checkpoint(state), env)
+/** What a process does last, whether it is shut down or its input ends. A key that has just expired is no loss. */
+const leave = (state: State, env: Env): Step => Own.withdrawAll(Upkeep.checkpoint(Upkeep.hideExpired(state)), env)
 
 const handle = (state: State, input: Component.Input<Request>, env: Env): Step => {
   switch (input._tag) {

@@ -80,6 +80,9 @@ const liftMasks = (state: State): Step => {
 
 const hideDueMs = (state: State): number => timeOf(state, tableOf(state).keys.nextDeadlineMs)
 
+/** Hides a batch of the versions that have expired. */
+export const hideExpired = (state: State): State => withTable(state, tableOf(state).hideExpired())
+
 const checkpointDueMs = (state: State): number =>
   tableOf(state).keys.countdowns.size === 0 ? Infinity : timeOf(state, state.checkpointMs + checkpointIntervalMs)
 
@@ -90,7 +93,7 @@ export const checkpoint = (state: State): State =>
 /** The kinds of batches, the most urgent first. */
 const batches: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (state: State, env: Env) => Step]> = [
   [removalsDueMs, (state) => [applyPendingRemovals(state), []]],
-  [hideDueMs, (state) => [withTable(state, tableOf(state).hideExpired()), []]],
+  [hideDueMs, (state) => [hideExpired(state), []]],
   [reapDueMs, reap],
   [masksDueMs, liftMasks]
 ]

@@ -6,7 +6,7 @@
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
-import { boundsOf, maxSharedBytes } from "../../node/gossip/State.ts"
+import { boundsOf, maxSharedBytes, updateDelivery } from "../../node/gossip/State.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import { refuseDuringInitialSync } from "../../node/gossip/transitions/Assessment.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
@@ -55,15 +55,22 @@ const refuseVersion = (state: State, text: string): Step =>
 const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone"> =>
   dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Deltas.encodeRange) }
 
+const countUnknown = (state: State, dots: ReadonlyArray<Version.Dot>): number =>
+  dots.filter((dot) => tableOf(state).dots.find(dot) === undefined).length
+
+/** Records if a write removes a version that only other nodes have. That write matters even if the map is empty. */
+const noteRemoval = (state: State, replaced: ReadonlyArray<Version.Dot>): State =>
+  countUnknown(state, replaced) === 0
+    ? state
+    : update(state, { gossip: updateDelivery(state.gossip, { hasRemovedUnknown: true }) })
+
 /**
  * The net growth of the heap when these dots are replaced. Each dot that this node does not know adds a removed range,
  * and the key's present versions are freed.
  */
 const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
-  const table = tableOf(state)
-  const unknown = replaced.filter((dot) => table.dots.find(dot) === undefined)
-  const freedBytes = heldVersions(table, key).reduce((sum, version) => sum + heapBytesOf(version), 0)
-  return rangeBytes.heap * unknown.length - freedBytes
+  const freedBytes = heldVersions(tableOf(state), key).reduce((sum, version) => sum + heapBytesOf(version), 0)
+  return rangeBytes.heap * countUnknown(state, replaced) - freedBytes
 }
 
 /** Stores and spreads a delta, if it is admitted. */
@@ -102,7 +109,7 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
   const version = Version.format({ writer, seq, key, owner: undefined })
   return commit(
     state,
-    update(state, { nextDot: { writer, seq: seq + 1 } }),
+    update(noteRemoval(state, replaced), { nextDot: { writer, seq: seq + 1 } }),
     delta,
     addedBytes,
     { type: "map_put_ok", version },
@@ -120,7 +127,7 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
   if (replaced.length === 0 && !state.gossip.initialSync.isDone)
     return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   const addedBytes = growthByReplacing(state, key, replaced)
-  return commit(state, state, removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
+  return commit(state, noteRemoval(state, replaced), removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
 }
 
 /** Handles `map_remove_prefix`. A page ends after `limits.pageSize` keys, or when the reply is full. */

@@ -11,6 +11,22 @@ import { printable, shorten } from "../../node/text/Untrusted.ts"
  */
 export class NatsError extends Data.TaggedError("NatsError")<{ readonly message: string }> {}
 
+/**
+ * Another running node of the cluster has this node's name.
+ *
+ * @category errors
+ * @since 0.10.0
+ */
+export class NameTaken extends NatsError {}
+
+/**
+ * The login, the TLS settings or the permissions do not let this process use NATS, so a retry is unlikely to help.
+ *
+ * @category errors
+ * @since 0.10.0
+ */
+export class AccessDenied extends NatsError {}
+
 /** Nobody subscribes to the subject of a request, so it definitely did not take effect. */
 export class NoResponders extends NatsError {}
 

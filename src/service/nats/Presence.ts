@@ -24,13 +24,14 @@ import type { Identity } from "../../node/runtime/step/State.ts"
 import type { Connection, Message } from "./ConnectionShape.ts"
 import * as MemberLog from "./MemberLog.ts"
 import * as Discovery from "./membership/Discovery.ts"
+import * as Disks from "./membership/Disks.ts"
 import { isViewStale, roundDueMs } from "./membership/FailureDetector.ts"
 import * as Members from "./membership/Members.ts"
 import * as Membership from "./membership/Membership.ts"
 import * as Messages from "./membership/Messages.ts"
 import { type Output, send, type Transition } from "./membership/State.ts"
 import { summarize } from "./membership/Summary.ts"
-import { NatsError } from "./NatsError.ts"
+import { NameTaken, type NatsError } from "./NatsError.ts"
 import * as Subjects from "./Subjects.ts"
 
 /**
@@ -144,7 +145,7 @@ export const make = Effect.fnUntraced(function* (
     if (output._tag === "Change") return logChange(output.peer, output.change)
     if (output._tag === "NameTaken") {
       const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
-      return void Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
+      return void Deferred.doneUnsafe(nameTaken, new NameTaken({ message }))
     }
     const { message, to } = output
     if (isDiskStalled && !isSentDuringStall(message, to === self)) return
@@ -164,15 +165,17 @@ export const make = Effect.fnUntraced(function* (
     state = next
     outputs.forEach(perform)
     if (next.contacts !== before.contacts) connection.expectHeartbeats(Members.size(next.members) > 1)
-    // A node that believes that it is alone shuts down without handing over its writes. So its first peer is reported
-    // at once, without the debounce.
-    const isFirstPeer =
-      before.discovery === undefined && Members.size(before.members) === 1 && Members.size(next.members) > 1
+    const hasDiskNews = Disks.mayExist(next) !== Disks.mayExist(before)
+    // A node that believes that it is alone may shut down without handing over its writes. So its first peer, and the
+    // greeting of a node with a disk, are reported at once, without the debounce.
+    const wasAlone = before.discovery === undefined && Members.size(before.members) === 1
+    const isUrgent = wasAlone && (Members.size(next.members) > 1 || hasDiskNews)
     const hasChanged =
       next.epoch !== before.epoch ||
       next.members !== before.members ||
+      hasDiskNews ||
       Discovery.awaited(next.discovery, next.members).join() !== summary.awaited.join()
-    if (isFirstPeer || (next.discovery === undefined) !== (before.discovery === undefined))
+    if (isUrgent || (next.discovery === undefined) !== (before.discovery === undefined))
       Queue.offerUnsafe(linkChanged, undefined)
     else if (hasChanged || isViewStale(next, nowMs()) !== summary.isViewStale) Queue.offerUnsafe(changed, undefined)
     heartbeats.onChange()
@@ -285,6 +288,7 @@ export const make = Effect.fnUntraced(function* (
       // The journal is looked up here, because the node calls `join` with its journal in context. The transport may
       // have been made outside that context.
       const durable = (yield* Journal.Journal) !== Journal.none
+      describe({ durable })
       hasJoined = true
       onServing = listener
       endNameCheck()

@@ -1,57 +1,27 @@
 /** The membership with stalled disks and undecodable heartbeats, on a NATS server in memory and in virtual time. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { constTrue, constVoid } from "effect/Function"
 import * as Logger from "effect/Logger"
-import * as Queue from "effect/Queue"
 import * as References from "effect/References"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as InitialSync from "../../../src/node/runtime/persistence/InitialSync.ts"
-import type { Connection, Message } from "../../../src/service/nats/ConnectionShape.ts"
 import * as FailureTimeout from "../../../src/service/nats/FailureTimeout.ts"
 import * as Presence from "../../../src/service/nats/Presence.ts"
 import * as Subjects from "../../../src/service/nats/Subjects.ts"
 import { assertEachMentions } from "../../Mentions.ts"
+import { makeServer } from "./MemoryServer.ts"
 
 const components = ["gossip"]
 
 const makeCluster = Effect.gen(function* () {
-  const subscriptions = new Set<{ owner: Connection; pattern: RegExp; onMessage: (message: Message) => void }>()
-  const deliveries = yield* Queue.unbounded<() => void>()
-  yield* Effect.forkScoped(Stream.runForEach(Stream.fromQueue(deliveries), Effect.sync))
-
-  const publish = (sender: Connection | undefined, subject: string, text: string, reply?: string) => {
-    const message = { subject, payload: Buffer.from(text), reply, isNoResponders: false }
-    for (const { onMessage, owner, pattern } of subscriptions)
-      if (owner !== sender && pattern.test(subject)) Queue.offerUnsafe(deliveries, () => onMessage(message))
-  }
+  const { connect, publish } = yield* makeServer
 
   const start = Effect.fnUntraced(function* (name: string, initialSync = InitialSync.done) {
     const warnings: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) => void (logLevel === "Warn" && warnings.push(String(message))))
     const seen = { members: "", sources: "", isDiscovered: false, isServing: false, sentCount: 0 }
-    const connection: Connection = {
-      maxBytes: () => 1 << 20,
-      isConnected: constTrue,
-      connects: () => 1,
-      changes: Stream.never,
-      publish: (subject, text, reply) => {
-        publish(connection, subject, text, reply)
-        seen.sentCount++
-        return true
-      },
-      subscribe: (subject, onMessage) => {
-        const subscription = { owner: connection, pattern: new RegExp(`^${subject.replace(/[*>]/, ".+")}$`), onMessage }
-        subscriptions.add(subscription)
-        return () => void subscriptions.delete(subscription)
-      },
-      request: () => Effect.never,
-      requestAll: () => Effect.never,
-      flush: Effect.void,
-      expectHeartbeats: constVoid,
-      refused: Effect.never
-    }
+    const connection = connect((text) => (seen.sentCount++, text))
     const presence = yield* Presence.make(connection, "c", name, FailureTimeout.defaultMs).pipe(
       Effect.provide(Logger.layer([logger]))
     )

@@ -167,6 +167,13 @@ export const removeHashes = (before: Unacknowledged, hashes: Iterable<number>): 
   return tracked === before.tracked ? before : { ...before, tracked, trackedBytes }
 }
 
+/** Removes all writes, because a peer has them. An open offer stays open, because another peer may still need it. */
+export const clear = ({ lastId, overflow: { offer: open } }: Unacknowledged): Unacknowledged => ({
+  ...none,
+  lastId,
+  overflow: { ...zero, offer: open && { ...open, count: 0 } }
+})
+
 /** A peer has acknowledged the request or the offer with this id. */
 export const acknowledge = (before: Unacknowledged, id: number): Unacknowledged => {
   const { overflow, requests } = before

@@ -9,29 +9,38 @@
  * cost.
  */
 import * as HashMap from "effect/HashMap"
-import * as Option from "effect/Option"
 import type { Link } from "../../runtime/transport/Link.ts"
 import type { Output } from "../../runtime/contract/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"
+import * as Digest from "../data/Digest.ts"
 import * as Packed from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
 import type { Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
-import { type Arrival, type Forward, type GossipAck, type List, send, type Sent } from "../Messages.ts"
+import {
+  type Arrival,
+  type Forward,
+  type GossipAck,
+  type GossipOffer,
+  type List,
+  send,
+  type Sent
+} from "../Messages.ts"
 import {
   andThen,
   boundsOf,
-  type Delivery,
   initialTimeoutMs,
   publishAddress,
   type State,
   type Step,
-  update
+  update,
+  updateDelivery
 } from "../State.ts"
 import * as LastCopy from "./LastCopy.ts"
 import * as Outbound from "./Outbound.ts"
+import * as VolatileCopies from "./VolatileCopies.ts"
 
 /** The retransmission timeout doubles at most this many times. */
 const maxBackoffExponent = 3
@@ -42,9 +51,6 @@ const drainRetryMs = 250
 const drainTimeoutMs = 3000
 /** A drain gives up after this long if leaving would lose nothing. */
 const losslessDrainTimeoutMs = 400
-
-const updateDelivery = (state: State, changes: Partial<Delivery>): State =>
-  update(state, { delivery: { ...state.delivery, ...changes } })
 
 /** How long a write may wait for its acknowledgement. Unless it is published, it may first wait for a meeting. */
 const ackTimeoutMs = (state: State): number =>
@@ -89,10 +95,31 @@ export const sendAck = ({ options }: State, peer: NodeId, id: number): Output<Se
  * Acknowledges a message whose values were stored, if the message asks this node to. If the node has a journal, the
  * acknowledgement leaves only after the fsync of the values.
  */
-export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sender: NodeId, env: Env): Step => [
-  state,
-  ack?.by === env.self && mayAcknowledge(state) ? [sendAck(state, sender, ack.id)] : []
-]
+export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sender: NodeId, env: Env): Step =>
+  ack?.by === env.self && mayAcknowledge(state)
+    ? [VolatileCopies.onUnsaved(state, sender, ack.unsaved), [sendAck(state, sender, ack.id)]]
+    : [state, []]
+
+/** Takes what an offer says about the copies that this node shares with its sender. */
+export const onOffer = (
+  before: State,
+  { leaving, unsaved }: typeof GossipOffer.Type,
+  peer: NodeId,
+  env: Env
+): State => {
+  const state = mayAcknowledge(before) ? VolatileCopies.onUnsaved(before, peer, unsaved) : before
+  return leaving === true ? VolatileCopies.onPeerLeaving(state, peer, env) : state
+}
+
+/**
+ * In its last step, a node with a disk acknowledges all that it has, by its digest. It may have stored writes for which
+ * it was not asked yet, and their writers would otherwise report them as lost. No request has the id 0.
+ */
+export const onEnd = (state: State, env: Env): Step => {
+  const { link, options, store } = state
+  if (!options.isDurable || link?.all === undefined || env.nodes.length === 1) return [state, []]
+  return [state, [send(link.all, { type: "gossip_ack", id: 0, durable: true, digest: store.digest })]]
+}
 
 /**
  * Records that a peer is receiving this node's data. A node that drains without a disk extends its deadline for as long
@@ -119,14 +146,26 @@ const leavesWithoutFirstPeer = ({ delivery: { drain, hasHadPeers }, link }: Stat
   drain?.isDurable === false && !hasHadPeers && link?.isStandalone !== true
 
 /**
- * Ends the drain of a node that is alone, and so has nobody to deliver to. The last node of a cluster that is being
- * stopped is meant to drop its writes, so they do not count as undelivered.
+ * How many unacknowledged writes would be lost with this node. If a node has never had a peer, and all that it wrote
+ * has been removed or has expired, it has nothing that another node could miss.
  */
-const endDrainAlone = (state: State): State =>
-  endDrain(leavesWithoutFirstPeer(state) ? state : updateDelivery(state, { unacknowledged: Unacknowledged.none }))
+const unacknowledgedCount = ({ delivery, store }: State): number =>
+  store.size === 0 && !delivery.hasHadPeers && !delivery.hasRemovedUnknown
+    ? 0
+    : Unacknowledged.size(delivery.unacknowledged)
 
-const copiesAt = ({ delivery }: State, holder: NodeId): number =>
-  Option.getOrElse(HashMap.get(delivery.volatileCopies, holder), () => 0)
+/**
+ * Whether a draining node is alone, and need not wait for a peer. The last node of a cluster in memory is meant to drop
+ * its writes. But a node that has never had a peer, or whose cluster may have a disk, waits as in any handover.
+ */
+const mayLeaveAlone = (state: State, env: Env): boolean => {
+  const { drain } = state.delivery
+  if (drain === undefined || !isAlone(state, env) || LastCopy.mustHandOver(state)) return false
+  const expectsPeer = leavesWithoutFirstPeer(state) || (!drain.isDurable && VolatileCopies.reliesOnDisk(state))
+  return !expectsPeer || unacknowledgedCount(state) === 0
+}
+
+const leaveAlone = (state: State): State => endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
 
 const isSettled = (unacknowledged: Unacknowledged.Unacknowledged): boolean =>
   Unacknowledged.size(unacknowledged) === 0 && unacknowledged.overflow.offer === undefined
@@ -141,17 +180,12 @@ const settle = (
   holder: NodeId | undefined,
   env: Env
 ): State => {
-  const { retries, retryMs, volatileCopies } = before.delivery
+  const { retries, retryMs } = before.delivery
   // An acknowledgement may be handled after its sender has left. Without a disk, the sender's copy is gone by then.
   const hasLeft = holder !== undefined && !env.nodes.includes(holder)
   if (hasLeft || unacknowledged === before.delivery.unacknowledged) return before
   const count = Unacknowledged.size(before.delivery.unacknowledged) - Unacknowledged.size(unacknowledged)
-  const state =
-    holder === undefined
-      ? before
-      : updateDelivery(before, {
-          volatileCopies: HashMap.set(volatileCopies, holder, copiesAt(before, holder) + count)
-        })
+  const state = holder === undefined ? before : VolatileCopies.add(before, holder, count)
   if (isSettled(unacknowledged)) {
     return endDrain(updateDelivery(state, { unacknowledged, retries: 0, retryMs: undefined }))
   }
@@ -162,36 +196,24 @@ const settle = (
   )
 }
 
-/** `gossip_ack`: the writes of that request or offer are delivered. */
+/** `gossip_ack`: the writes of that request or offer are delivered. With this node's digest, all writes are. */
 export const onAck = (
   state: State,
-  { durable, id }: Omit<typeof GossipAck.Type, "type">,
+  { digest, durable, id }: Omit<typeof GossipAck.Type, "type">,
   peer: NodeId,
   env: Env
-): State =>
-  settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), durable === true ? undefined : peer, env)
-
-/**
- * Counts the writes that these peers without disks have acknowledged as unacknowledged again, because this node may now
- * have the only copy.
- */
-const releaseCopies = (state: State, holders: ReadonlyArray<NodeId>, env: Env): State => {
-  const { unacknowledged, volatileCopies } = state.delivery
-  const count = holders.reduce((sum, holder) => sum + copiesAt(state, holder), 0)
-  if (count === 0) return state
-  return updateDelivery(state, {
-    unacknowledged: Unacknowledged.addToOverflow(unacknowledged, { count, oldestMs: env.now }),
-    volatileCopies: HashMap.removeMany(volatileCopies, holders)
-  })
+): State => {
+  const { unacknowledged } = state.delivery
+  if (durable !== true) return settle(state, Unacknowledged.acknowledge(unacknowledged, id), peer, env)
+  return digest !== undefined && Digest.equals(digest, state.store.digest)
+    ? settle(
+        updateDelivery(state, { volatileCopies: HashMap.empty() }),
+        Unacknowledged.clear(unacknowledged),
+        undefined,
+        env
+      )
+    : settle(state, Unacknowledged.acknowledge(unacknowledged, id), undefined, env)
 }
-
-/**
- * Handles a peer without a disk that is shutting down. If it is this node's only peer, and other peers were declared
- * dead, it has no third node to hand its copies to. So the writes that it has acknowledged count as unacknowledged
- * again.
- */
-export const onPeerLeaving = (state: State, peer: NodeId, env: Env): State =>
-  state.link?.hasLostPeers === true && Outbound.peersOf(env).length <= 1 ? releaseCopies(state, [peer], env) : state
 
 /**
  * A peer's digest equals this node's. Every digest of this node covers the items that it replayed from its journal, so
@@ -228,7 +250,9 @@ const offer = (state: State, peer: NodeId, env: Env): Step => {
   const [ack, unacknowledged] = Unacknowledged.offer(state.delivery.unacknowledged, env.now)
   const leaving = state.delivery.drain?.isDurable === false ? { leaving: true } : {}
   const receivers = LastCopy.mustHandOver(state) ? LastCopy.chooseReceivers(state, env) : [peer]
-  const outputs = receivers.map((to) => send(to, { type: "gossip_offer", ack, ...leaving }))
+  const outputs = receivers.map((to) =>
+    send(to, { type: "gossip_offer", ack, ...leaving, ...VolatileCopies.unsavedField(state, to) })
+  )
   return [updateDelivery(state, { unacknowledged }), outputs]
 }
 
@@ -246,7 +270,8 @@ const defersOffer = ({ delivery: { drain, replayOfferId, unacknowledged }, pulls
 /** Retransmits one batch of the overdue writes. If there is an overflow, it also invites a peer to pull. */
 const retransmit = (before: State, env: Env): Step => {
   const { drain, retries, unacknowledged } = before.delivery
-  const peer = before.link?.isConnected === true ? Outbound.choosePeer(before, Outbound.peersOf(env), env) : undefined
+  const retrying = updateDelivery(before, { retries: retries + 1 })
+  const peer = before.link?.isConnected ? Outbound.chooseAcknowledger(retrying, Outbound.peersOf(env), env) : undefined
   if (peer === undefined) {
     // There is no peer to send to. The next node to join pulls everything anyway, and a change of members starts the
     // timer again.
@@ -282,22 +307,12 @@ export const onTick = (state: State, env: Env): Step => {
 
 /** The members or the link have changed. */
 export const onMembers = (before: State, previousLink: Link | undefined, env: Env): State =>
-  before.link === undefined ? before : rescheduleRetry(releaseEnded(before, before.link, previousLink, env), env)
-
-/** Calls {@link releaseCopies} for the peers without disks that have left or restarted. */
-const releaseEnded = (state: State, link: Link, previousLink: Link | undefined, env: Env): State => {
-  const hasEnded = (peer: NodeId): boolean =>
-    !env.nodes.includes(peer) ||
-    link.peers?.get(peer)?.process !== (previousLink?.peers?.get(peer) ?? link.peers?.get(peer))?.process
-  // If this node is shutting down too, and no peer was declared dead, the whole cluster is presumably being stopped on
-  // purpose. Its nodes are then meant to drop their copies, so those do not count as undelivered.
-  const isClusterEnding = state.delivery.drain !== undefined && !link.hasLostPeers
-  const ended = isClusterEnding ? [] : [...HashMap.keys(state.delivery.volatileCopies)].filter(hasEnded)
-  return releaseCopies(state, ended, env)
-}
+  before.link === undefined
+    ? before
+    : rescheduleRetry(VolatileCopies.onMembers(before, before.link, previousLink, env), env)
 
 const rescheduleRetry = (before: State, env: Env): State => {
-  const { drain, expectsPeersSinceMs = env.now, unacknowledged } = before.delivery
+  const { expectsPeersSinceMs = env.now, unacknowledged } = before.delivery
   const hasHadPeers = before.delivery.hasHadPeers || env.nodes.length > 1
   const alone = isAlone(before, env)
   const state = updateDelivery(before, {
@@ -306,7 +321,7 @@ const rescheduleRetry = (before: State, env: Env): State => {
     retries: 0,
     retryMs: isSettled(unacknowledged) ? undefined : env.now
   })
-  return drain === undefined || !alone || LastCopy.mustHandOver(state) ? state : endDrainAlone(state)
+  return mayLeaveAlone(state, env) ? leaveAlone(state) : state
 }
 
 /** Whether this node has caught up and none of its peers has, so that it may have the only complete copy. */
@@ -323,25 +338,25 @@ const holdsOnlyCopy = ({ catchUp, link }: State): boolean => catchUp === undefin
  * because such peers may come and go during the drain.
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
-  const { delivery, link, store } = before
+  const { link, store } = before
   const hasPeers = link?.isConnected === true && Outbound.peersOf(env).length > 0
   const canHandOff = !isDurable && hasPeers && store.digest.count > 0
-  const isOnlyCopy = canHandOff && holdsOnlyCopy(before)
   const handsOff = canHandOff || (!isDurable && LastCopy.isNeededByJoiner(before))
-  const draining = updateDelivery(before, { drain: { isDurable, deadlineMs: undefined } })
-  if (isAlone(before, env) && !handsOff) return [endDrainAlone(draining), []]
-  const own = delivery.unacknowledged
-  const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
-  const pending = isOnlyCopy ? Unacknowledged.addToOverflow(own, others) : own
+  const released = VolatileCopies.onShutdown(before, env.now)
+  const pending = released.delivery.unacknowledged
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
-  const state = updateDelivery(draining, { unacknowledged })
-  return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(resetDeadline(state, isDurable, env), env)
+  const drain = { isDurable, isOnlyCopy: canHandOff && holdsOnlyCopy(before), deadlineMs: undefined }
+  const state = updateDelivery(released, { drain, unacknowledged })
+  if (mayLeaveAlone(state, env)) return [leaveAlone(state), []]
+  return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(resetDeadline(state, env), env)
 }
 
 /** Sets the deadline of a drain, which depends on whether leaving would lose writes. */
-const resetDeadline = (state: State, isDurable: boolean, env: Env): State => {
-  const timeoutMs = !isDurable && undeliveredCount(state) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
-  return updateDelivery(state, { drain: { isDurable, deadlineMs: env.now + timeoutMs } })
+const resetDeadline = (state: State, env: Env): State => {
+  const { drain } = state.delivery
+  if (drain === undefined) return state
+  const timeoutMs = !drain.isDurable && undeliveredCount(state) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
+  return updateDelivery(state, { drain: { ...drain, deadlineMs: env.now + timeoutMs } })
 }
 
 /**
@@ -351,11 +366,11 @@ const resetDeadline = (state: State, isDurable: boolean, env: Env): State => {
 export const onLink = (before: State, link: Link, env: Env): State => {
   const state = update(before, { link })
   if (LastCopy.mustHandOver(state) === LastCopy.mustHandOver(before)) return state
-  return updateDelivery(resetDeadline(state, false, env), { retryMs: env.now })
+  return updateDelivery(resetDeadline(state, env), { retryMs: env.now })
 }
 
 const undeliveredCount = (state: State): number =>
-  Math.max(Unacknowledged.size(state.delivery.unacknowledged), LastCopy.mustHandOver(state) ? state.store.size : 0)
+  Math.max(unacknowledgedCount(state), LastCopy.isUndelivered(state) ? state.store.size : 0)
 
 /** How many writes wait for a peer's acknowledgement. While a node that has always been alone runs, this is 0. */
 export const pendingCount = (state: State): number =>
@@ -366,9 +381,11 @@ export const pendingCount = (state: State): number =>
  * drain without a connection would have left undelivered. After a drain it is 0, because Shutdown.ts has logged them.
  */
 export const undrainedCount = (state: State): number => {
-  const { drain, unacknowledged } = state.delivery
-  if (drain !== undefined) return 0
-  return Math.max(Unacknowledged.size(unacknowledged), LastCopy.isNeededByJoiner(state) ? state.store.size : 0)
+  if (state.delivery.drain !== undefined) return 0
+  return Math.max(
+    unacknowledgedCount(VolatileCopies.onShutdown(state, 0)),
+    LastCopy.isNeededByJoiner(state) ? state.store.size : 0
+  )
 }
 
 /** Since when the oldest unacknowledged write has waited, in ms of `Env.now`; infinite if there is none. */

@@ -22,6 +22,10 @@ const hasOpenOffer = ({ delivery: { drain, unacknowledged } }: State): boolean =
 /** Whether this node must hand its data over before it leaves. Until it has, all its items count as undelivered. */
 export const mustHandOver = (state: State): boolean => hasOpenOffer(state) && isNeededByJoiner(state)
 
+/** Whether all items of a leaving node count as undelivered, because no peer is known to have a complete copy. */
+export const isUndelivered = (state: State): boolean =>
+  mustHandOver(state) || (hasOpenOffer(state) && state.delivery.drain?.isOnlyCopy === true)
+
 /**
  * The peers that get the next offer of a handover: one joiner, and one other peer, preferably a ready one. So neither a
  * joiner that hangs nor many peers that are leaving can use up all offers.

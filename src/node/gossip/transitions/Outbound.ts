@@ -10,7 +10,8 @@ import * as Batches from "../data/Batches.ts"
 import { type Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
-import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
+import { boundsOf, countSent, type State, type Step, updateDelivery } from "../State.ts"
+import * as VolatileCopies from "./VolatileCopies.ts"
 import { randomIndex } from "../../runtime/environment/RandomIndex.ts"
 
 /** All other nodes. */
@@ -24,10 +25,20 @@ export const isSilent = ({ link }: Pick<Env, "link">, peer: NodeId): boolean =>
 export const prefer = (peers: ReadonlyArray<NodeId>, holds: (peer: NodeId) => boolean): ReadonlyArray<NodeId> =>
   peers.some(holds) ? peers.filter(holds) : peers
 
-/** Chooses a random peer for a pull or an acknowledgement. It avoids unresponsive peers if it can. */
+/** Chooses a random peer for a request. It avoids unresponsive peers if it can. */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
   const candidates = prefer(peers, (peer) => !isSilent(state, peer))
   return candidates[randomIndex(random, candidates.length)]
+}
+
+/**
+ * Chooses a random peer for an acknowledgement. A node without a disk prefers the peers with a disk. But such a peer
+ * may just have crashed, and a drain ends before it is declared dead. So only a drain's first attempt prefers them.
+ */
+export const chooseAcknowledger = (state: State, peers: ReadonlyArray<NodeId>, env: Env): NodeId | undefined => {
+  const { drain, retries } = state.delivery
+  const prefersDisk = !state.options.isDurable && (drain === undefined || retries <= 1)
+  return choosePeer(state, prefersDisk ? prefer(peers, (peer) => VolatileCopies.maySave(state, peer)) : peers, env)
 }
 
 type Carrier = Forward | Arrival | List
@@ -43,9 +54,10 @@ const requestAck = (
   const { delivery, link } = state
   if (delivery.unacknowledged.tracked.count === 0) return [state, body]
   const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, items, env.now)
-  const by = choosePeer(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
+  const by = chooseAcknowledger(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
   if (id === undefined || by === undefined) return [state, body]
-  return [update(state, { delivery: { ...delivery, unacknowledged } }), { ...body, ack: { id, by } }]
+  const ack = { id, by, ...VolatileCopies.unsavedField(state, by) }
+  return [updateDelivery(state, { unacknowledged }), { ...body, ack }]
 }
 
 /** Sends all these items to each of the receivers. `bodyOf` makes the message for one batch. */

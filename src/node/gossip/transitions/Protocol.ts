@@ -62,12 +62,10 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
         ? onGossip(state, gossip, peer, env)
         : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env)),
     gossip_ack: (ack): Step => [Delivery.onAck(state, ack, peer, env), []],
-    gossip_offer: (offer) =>
-      offer.leaving === true
-        ? andThen(AntiEntropy.onOffer(Delivery.onPeerLeaving(state, peer, env), offer, peer, env), (next) =>
-            Pull.sendKeepalive(next, peer)
-          )
-        : AntiEntropy.onOffer(state, offer, peer, env),
+    gossip_offer: (offer) => {
+      const pulling = AntiEntropy.onOffer(Delivery.onOffer(state, offer, peer, env), offer, peer, env)
+      return offer.leaving === true ? andThen(pulling, (next) => Pull.sendKeepalive(next, peer)) : pulling
+    },
     gossip_pull: (request) => PullServer.onRequest(state, request, peer, env),
     gossip_page: (page) => {
       // Any page (pull response) from an up-to-date peer resets the count of timeouts, even a page that comes too late.
@@ -98,7 +96,7 @@ export const onTick = inOrder(
 )
 
 /** Handles the end of the node's input: sends the items that have not been sent anywhere yet. */
-export const onEnd = inOrder(Publish.flush, Meetings.flush)
+export const onEnd = inOrder(Publish.flush, Meetings.flush, Delivery.onEnd)
 
 /** Sends the batches that need not wait any longer. */
 export const flush = (state: State, env: Env): Step =>

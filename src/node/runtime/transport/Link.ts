@@ -27,6 +27,14 @@ export interface Link {
    */
   readonly hasLostPeers: boolean
   /**
+   * Whether another node of the cluster may have a disk, whether or not that node is running. A peer that was declared
+   * dead, and has not returned, counts as such a node. The last node without a disk then counts the writes that no disk
+   * has acknowledged as undelivered when it shuts down. Default: false.
+   *
+   * @since 0.10.0
+   */
+  readonly clusterMayHaveDisk?: boolean
+  /**
    * Whether the node is meant to have no peers. Otherwise a node without a disk that has never had a peer counts its
    * writes as undelivered when it shuts down. Default: false.
    *
@@ -132,6 +140,8 @@ export interface Peer {
    * its failure timeout is long. Default: false.
    */
   readonly isSilent?: boolean
+  /** Whether the peer has a disk. Default: unknown. */
+  readonly isDurable?: boolean | undefined
   /** The size limit for a message to the peer. Default: unknown. */
   readonly maxBytes?: number | undefined
   /** The peer's `Health.revisions`. Default: none. */

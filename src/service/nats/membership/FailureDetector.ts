@@ -7,6 +7,7 @@
  * hangs. Only a heartbeat from the peer resets the count.
  */
 import * as HashMap from "effect/HashMap"
+import * as HashSet from "effect/HashSet"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as FailureTimeout from "../FailureTimeout.ts"
 import * as Members from "./Members.ts"
@@ -140,6 +141,7 @@ const declareDead = (state: State, name: NodeId, nowMs: number): State => {
   return {
     ...drop(state, name),
     lost: HashMap.set(lost, name, loss),
+    vanished: HashSet.add(state.vanished, name),
     lostJoiners: peer?.initial_sync_done === false ? HashMap.set(lostJoiners, name, loss) : lostJoiners
   }
 }

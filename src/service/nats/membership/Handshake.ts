@@ -7,6 +7,7 @@
  * thus exchange three messages, after which each has accepted the other.
  */
 import * as HashMap from "effect/HashMap"
+import * as HashSet from "effect/HashSet"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as FailureTimeout from "../FailureTimeout.ts"
 import * as Members from "./Members.ts"
@@ -49,7 +50,16 @@ const isCutOff = ({ heardMs }: State, nowMs: number): boolean => nowMs - heardMs
  * have less data than the process before it.
  */
 const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Transition => {
-  const { age: ageMs, ask: _ask, away: _away, echo: _echo, type: _type, view, ...description } = heartbeat
+  const {
+    age: ageMs,
+    ask: _ask,
+    away: _away,
+    disk_seen: _seen,
+    echo: _echo,
+    type: _type,
+    view,
+    ...description
+  } = heartbeat
   const known = Members.get(state.members, peer)
   const isNew = known?.process !== description.process
   const isNews = isNew || description.current !== known.current || state.members.silent.includes(peer)
@@ -71,6 +81,7 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
     suspects: HashMap.remove(state.suspects, peer),
     lost: HashMap.remove(state.lost, peer),
     lostJoiners: HashMap.remove(state.lostJoiners, peer),
+    vanished: HashSet.remove(state.vanished, peer),
     epoch: state.epoch + Number(isNews),
     heardMs: nowMs,
     returnedMs: state.heardMs > -Infinity && isCutOff(state, nowMs) ? nowMs : state.returnedMs

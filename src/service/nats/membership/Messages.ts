@@ -23,6 +23,8 @@ export const Description = Schema.Struct({
   initial_sync_done: Schema.optionalKey(Schema.Boolean),
   /** Whether the node holds a value, a stored key or a removal. */
   has_data: Schema.optionalKey(Schema.Boolean),
+  /** Whether the node has a journal. A node of 0.9.0 says that only in its leave message. */
+  durable: Schema.optionalKey(Schema.Boolean),
   /** The names of the node's replicated components. */
   components: Schema.Array(Schema.String),
   /** The `max_payload` of the node's NATS server. */
@@ -54,6 +56,8 @@ export const Here = Schema.Struct({
    */
   ask: Schema.optionalKey(Schema.Finite),
   echo: Schema.optionalKey(Schema.Finite),
+  /** Whether the sender has heard of a peer with a disk. So a node that joins while that peer is down learns of it. */
+  disk_seen: Schema.optionalKey(Schema.Boolean),
   /** Sent only to another process of the same name: whether the sender was recently out of contact with its peers. */
   away: Schema.optionalKey(Schema.Boolean)
 })

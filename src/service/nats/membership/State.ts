@@ -3,6 +3,7 @@
  * monotonic clock.
  */
 import * as HashMap from "effect/HashMap"
+import type * as HashSet from "effect/HashSet"
 import * as Option from "effect/Option"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as FailureTimeout from "../FailureTimeout.ts"
@@ -73,6 +74,10 @@ export interface State {
    * last member leaves: this node may then have the only complete copy of the data that these peers need.
    */
   readonly lostJoiners: HashMap.HashMap<NodeId, Loss>
+  /** The names of all peers that were declared dead, and have neither returned nor sent a leave message since. */
+  readonly vanished: HashSet.HashSet<NodeId>
+  /** Whether this process has heard of a peer with a disk. */
+  readonly hasSeenDisk: boolean
   /** The discovery in progress. Undefined once the node may assume that it knows all its peers. */
   readonly discovery: Discovery | undefined
   /**
@@ -131,10 +136,15 @@ export const failureTimeoutOf = (node: Description | undefined): number => node?
  * `joinerCount` is 1 in a reply to a joining node that is not a member yet. The size then includes that node, which
  * uses the size to tell how many replies to expect.
  */
-export const heartbeatOf = ({ discovery, members, own, startedMs }: State, nowMs: number, joinerCount = 0): Here => ({
+export const heartbeatOf = (
+  { discovery, hasSeenDisk, members, own, startedMs }: State,
+  nowMs: number,
+  joinerCount = 0
+): Here => ({
   type: "here",
   ...own,
   age: Math.round(nowMs - startedMs),
+  ...(hasSeenDisk && { disk_seen: true }),
   ...(discovery === undefined && { view: [members.ring.length + joinerCount, members.digest] })
 })
 

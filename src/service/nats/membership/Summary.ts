@@ -5,6 +5,7 @@ import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/transport/Link.ts"
 import * as Discovery from "./Discovery.ts"
+import * as Disks from "./Disks.ts"
 import { isIsolated, isViewStale } from "./FailureDetector.ts"
 import * as Members from "./Members.ts"
 import type { State } from "./State.ts"
@@ -36,6 +37,7 @@ export const summarize = (state: State, nowMs: number): Summary => {
     isIsolated: isIsolated(state),
     isViewStale: isViewStale(state, nowMs),
     hasLostPeers: !HashMap.isEmpty(lost),
+    clusterMayHaveDisk: Disks.mayExist(state),
     hasReadyPeer: peers.some(([, { current }]) => current),
     currentPeers: new Set(peers.flatMap(([name, { current, stale }]) => (current && stale !== true ? [name] : []))),
     awaited: Discovery.awaited(discovery, members),
@@ -46,7 +48,7 @@ export const summarize = (state: State, nowMs: number): Summary => {
       ...HashMap.keys(lostJoiners)
     ],
     peersWithout: new Map(peersWithout),
-    peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),
+    peers: new Map(peers.map(([name, peer]) => [name, { ...peer, isDurable: peer.durable, maxBytes: peer.max_bytes }])),
     sharedMaxBytes: peers.reduce((min, [, { max_bytes = min }]) => Math.min(min, max_bytes), own.max_bytes ?? Infinity)
   }
 }

@@ -121,7 +121,7 @@ describe("delivery", () => {
     { node: "with a disk", isDurable: true, isStandalone: false, undelivered: 0 },
     { node: "that is standalone", isDurable: false, isStandalone: true, undelivered: 0 }
   ])(
-    "a node $node that has always been alone has no lag, and leaves at once with $undelivered writes undelivered",
+    "a node $node that has always been alone has no lag, and waits for a peer only if $undelivered writes are undelivered",
     ({ isDurable, isStandalone, undelivered }) =>
       Effect.gen(function* () {
         const cluster = yield* connected({ count: 1 })
@@ -131,6 +131,8 @@ describe("delivery", () => {
         assert.strictEqual(cluster.lagMs("n1"), 0)
         assert.strictEqual(cluster.health("n1").undelivered, 0)
         cluster.drain("n1", isDurable)
+        assert.include(cluster.health("n1"), { isDraining: undelivered > 0, undelivered })
+        cluster.advance(3000)
         assert.include(cluster.health("n1"), { isDraining: false, undelivered })
       })
   )
@@ -142,6 +144,7 @@ describe("delivery", () => {
       cluster.broadcast("n1", 1)
       cluster.drain("n1")
       cluster.announce("n1", ["n1"], { isDiscovered: true })
+      cluster.advance(3000)
       assert.include(cluster.health("n1"), { isDraining: false, undelivered: 1 })
     })
   )

@@ -291,6 +291,51 @@ describe("copies at peers without a disk", () => {
   )
 })
 
+describe("a cluster that may have a disk", () => {
+  const withDisk = (current: boolean) => ({
+    clusterMayHaveDisk: true,
+    peers: new Map([
+      ["n2", { process: "first", current: true, isDurable: false }],
+      ["n3", { process: "first", current, isDurable: true }]
+    ])
+  })
+
+  it.each([
+    { isReady: true, ack: { by: "n3" } },
+    { isReady: false, ack: { by: "n2", unsaved: 1 } }
+  ])("a node in memory asks for the acknowledgement $ack if the disk is ready: $isReady", ({ ack, isReady }) => {
+    const node = caughtUp({}, withDisk(isReady))
+    assert.deepStrictEqual(node.write("a")[0]?.["ack"], { id: node.nowMs, ...ack })
+  })
+
+  it("a leaving node asks the disk first, and then any peer, because the disk may just have crashed", () => {
+    const node = caughtUp({}, withDisk(true))
+    node.write("a")
+    assert.deepStrictEqual(times("gossip_offer", [...node.drain(), ...node.wait(250)]), ["0 n3", "250 n2"])
+  })
+
+  it.each([
+    { surplus: 0, undelivered: 0 },
+    { surplus: -1, undelivered: 1 }
+  ])("if a leaving disk has $surplus more items, the last node waits for $undelivered writes", (given) => {
+    const node = caughtUp({}, withDisk(false))
+    node.write("a")
+    acknowledge(node)
+    const { count, sum } = node.state.store.digest
+    node.receive("n3", { type: "gossip_ack", id: 0, durable: true, digest: { count: count + given.surplus, sum } })
+    node.update({}, ["n1"])
+    node.drain()
+    assert.deepStrictEqual([drainMs(node), node.health.undelivered], [3000 * given.undelivered, given.undelivered])
+  })
+
+  it("a node that ends without a drain counts the unsaved writes that it has acknowledged for a peer", () => {
+    const node = caughtUp({}, withDisk(false))
+    const forward = { type: "gossip", kind: "forward", values: [1, 2], ack: { id: 7, by: "n1", unsaved: 2 } } as const
+    for (const _ of [1, 2]) node.receive("n2", forward)
+    assert.deepStrictEqual([node.health.undelivered, Delivery.undrainedCount(node.state)], [0, 2])
+  })
+})
+
 describe("a drain", () => {
   it.each([
     { isDurable: false, timeoutMs: 3000 },
