@@ -6,16 +6,13 @@
  */
 import * as Cause from "effect/Cause"
 import * as ConfigProvider from "effect/ConfigProvider"
-import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
-import * as Logger from "effect/Logger"
 import * as Ref from "effect/Ref"
-import * as References from "effect/References"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as GossipNode from "./node/api/Gossip.ts"
@@ -23,6 +20,9 @@ import { Value } from "./node/protocol/Value.ts"
 import * as State from "./node/runtime/step/State.ts"
 import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
 import type { NatsError } from "./service/nats/NatsError.ts"
+import * as Committed from "./service/promises/Committed.ts"
+import * as Flags from "./service/promises/Flags.ts"
+import * as Logging from "./service/promises/Logging.ts"
 import * as SharedMap from "./service/promises/Map.ts"
 import { type JoinOptions, problemOf, type StandaloneOptions, toService } from "./service/promises/Options.ts"
 import * as Service from "./service/Service.ts"
@@ -40,6 +40,14 @@ export type {
 export type { Status } from "./node/api/Gossip.ts"
 export type { Change, Entry, RemoveOptions, RemovePrefixOptions, Synced } from "./service/map/ReplicatedMap.ts"
 export type { Announcement, NodeMap, PutOptions, SharedMap } from "./service/promises/Map.ts"
+export type { Logger } from "./service/promises/Logging.ts"
+export { InvalidValue } from "./node/api/Gossip.ts"
+export { Undelivered } from "./node/runtime/loop/Shutdown.ts"
+export { JournalError } from "./service/journal/JournalError.ts"
+export { MapError } from "./service/map/ReplicatedMap.ts"
+export { AccessDenied, NameTaken, NatsError } from "./service/nats/NatsError.ts"
+export { NotCaughtUp } from "./service/promises/Startup.ts"
+export { StrayName } from "./service/StrayNames.ts"
 
 /**
  * A set of values that all nodes of a cluster share. It only grows.
@@ -63,13 +71,13 @@ export interface Gossip {
   /**
    * Shuts down gracefully: hands the writes that no other node has yet to a peer, and leaves the cluster.
    *
-   * Rejects if no peer could take these writes, because they may then be lost. It does not reject if the node has a
-   * journal, is standalone, or is the last to leave a cluster in which it has had peers.
+   * Rejects with {@link Undelivered} if no peer could take these writes, because they may then be lost. It does not
+   * reject if the node has a journal, is standalone, or is the last to leave a cluster that is wholly in memory.
    */
   readonly close: () => Promise<void>
   /**
    * Resolves when the node has left the cluster. Rejects if the node has failed, for example because its disk is full
-   * or another node has the same name.
+   * or another node has the same name. The node logs such a failure in any case.
    */
   readonly closed: () => Promise<void>
 }
@@ -99,20 +107,28 @@ export interface Member extends Gossip {
   readonly ready: () => Promise<void>
 }
 
-/** The error of every call after the node has left its cluster. */
-class HasLeft extends Data.TaggedError("HasLeft") {
+/**
+ * The error of every read and write after the node has left its cluster.
+ *
+ * @category errors
+ * @since 0.10.0
+ */
+export class HasLeft extends Data.TaggedError("HasLeft") {
   override readonly message = "this node has left its cluster"
 }
 
 const isValue = Schema.is(Value)
 
-/** Logs warnings and errors to standard error. Standard output belongs to the application. */
-const logging = Context.make(Logger.CurrentLoggers, new Set([Logger.withConsoleError(Logger.formatLogFmt)])).pipe(
-  Context.add(References.MinimumLogLevel, "Warn")
-)
-
 /** Waits until the node can answer reads, and returns its services. */
-const start = Effect.andThen(Startup.awaitData, Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap]))
+const start = ({ follow }: Committed.Committed) =>
+  Effect.andThen(Startup.awaitData, Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap, follow]))
+
+/** Logs why a node has failed, because its program may never await `closed`. */
+const logFailure = (exit: Exit.Exit<void, Error>): Effect.Effect<void> => {
+  if (Exit.isSuccess(exit) || Cause.hasInterruptsOnly(exit.cause)) return Effect.void
+  const error = exit.cause.reasons.find(Cause.isFailReason)?.error
+  return Effect.logError(`this node has stopped: ${error?.message ?? Cause.pretty(exit.cause)}`)
+}
 
 /**
  * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed, unless the node is `standalone`.
@@ -144,40 +160,71 @@ export const join = async (
 ): Promise<Member & { readonly map: SharedMap.NodeMap }> => {
   const problem = problemOf(options)
   if (problem !== undefined) throw new TypeError(problem)
+  const { logger, signal } = options
+  signal?.throwIfAborted()
+  const logging = Logging.contextOf(logger)
+  const state = Ref.makeUnsafe(State.initial)
   const context = Layer.mergeAll(
     Layer.succeedContext(logging),
-    Layer.succeed(State.NodeState, Ref.makeUnsafe(State.initial)),
+    Layer.succeed(State.NodeState, state),
     // Effect's default provider has a copy of the variables from the start of the process.
     ConfigProvider.layer(ConfigProvider.fromEnv())
   )
-  const service = await Effect.runPromise(Effect.provide(toService(options), context))
-  const started = Deferred.makeUnsafe<Effect.Success<typeof start>, NatsError>()
-  const starter = Layer.effectDiscard(Effect.forkScoped(Deferred.into(start, started)))
-  const node = Effect.runFork(Effect.provide(Service.run(service, starter), context))
+  const committed = Committed.make(state)
+  const service = {
+    ...(await Effect.runPromise(Effect.provide(toService(options), context))),
+    wrapJournal: committed.wrap
+  }
+  const started = Deferred.makeUnsafe<Effect.Success<ReturnType<typeof start>>, NatsError>()
+  const starter = Layer.effectDiscard(Effect.forkScoped(Deferred.into(start(committed), started)))
+  const node = Service.run(service, starter).pipe(
+    Effect.mapError(Flags.replaceInError),
+    Effect.provide(context),
+    Effect.runFork
+  )
   /** Waits until the node has stopped, and fails unless that was requested. */
   const closed = Effect.flatMap(Fiber.await(node), (exit) =>
     Exit.isFailure(exit) && !Exit.hasInterrupts(exit) ? Effect.failCause(exit.cause) : Effect.void
   )
-  const ended = Effect.andThen(closed, Effect.fail(new HasLeft()))
+  const ended = Effect.andThen(
+    closed,
+    Effect.suspend(() => new HasLeft())
+  )
+  const hasEnded = (): boolean => node.pollUnsafe() !== undefined
   /** Runs an effect, and fails if the node stops first. */
-  const run = <A, E>(effect: Effect.Effect<A, E>): Promise<A> =>
+  const run = <A, E>(effect: Effect.Effect<A, E>, runOptions?: Effect.RunOptions): Promise<A> => {
     // A node's pending operations are interrupted when it stops.
-    Effect.catchCauseIf(effect, Cause.hasInterruptsOnly, () => ended).pipe(
-      (working) => Effect.raceFirst(ended, working),
-      Effect.runPromiseWith(logging)
+    const working = Effect.catchCauseIf(effect, Cause.hasInterruptsOnly, () => ended)
+    return Effect.runPromiseWith(logging)(Effect.raceFirst(ended, working), runOptions)
+  }
+  const iterate = <A, E>(stream: Stream.Stream<A, E>): AsyncIterable<A> => {
+    const end = Stream.fromEffectDrain(closed)
+    const working = Stream.interruptWhen(
+      Stream.catchCauseIf(stream, Cause.hasInterruptsOnly, () => end),
+      closed
     )
-  const iterate = <A, E>(stream: Stream.Stream<A, E>): AsyncIterable<A> =>
-    Stream.toAsyncIterable(Stream.interruptWhen(stream, closed))
+    return Stream.toAsyncIterableWith(
+      Stream.suspend(() => (hasEnded() ? end : working)),
+      logging
+    )
+  }
   const close = Effect.andThen(Fiber.interrupt(node), Effect.provide(Service.checkDelivered(service), context))
-  const [{ add, known, learned }, local, map] = await run(Deferred.await(started)).catch(async (error: unknown) => {
-    await Effect.runPromise(Fiber.interrupt(node))
-    throw error
-  })
+  const joined = Effect.mapError(Deferred.await(started), Flags.replaceInError)
+  const [{ add, known, learned }, local, map, readCommitted] = await run(joined, { signal }).catch(
+    async (error: unknown) => {
+      const reason: unknown = signal?.aborted === true ? signal.reason : error
+      await Effect.runPromise(Fiber.interrupt(node))
+      throw reason
+    }
+  )
+  // A failure before this point is the rejection of `join`.
+  node.addObserver((exit) => Effect.runForkWith(logging)(logFailure(exit)))
+  const getCommitted = () => (hasEnded() ? Effect.runSync(ended) : readCommitted())
   return {
     add: (value) => run(isValue(value) ? add(value) : Effect.fail(new GossipNode.InvalidValue({ value }))),
     known: () => run(known),
     learned: () => iterate(learned),
-    map: SharedMap.make(map, { iterate, run }),
+    map: SharedMap.make(map, { getCommitted, iterate, run }),
     has: (value) => run(isValue(value) ? local.has(value) : Effect.succeed(false)),
     members: () => run(Effect.map(local.status, ({ members }) => members)),
     status: () => run(local.status),

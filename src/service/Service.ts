@@ -3,6 +3,7 @@
  * `serve` and `join` run this node, and add their own interfaces, such as the HTTP server, as further parts.
  */
 import * as Effect from "effect/Effect"
+import { identity } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import { Gossip, type LocalNode } from "../node/api/Gossip.ts"
@@ -10,6 +11,7 @@ import * as Parts from "../node/api/Parts.ts"
 import { droppedCounts, undrainedCount } from "../node/api/Replicas.ts"
 import * as Node from "../node/runtime/loop/Node.ts"
 import { Undelivered } from "../node/runtime/loop/Shutdown.ts"
+import { Journal, type Keeper } from "../node/runtime/persistence/Journal.ts"
 import { NodeState } from "../node/runtime/step/State.ts"
 import { OutputClosed } from "../node/runtime/transport/Transport.ts"
 import * as FileJournal from "./journal/FileJournal.ts"
@@ -31,6 +33,8 @@ export interface Options {
   /** Undefined: the state is only in memory. */
   readonly journal: Omit<FileJournal.Options, "hasDefaultName"> | undefined
   readonly gossip: Parts.Options
+  /** Wraps the journal, if there is one. Default: the node uses the journal as it is. */
+  readonly wrapJournal?: (journal: Keeper) => Keeper
 }
 
 /** The services that further parts may use. */
@@ -76,7 +80,7 @@ export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Laye
       (error) => Effect.fail(NatsTransport.reasonOf(error))
     )
   )
-  const { journal, nats } = options
+  const { journal, nats, wrapJournal = identity } = options
   const names = { cluster: nats?.cluster ?? journal?.cluster, node: options.node, nats }
   if (journal === undefined) {
     yield* StrayNames.check<never>({ ...names, hasJournal: undefined })
@@ -84,7 +88,10 @@ export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Laye
   }
   const checkNames = StrayNames.check({ ...names, hasJournal: (name) => hasJournal(journal.folder, name) })
   const withJournal = FileJournal.keepIn({ ...journal, hasDefaultName: options.node === undefined })
-  yield* Effect.provide(Effect.andThen(checkNames, withJournal(node)), files)
+  yield* Effect.provide(
+    Effect.andThen(checkNames, withJournal(Effect.updateService(node, Journal, wrapJournal))),
+    files
+  )
 })
 
 /** For a node that has shut down: fails if it had no journal, and could not hand its writes to a peer. */

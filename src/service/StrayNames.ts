@@ -13,7 +13,12 @@ import type * as NatsTransport from "./nats/NatsTransport.ts"
 import { findsPeer } from "./nats/PeerSearch.ts"
 import * as StandaloneTransport from "./StandaloneTransport.ts"
 
-/** A node would found a new cluster or folder under a name with stray characters. */
+/**
+ * A node would found a new cluster or folder under a name with stray characters, such as quotes.
+ *
+ * @category errors
+ * @since 0.10.0
+ */
 export class StrayName extends Data.TaggedError("StrayName")<{ readonly message: string }> {}
 
 /** The names of a node, and where it would look for data. */

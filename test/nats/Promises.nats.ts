@@ -1,13 +1,23 @@
 /** The Promise API: a node inside an application that does not use Effect. */
 import { rejects } from "node:assert/strict"
 import { once } from "node:events"
-import { type AddressInfo, createServer } from "node:net"
+import { type AddressInfo, createServer, type Socket } from "node:net"
 import { assert, describe, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { type Gossip, join, type Member, type Options } from "../../src/promises.ts"
+import {
+  AccessDenied,
+  type Gossip,
+  join,
+  type Member,
+  NameTaken,
+  NatsError,
+  type Options,
+  Undelivered
+} from "../../src/promises.ts"
 import type { Value } from "../../src/node/protocol/Value.ts"
+import { assertEachMentions } from "../Mentions.ts"
 import { described } from "../service/nats/ScriptedMember.ts"
 import { client, cluster, server } from "./Servers.ts"
 
@@ -120,13 +130,80 @@ describe.concurrent("an application that joins a cluster", () => {
   it.live.each<readonly [string, (member: Member) => Promise<unknown>, boolean]>([
     ["a put", ({ map }) => map.put("k", 1), true],
     ["a value", ({ add }) => add(1), true],
-    ["an announcement", ({ map }) => map.announce("k", 1), false]
+    ["an announcement", ({ map }) => map.announce("k", 1), false],
+    ["a key that was removed", ({ map }) => map.put("k", 1).then(() => map.remove("k")), false]
   ])("close() of a node in memory that never had a peer rejects only if a write is lost: %s", ([, write, isLost]) =>
     withServer(async (options) => {
       const member = await join(options("a"))
       await write(member)
       await (isLost ? rejects(member.close(), /1 write may be lost.*standalone/) : member.close())
     })
+  )
+
+  it.live("while the only disk is away, a write is handed on, and close() of its last holder rejects", () =>
+    withServer(async (options, data) => {
+      const [keeper, a, b] = [await join(options("keeper", data)), await join(options("a")), await join(options("b"))]
+      await keeper.close()
+      await a.map.put("k", 1)
+      await a.close()
+      await rejects(b.close(), Undelivered)
+    })
+  )
+
+  it.live("a write that a disk has acknowledged is no loss, although the disk leaves first", () =>
+    withServer(async (options, data) => {
+      const [keeper, a, b] = [await join(options("keeper", data)), await join(options("a")), await join(options("b"))]
+      await a.map.put("k", 1)
+      await vi.waitFor(async () => assert.include(await a.status(), { unconfirmed: 0 }), 60_000)
+      await keeper.close()
+      await a.close()
+      await b.close()
+    })
+  )
+
+  it.live("the errors of join differ in their class, and advise options instead of flags", () =>
+    live(
+      Effect.gen(function* () {
+        const [open, locked] = [yield* server(), yield* server("--user", "app", "--pass", "secret")]
+        const at = (servers: string) => join({ servers, cluster, node: "a", inMemory: true })
+        const errorAt = (servers: string) => at(servers).then(assert.fail as never, (error: Error) => error)
+        yield* Effect.acquireRelease(
+          Effect.promise(() => at(open.url)),
+          ({ close }) => Effect.promise(close)
+        )
+        const errors = yield* Effect.promise(() =>
+          Promise.all([errorAt(open.url), errorAt(locked.url), whileDown(errorAt)])
+        )
+        assert.deepStrictEqual(
+          errors.map(({ constructor }) => constructor),
+          [NameTaken, AccessDenied, NatsError]
+        )
+        assertEachMentions(errors.map(String), ["the option node"], ["the option credentials"], ["cannot connect"])
+        assert.notInclude(errors.join(), " --")
+      })
+    )
+  )
+
+  it.live.each(["inMemory", "data"])(
+    "a signal ends a join (%s) at a server that hangs, and closes its socket",
+    (storage) =>
+      withServer(async (options, data) => {
+        const listener = createServer().listen(0, "127.0.0.1")
+        await once(listener, "listening")
+        const servers = `nats://127.0.0.1:${(listener.address() as AddressInfo).port}`
+        const controller = new AbortController()
+        const joining = join({
+          ...options("a", storage === "data" ? data : undefined),
+          servers,
+          signal: controller.signal
+        })
+        const [socket] = (await once(listener, "connection")) as [Socket]
+        const closed = once(socket.resume(), "close")
+        controller.abort()
+        await rejects(joining, (error) => error === controller.signal.reason)
+        await closed
+        await once(listener.close(), "close")
+      })
   )
 
   it.live.each<readonly [string, object]>([
@@ -162,11 +239,12 @@ describe.concurrent("an application that joins a cluster", () => {
     })
   )
 
-  it.live("iterating over learned() rejects with the reason why the node had to leave", () =>
+  it.live("a node that has to leave logs why, and learned() and getSync throw that reason", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const gossip = yield* Effect.promise(() => join({ servers: url, cluster, node: "a", inMemory: true }))
+        const logger = { warn: vi.fn<() => void>(), error: vi.fn<() => void>() }
+        const gossip = yield* Effect.promise(() => join({ servers: url, cluster, node: "a", inMemory: true, logger }))
         const learning = yield* Effect.forkScoped(Effect.tryPromise(() => first(1, gossip)))
         const { connection } = yield* client(url)
         // An older process of the same name sends a heartbeat, and answers the challenge that follows.
@@ -178,6 +256,8 @@ describe.concurrent("an application that joins a cluster", () => {
         connection.publish("gossip.shop.@members.a", JSON.stringify(rival))
         const { cause } = yield* Effect.flip(Fiber.join(learning))
         assert.match(String(cause), /has a node named a already/)
+        assertEachMentions(logger.error.mock.calls.map(String), ["stopped", "has a node named a already"])
+        assert.throws(() => gossip.map.getSync("k"), NameTaken)
       })
     )
   )

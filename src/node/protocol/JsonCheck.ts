@@ -64,6 +64,9 @@ const find = (value: unknown, depth: number): Flaw | undefined => {
   return value instanceof Printed ? undefined : { path: [], what: `an instance of ${value.constructor.name}` }
 }
 
+/** Whether JSON can hold a value. An undefined member of an object is allowed, and is left out. */
+export const isJson = (value: unknown): boolean => find(value, 0) === undefined
+
 /** Throws if JSON cannot hold a value. `name` begins the path in the error, as in `read_ok.mean`. */
 export const assertJson = (value: unknown, name: string): void => {
   const flaw = find(value, 0)

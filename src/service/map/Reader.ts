@@ -11,7 +11,7 @@ import { Journal } from "../../node/runtime/persistence/Journal.ts"
 import { isCurrent } from "../../node/runtime/transport/Readiness.ts"
 import { changesOf, running, Self } from "../../node/runtime/loop/Self.ts"
 import * as Slices from "../../node/runtime/contract/Slices.ts"
-import { NodeState, readiness } from "../../node/runtime/step/State.ts"
+import { NodeState, readiness, type State as Node } from "../../node/runtime/step/State.ts"
 import { emptyTable } from "./data/Table.ts"
 import * as Views from "./data/Views.ts"
 import { type State, tableOf, timeOf } from "./State.ts"
@@ -25,19 +25,24 @@ export interface Reader {
   readonly follow: (prefix: string) => Stream.Stream<Watchers.Advance>
 }
 
+/** The state of a node's map; undefined before its first step. */
+export const stateIn = ({ slices }: Node): State | undefined =>
+  Slices.get<State | undefined>(slices, { name: mapName, initial: undefined })
+
+/** The map with its uptime advanced to `nowMs`, because keys may have expired since its last step. */
+export const snapshotAt = (state: State | undefined, nowMs: number | undefined): Views.Snapshot => {
+  if (state === undefined) return emptyTable
+  const uptimeMs = state.process === undefined || nowMs === undefined ? 0 : Math.floor(nowMs) - timeOf(state, 0)
+  return Views.snapshotOf(tableOf(state).at(uptimeMs))
+}
+
 /** Makes a reader of the local node's map. */
 export const make = Effect.gen(function* () {
   const [self, node, journal, clock] = [yield* Self, yield* NodeState, yield* Journal, yield* Clock.Clock]
   let nowMs: (() => number) | undefined
   const started = Effect.map(running(self, "a read of the map"), (found) => (nowMs = found.nowMs))
 
-  /** The map with its uptime advanced to now, because keys may have expired since its last step. */
-  const getSnapshot = (): Views.Snapshot => {
-    const state = Slices.get<State | undefined>(Ref.getUnsafe(node).slices, { name: mapName, initial: undefined })
-    if (state === undefined) return emptyTable
-    const uptimeMs = state.process === undefined || nowMs === undefined ? 0 : Math.floor(nowMs()) - timeOf(state, 0)
-    return Views.snapshotOf(tableOf(state).at(uptimeMs))
-  }
+  const getSnapshot = (): Views.Snapshot => snapshotAt(stateIn(Ref.getUnsafe(node)), nowMs?.())
   const getView = (): Watchers.View => ({
     snapshot: getSnapshot(),
     current: isCurrent(readiness(Ref.getUnsafe(node), nowMs?.(), clock.currentTimeMillisUnsafe()))

@@ -14,7 +14,7 @@ import * as Stream from "effect/Stream"
 import * as RunningTime from "../../node/runtime/environment/RunningTime.ts"
 import type { Connection } from "./ConnectionShape.ts"
 import * as Endpoints from "./Endpoints.ts"
-import { NatsError, NoResponders, PublishDenied, reasonOf } from "./NatsError.ts"
+import { AccessDenied, NatsError, NoResponders, PublishDenied, reasonOf } from "./NatsError.ts"
 import type { Options } from "./Options.ts"
 import * as Reconnect from "./Reconnect.ts"
 import type { Message, Session, Subscription } from "./Session.ts"
@@ -77,7 +77,7 @@ const subscribe = (
     },
     onDenied: (error) => {
       const message = `the NATS server does not let this process listen to ${subject} (${reasonOf(error)})`
-      Deferred.doneUnsafe(refusal, new NatsError({ message }))
+      Deferred.doneUnsafe(refusal, new AccessDenied({ message }))
     }
   }
   subscriptions.set(subscription, active?.session.subscribe(subscription) ?? constVoid)
@@ -230,7 +230,7 @@ export const open = Effect.fnUntraced(function* (
   const message = `cannot connect to NATS at ${Endpoints.describe(options.servers)} (${failure?.reason ?? "timed out"})`
   if (waitForServer || failure?.isMisconfiguration) {
     yield* Fiber.interrupt(loop)
-    return yield* new NatsError({ message })
+    return yield* failure?.isMisconfiguration ? new AccessDenied({ message }) : new NatsError({ message })
   }
   state.hasLoggedOutage = true
   if (failure !== undefined) state.loggedFailures.add(Reconnect.describe(failure))

@@ -16,8 +16,11 @@ import {
   type RemovePrefixOptions,
   type Synced
 } from "../map/ReplicatedMap.ts"
+import * as Copies from "../map/data/Copies.ts"
+import * as Views from "../map/data/Views.ts"
 import * as Ttl from "../map/Ttl.ts"
 import * as WriteOptions from "../map/WriteOptions.ts"
+import { isJson } from "../../node/protocol/JsonCheck.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import { areValues, type Value } from "../../node/protocol/Value.ts"
 import * as UnknownOption from "./UnknownOption.ts"
@@ -61,7 +64,7 @@ export interface Announcement {
 export interface SharedMap {
   /**
    * Sets a key. Resolves to the new version when this node has stored the write (on disk, if it has a journal). The
-   * other nodes get the write eventually.
+   * other nodes get the write eventually. A field whose value is `undefined` is dropped, as by `JSON.stringify`.
    */
   readonly put: (key: string, value: Value | object, options?: PutOptions) => Promise<string>
   /** Resolves to the value of a key, or to undefined if this node has no such key. */
@@ -99,6 +102,14 @@ export interface SharedMap {
  */
 export interface NodeMap extends SharedMap {
   /**
+   * Returns a copy of the value of a key, or undefined if this node has no such key. Unlike `get`, it never waits for
+   * the journal, but reads the map as of the latest commit. That includes every write of this node whose promise has
+   * resolved. It throws if the node has left its cluster or has failed.
+   *
+   * @since 0.10.0
+   */
+  readonly getSync: (key: string) => Value | undefined
+  /**
    * Removes the keys with a prefix that this node holds, and resolves to their number. Announced keys stay. The empty
    * prefix matches every key, and so needs the option `all: true`.
    *
@@ -120,10 +131,12 @@ export interface Runner {
   readonly run: <A, E>(effect: Effect.Effect<A, E>) => Promise<A>
   /** Ends when the node has left, and throws if it has failed. */
   readonly iterate: <A, E>(stream: Stream.Stream<A, E>) => AsyncIterable<A>
+  /** Returns the map as of the latest commit, and throws if the node has ended. */
+  readonly getCommitted: () => Views.Snapshot
 }
 
-const invalid = (message: string): Effect.Effect<never, MapError> =>
-  Effect.fail(new MapError({ code: ErrorCode.malformedRequest, kind: "invalid", message }))
+const invalid = (message: string): MapError =>
+  new MapError({ code: ErrorCode.malformedRequest, kind: "invalid", message })
 
 // Arguments are validated at run time, because JavaScript callers have no type checks.
 const checkText = (name: string, text: unknown): Effect.Effect<string, MapError> =>
@@ -131,10 +144,14 @@ const checkText = (name: string, text: unknown): Effect.Effect<string, MapError>
 
 const isValue = (value: unknown): value is Value => areValues([value])
 
-const checkValue = (value: unknown): Effect.Effect<Value, MapError> =>
-  isValue(value)
+/** Drops the fields that are `undefined`, as `JSON.stringify` does. Anything else that JSON would alter is refused. */
+const checkValue = (given: unknown): Effect.Effect<Value, MapError> => {
+  if (isValue(given)) return Effect.succeed(given)
+  const value: unknown = isJson(given) ? JSON.parse(JSON.stringify(given)) : undefined
+  return isValue(value)
     ? Effect.succeed(value)
-    : invalid("value: must be JSON, with finite numbers, no JSON.rawJSON and nothing undefined")
+    : invalid("value: must be JSON, with finite numbers, no JSON.rawJSON, and undefined only as a field of an object")
+}
 
 /** A misspelt option must not be ignored: with a misspelt `ttl`, the key would never expire. */
 const checkOptions = <A extends object>(
@@ -152,7 +169,7 @@ const ttlMsOf = (ttl: PutOptions["ttl"]): Effect.Effect<number | undefined, MapE
 }
 
 /** The map of a running node. */
-export const make = (map: Api<Value>, { iterate, run }: Runner): NodeMap => ({
+export const make = (map: Api<Value>, { getCommitted, iterate, run }: Runner): NodeMap => ({
   put: (key, value, options = {}) =>
     run(
       Effect.gen(function* () {
@@ -161,6 +178,12 @@ export const make = (map: Api<Value>, { iterate, run }: Runner): NodeMap => ({
       })
     ),
   get: (key) => run(Effect.map(Effect.flatMap(checkText("key", key), map.get), Option.getOrUndefined)),
+  getSync: (key) => {
+    const snapshot = getCommitted()
+    if (typeof key !== "string") throw invalid("key: must be a string")
+    const [version] = Views.visibleVersions(snapshot, key)
+    return version && Copies.valueOf(version)
+  },
   entries: (key) => run(Effect.flatMap(checkText("key", key), map.entries)),
   remove: (key, options = {}) =>
     run(Effect.flatMap(checkOptions(options, ["replaces"]), (checked) => map.remove(key, checked))),

@@ -16,6 +16,7 @@ import type * as NatsTransport from "../nats/NatsTransport.ts"
 import { withEnvironment } from "../nats/Options.ts"
 import type * as Service from "../Service.ts"
 import * as StorageChoice from "../StorageChoice.ts"
+import { isLogger, type Logger } from "./Logging.ts"
 import * as UnknownOption from "./UnknownOption.ts"
 
 /**
@@ -75,6 +76,19 @@ export interface OnNats extends Omit<NatsTransport.Options, "servers"> {
   readonly maxMemoryMb?: number | undefined
   /** Whether the node answers the message `configure` with an error. Default: false. */
   readonly refuseConfigure?: boolean | undefined
+  /**
+   * The application's logger, such as `console` or a logger of pino. Default: warnings and errors go to standard error.
+   *
+   * @since 0.10.0
+   */
+  readonly logger?: Logger | undefined
+  /**
+   * Gives up a `join` that still waits. It then stops the node, and rejects with the signal's reason. Once `join` has
+   * resolved, the signal has no effect, so `AbortSignal.timeout` is a timeout for joining. Default: none.
+   *
+   * @since 0.10.0
+   */
+  readonly signal?: AbortSignal | undefined
 }
 
 /**
@@ -83,7 +97,7 @@ export interface OnNats extends Omit<NatsTransport.Options, "servers"> {
  * @category models
  * @since 0.9.0
  */
-export interface Standalone extends Pick<OnNats, "maxMemoryMb"> {
+export interface Standalone extends Pick<OnNats, "logger" | "maxMemoryMb" | "signal"> {
   readonly standalone: true
   /** The name of this node, and of its subfolder of `data`. Default: `standalone`. */
   readonly node?: string | undefined
@@ -121,6 +135,10 @@ export type StandaloneOptions = Standalone & (OnDisk | InMemory)
 const text = Schema.optional(Schema.String)
 const toggle = Schema.optional(Schema.Boolean)
 
+/** Not by `instanceof`: a test environment such as jsdom has a class `AbortSignal` of its own. */
+const isSignal = (value: unknown): value is AbortSignal =>
+  Predicate.hasProperty(value, "aborted") && Predicate.hasProperty(value, "addEventListener")
+
 const tlsFields = { ca: text, certificate: text, key: text }
 
 const fields = {
@@ -137,6 +155,7 @@ const fields = {
     )
   ),
   inMemory: toggle,
+  logger: Schema.optional(Schema.declare(isLogger, { expected: "an object with the methods warn and error" })),
   maxMemoryMb: Schema.optional(Range.schema(Settings.maxMemoryRange)),
   node: text,
   password: text,
@@ -144,6 +163,7 @@ const fields = {
   refuseConfigure: toggle,
   servers: Schema.optional(Schema.Union([Schema.String, Schema.Array(Schema.String)])),
   settings: Schema.optional(Schema.Struct(Record.map(Settings.fields, (field) => Schema.optional(field)))),
+  signal: Schema.optional(Schema.declare(isSignal, { expected: "an AbortSignal" })),
   standalone: toggle,
   tls: Schema.optional(Schema.Struct(tlsFields)),
   tlsFirst: toggle,

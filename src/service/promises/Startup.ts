@@ -14,6 +14,14 @@ import { type Availability, hasCaughtUp } from "../../node/runtime/step/Availabi
 import { availability, NodeState, type State } from "../../node/runtime/step/State.ts"
 import { NatsError } from "../nats/NatsError.ts"
 
+/**
+ * `join` has given up, because the node could not copy its cluster's data.
+ *
+ * @category errors
+ * @since 0.10.0
+ */
+export class NotCaughtUp extends NatsError {}
+
 /** Catching up counts as stuck after this long without a pull response from a peer. */
 const stallTimeoutMs = 30_000
 /** A node whose journal has a complete copy of the data waits only this long for a connection to NATS. */
@@ -58,7 +66,7 @@ export const awaitData: Effect.Effect<void, NatsError, NodeState | Scope.Scope |
   const found = settled._tag === "Some" ? settled.value : yield* getAvailability
   if (hasCaughtUp(found)) return
   const message = `this node has not caught up with its cluster (${found.assessed.reason})`
-  if (!hasCopy(found)) return yield* new NatsError({ message })
+  if (!hasCopy(found)) return yield* new NotCaughtUp({ message })
   yield* Effect.logWarning(message)
   yield* Stream.filter(availabilities, hasCaughtUp).pipe(
     Stream.take(1),

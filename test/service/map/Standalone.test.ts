@@ -335,7 +335,7 @@ describe("prefixes", () => {
     await withNode({ maxMemoryMb: 1 }, ({ map }) =>
       Promise.allSettled(["a", "b", "c", "d"].map((key) => map.put(key, "x".repeat(600_000))))
     )
-    const lines = logged.mock.calls.filter((line) => line.join().includes("--max-memory-mb"))
+    const lines = logged.mock.calls.filter((line) => line.join().includes("maxMemoryMb"))
     logged.mockRestore()
     assert.lengthOf(lines, 1)
   })

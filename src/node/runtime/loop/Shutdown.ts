@@ -15,7 +15,12 @@ import * as Lifecycle from "../setup/Lifecycle.ts"
 import { NodeState } from "../step/State.ts"
 import type { Stepper } from "./Stepper.ts"
 
-/** A node without a disk has shut down with writes that no other node has acknowledged. */
+/**
+ * A node without a disk has shut down with writes that no other node has acknowledged.
+ *
+ * @category errors
+ * @since 0.10.0
+ */
 export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly count: number }> {
   override get message(): string {
     const writes = this.count === 1 ? "1 write" : `${this.count} writes`
