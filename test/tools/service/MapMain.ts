@@ -8,12 +8,13 @@ import * as Flag from "effect/cli/Flag"
 import * as Benchmark from "./Benchmark.ts"
 import { expiry } from "./map/Expiry.ts"
 import { overwrites } from "./map/Overwrites.ts"
+import { promises } from "./map/Promises.ts"
 import { reads } from "./map/Reads.ts"
 import { start } from "./map/Start.ts"
 import { keyBytes, valueBytes } from "./Workloads.ts"
 
 const method =
-  "Except for `start`, the benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
+  "Except for `promises` and `start`, the benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
   "virtual time. Overwrites go to a real journal with `--durability process`. " +
   `A key has ${keyBytes} bytes and its value ${valueBytes}, and keys are written and read in random order. ` +
   "Processor time is that of the main thread, with its garbage collection."
@@ -23,7 +24,7 @@ const command = Command.make(
   {
     dist: Benchmark.flags.dist,
     runs: Benchmark.flags.runs,
-    scenarios: Benchmark.selection("only", [overwrites, reads, expiry, start]),
+    scenarios: Benchmark.selection("only", [overwrites, reads, promises, expiry, start]),
     scale: Benchmark.positive(Flag.Finite("scale"), 1, "A factor for the numbers of keys"),
     rounds: Benchmark.positive(Flag.Int("rounds"), 50, "How often each key is overwritten")
   },
