@@ -409,6 +409,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "lock.ts",
             "lock.test.ts",
             "blocklist.ts",
+            "two-nodes.ts",
             "shop.ts",
             "shout.ts",
             "shout.test.ts"
