@@ -15,6 +15,7 @@ import { asGSet } from "../gossip/data/GSet.ts"
 import type { State } from "../gossip/State.ts"
 import type { InitialSyncWait } from "./InitialSyncWait.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
+import * as Placement from "../runtime/setup/Placement.ts"
 import { Journal } from "../runtime/persistence/Journal.ts"
 
 /**
@@ -100,7 +101,8 @@ export const layer = (
     Effect.gen(function* () {
       const self = yield* Self
       const ref = yield* NodeState
-      const awaitDisk = AvailabilityNow.awaitSyncedOrStalled(self, ref, yield* Journal)
+      const journal = yield* Placement.bindLate(Journal)
+      const awaitDisk = Effect.suspend(() => AvailabilityNow.awaitSyncedOrStalled(self, ref, journal()))
       const status = Effect.gen(function* () {
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)

@@ -10,6 +10,7 @@ import { mapName } from "../../node/api/Replicas.ts"
 import { Journal } from "../../node/runtime/persistence/Journal.ts"
 import { isCurrent } from "../../node/runtime/transport/Readiness.ts"
 import { changesOf, running, Self } from "../../node/runtime/loop/Self.ts"
+import * as Placement from "../../node/runtime/setup/Placement.ts"
 import * as Slices from "../../node/runtime/contract/Slices.ts"
 import { NodeState, readiness, type State as Node } from "../../node/runtime/step/State.ts"
 import { emptyTable } from "./data/Table.ts"
@@ -38,7 +39,8 @@ export const snapshotAt = (state: State | undefined, nowMs: number | undefined):
 
 /** Makes a reader of the local node's map. */
 export const make = Effect.gen(function* () {
-  const [self, node, journal, clock] = [yield* Self, yield* NodeState, yield* Journal, yield* Clock.Clock]
+  const [self, node, clock] = [yield* Self, yield* NodeState, yield* Clock.Clock]
+  const journal = yield* Placement.bindLate(Journal)
   let nowMs: (() => number) | undefined
   const started = Effect.map(running(self, "a read of the map"), (found) => (nowMs = found.nowMs))
 
@@ -50,12 +52,12 @@ export const make = Effect.gen(function* () {
   const follow = yield* Watchers.make(
     getView,
     changesOf(self),
-    journal.synced,
-    awaitSyncedOrStalled(self, node, journal)
+    Effect.suspend(() => journal().synced),
+    Effect.suspend(() => awaitSyncedOrStalled(self, node, journal()))
   )
 
   return {
-    snapshot: Effect.flatMap(started, () => Effect.as(journal.synced, getSnapshot())),
+    snapshot: Effect.flatMap(started, () => Effect.as(journal().synced, getSnapshot())),
     follow: (prefix) => Stream.unwrap(Effect.map(started, () => follow(prefix)))
   } satisfies Reader
 })

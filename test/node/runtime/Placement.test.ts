@@ -19,7 +19,7 @@ import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { defectOf, init, layerLog, message, type Parts } from "./Cluster.ts"
-import { yieldToOthers } from "./SlowDisk.ts"
+import { runNode, slowDisk, yieldToOthers } from "./SlowDisk.ts"
 
 /** Runs a node among five on one request. Returns the types or error codes that it sends, and asserts a silent log. */
 const answers = Effect.fnUntraced(function* (parts: Parts, request: RawBody, waitMs = 0) {
@@ -133,6 +133,27 @@ it.effect("a Journal stores each value once, wherever it is provided", () =>
     assert.deepStrictEqual(yield* whereSeen(Gossip.layer, journal, stored), [1])
     assert.strictEqual(yield* stored(Layer.merge(Gossip.layer, journal)), 1)
     assert.strictEqual(yield* stored(Layer.merge(Gossip.layer, Layer.provide(Gossip.layer, journal))), 1)
+  })
+)
+
+it.effect("a read of the map waits for the commit of a Journal that is merged beside the map", () =>
+  Effect.gen(function* () {
+    const { journal, sync } = slowDisk()
+    const seen: Array<unknown> = []
+    const putThenLook = Layer.effectDiscard(
+      Effect.forkScoped(
+        ReplicatedMap.use((map) =>
+          Effect.all([map.put("k", 1), Effect.map(map.get("k"), (value) => seen.push(value))], { concurrency: 2 })
+        )
+      )
+    )
+    const parts = Layer.merge(Layer.provide(putThenLook, ReplicatedMap.layer), Layer.succeed(Journal.Journal, journal))
+    const { write } = yield* runNode(Journal.none, parts)
+    yield* write(init(1), message({ type: "read", msg_id: 2 }))
+    yield* yieldToOthers
+    assert.isEmpty(seen)
+    yield* Effect.all([sync, sync])
+    assert.lengthOf(seen, 1)
   })
 )
 
