@@ -9,10 +9,8 @@ import * as Layer from "effect/Layer"
 import * as Command from "effect/cli/Command"
 import manifest from "../../../package.json" with { type: "json" }
 import * as Parts from "../../node/api/Parts.ts"
-import { quote } from "../../node/text/Shell.ts"
 import * as AcceptPriority from "../../service/http/AcceptPriority.ts"
 import * as Http from "../../service/http/Server.ts"
-import { NameSetting } from "../../service/journal/NewFolder.ts"
 import * as Monitor from "../../service/metrics/Monitor.ts"
 import * as Inbox from "../../service/nats/Inbox.ts"
 import * as Service from "../../service/Service.ts"
@@ -91,7 +89,6 @@ const serve = Command.withHandler(
       )
     ).pipe(
       (running) => (http === undefined ? running : withAcceptPriority(running)),
-      Effect.provideService(NameSetting, (other) => `--node ${quote(other)}`),
       Effect.catchTags({
         NatsError: ({ message }) => new Process.Failed({ message }),
         StrayName: ({ message }) => Process.usage(message),

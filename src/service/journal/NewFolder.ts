@@ -2,12 +2,12 @@
  * Refuses to create a folder where that is most likely a mistake. The node would start with an empty journal, and
  * would answer "not found" for the keys in its real one.
  */
-import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import type * as Path from "effect/Path"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import { quote } from "../../node/text/Shell.ts"
 import * as Stray from "../../node/text/Stray.ts"
 import * as Words from "../../node/text/Words.ts"
 import { type JournalError, refusal } from "./JournalError.ts"
@@ -74,11 +74,6 @@ const stoppedNodesIn = Effect.fnUntraced(function* (parent: string) {
   return nodes
 })
 
-/** Formats the setting that gives a node its name, for an error. Default: as the option of a program. */
-export const NameSetting = Context.Reference<(node: NodeId) => string>("maelstrom-gossip/NameSetting", {
-  defaultValue: () => (node) => `{ node: ${JSON.stringify(node)} }`
-})
-
 /**
  * For a node with a default name, such as the host name, which changes whenever a container is created anew. Refuses to
  * create the node's folder beside the journal of a stopped node, which is probably this node under an earlier name.
@@ -88,12 +83,12 @@ export const checkDefaultName = Effect.fnUntraced(function* (
   node: NodeId
 ): Effect.fn.Return<void, JournalError, FileSystem.FileSystem> {
   if (yield* exists(`${parent}/${NodeFolder.nameOf(node)}`)) return
-  const [others, setting] = [yield* stoppedNodesIn(parent), yield* NameSetting]
-  if (others.length === 0) return
+  const flags = (yield* stoppedNodesIn(parent)).map((name) => `--node ${quote(name)}`)
+  if (flags.length === 0) return
   return yield* refusal(
     `${parent} has no journal under this node's default name, ${node}, but has one under another name: ` +
-      `to go on with that data, give ${Words.shortList(others.map(setting), "or")}; ` +
-      `to start with an empty journal, give ${setting(node)}; ` +
+      `to go on with that data, give ${Words.shortList(flags, "or")} (in a program, the option node); ` +
+      `to start with an empty journal, give --node ${quote(node)}; ` +
       "if that journal is damaged, move its folder out of the data folder"
   )
 })

@@ -44,12 +44,12 @@ export const make = (node: Ref.Ref<Node>): Committed => {
     follow: Effect.gen(function* () {
       const [self, journal] = [yield* Self, yield* Journal.Journal]
       const { nowMs } = yield* running(self, "a read of the map")
-      if (journal === Journal.none) return () => snapshotAt(getLatest(), nowMs?.())
+      if (journal === Journal.none) return () => snapshotAt(getLatest(), nowMs())
       yield* journal.synced
       // The node commits a peer's write only when something waits for it, or after a second.
       const commit = Effect.andThen(journal.synced, Effect.sleep(commitSpacing))
       yield* Effect.forkScoped(Stream.runForEachArray(changesOf(self), () => commit))
-      return () => snapshotAt(committed.state, nowMs?.())
+      return () => snapshotAt(committed.state, nowMs())
     })
   }
 }

@@ -5,7 +5,6 @@
 
 const optionOfFlag: Readonly<Record<string, string>> = {
   "--creds": "credentials",
-  "--data": "data",
   "--max-memory-mb": "maxMemoryMb",
   "--nats": "servers",
   "--node": "node",

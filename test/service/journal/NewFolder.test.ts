@@ -50,7 +50,14 @@ describe("a node with the default name", () => {
     await openAndClose(data, { node: "m/1" })
     await openAndClose(data, { node: "m2" })
     const message = await refusalOf(data)
-    assertMentions(message, 'node: "m/1"', 'node: "m2"', 'node: "standalone"', "damaged", "out of the data folder")
+    assertMentions(
+      message,
+      "option node m/1",
+      "option node m2",
+      "option node standalone",
+      "damaged",
+      "out of the data folder"
+    )
     assert.notMatch(message, / --\w/)
     assert.sameMembers(readdirSync(data), ["m%2F1", "m2"])
   })
@@ -75,7 +82,7 @@ describe("a node with the default name", () => {
     const data = newFolder()
     await openAndClose(data, { node: "old" })
     writeFileSync(`${data}/old/lock`, foreignLock)
-    await expect(open(data)).rejects.toThrow('node: "old"')
+    await expect(open(data)).rejects.toThrow("option node old")
     await holdFlock(`${data}/old/lock.flock`)
     await openAndClose(data)
   })
@@ -85,7 +92,7 @@ describe("a node with the default name", () => {
     await openAndClose(data, { node: "old" })
     writeFileSync(`${data}/old/lock`, foreignLock)
     await holdFlock("-s", `${data}/old/lock.flock`)
-    assertMentions(await refusalOf(data), 'node: "old"')
+    assertMentions(await refusalOf(data), "option node old")
   })
 
   it("does not keep a neighbour from starting while it probes that neighbour's lock", async () => {
