@@ -230,8 +230,6 @@ const SummaryVariant = Schema.Union([Sketched, Listed]).pipe(Schema.toTaggedUnio
 const SummaryBody = Message.body("gossip_sketch", {
   ...partFields,
   confirmed: Schema.optionalKey(ListedDigest),
-  /** Always sent as true, and never read. Without it, a node of 0.8.17 does not switch from IBLTs to a pull. */
-  pulls: Schema.optionalKey(Schema.Boolean),
   cells: Schema.optionalKey(Cells),
   hashes: Schema.optionalKey(Hashes)
 }).check(
@@ -257,7 +255,6 @@ export const GossipSketch = SummaryBody.pipe(
           part,
           parts,
           ...(confirmed === undefined ? {} : { confirmed }),
-          pulls: true,
           ...(summary.kind === "sketch" ? { cells: summary.cells } : { hashes: summary.hashes })
         }
       }

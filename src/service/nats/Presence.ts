@@ -241,7 +241,7 @@ export const make = Effect.fnUntraced(function* (
       connects = connection.connects()
       if (hasJoined) apply(Membership.onConnect(state, nowMs()))
       else {
-        perform(send(undefined, { type: "who", starting: true, ask: Math.floor(nowMs()) }))
+        perform(send(undefined, { type: "who", ask: Math.floor(nowMs()) }))
         sayStarting()
       }
     }

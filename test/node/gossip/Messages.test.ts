@@ -247,12 +247,17 @@ describe("gossip messages", () => {
 
   it.each([
     { type: "gossip", messages: [1], meeting: 5, wait: 2, needed: 1, ago: 3, count: 3, sum: 5 },
-    { type: "gossip_sketch", part: 1, parts: 32, pulls: true, hashes: [7] },
-    { type: "gossip_sketch", part: 1, parts: 32, pulls: true, cells: [1, 7, 3, 1, 7, 3, 1, 7, 3] },
-    { type: "gossip_sketch", part: 0, parts: 1, confirmed, pulls: true, hashes: [7] },
-    { type: "gossip_sketch", part: 0, parts: 1, confirmed, pulls: true, cells: [1, 7, 3, 1, 7, 3, 1, 7, 3] },
+    { type: "gossip_sketch", part: 1, parts: 32, hashes: [7] },
+    { type: "gossip_sketch", part: 1, parts: 32, cells: [1, 7, 3, 1, 7, 3, 1, 7, 3] },
+    { type: "gossip_sketch", part: 0, parts: 1, confirmed, hashes: [7] },
+    { type: "gossip_sketch", part: 0, parts: 1, confirmed, cells: [1, 7, 3, 1, 7, 3, 1, 7, 3] },
     { type: "gossip_repair", messages: [{}], want: [3] }
   ])("the gossip message %j is printed exactly as it was read", (body) => {
     assert.strictEqual(print(encodeRequest(read(body))), print(body))
+  })
+
+  it("the field `pulls`, which a node of 0.9.0 adds to a summary, is ignored", () => {
+    const summary = { type: "gossip_sketch", part: 1, parts: 32, hashes: [7] }
+    assert.deepStrictEqual(read({ ...summary, pulls: true }), read(summary))
   })
 })

@@ -69,7 +69,7 @@ describe("heartbeats", () => {
     const member = among("e", ["b"])
     assert.deepStrictEqual(member.hear("b", { ask: 1 }), ["response to b"])
     assert.deepStrictEqual(member.receive("b", { type: "suspect", node: "e" }), ["heartbeat to all"])
-    assert.isEmpty([...member.receive("b", { type: "who", starting: true }), ...member.wait(100)])
+    assert.isEmpty([...member.receive("b", { type: "who" }), ...member.wait(100)])
   })
 })
 
@@ -550,7 +550,7 @@ describe("two processes with one name", () => {
     const member = aged(0)
     const isAwayAfter = (waitMs: number, live: ReadonlyArray<string>) => {
       member.nowMs += waitMs
-      member.receive("e", { type: "who", starting: true, ask: 7 })
+      member.receive("e", { type: "who", ask: 7 })
       for (const peer of live) member.hear(peer)
       assert.deepInclude(member.lastSent, { echo: 7 })
       return "away" in member.lastSent && member.lastSent.away

@@ -160,7 +160,7 @@ it.effect("a log of warnings says when the heartbeats of an ignored peer can be 
   }).pipe(Effect.provideService(References.MinimumLogLevel, "Warn"))
 )
 
-it.effect("a node does not warn of the messages of 0.8.17, of a later version, or of an application", () =>
+it.effect("a node does not warn of the messages of 0.9.0, of a later version, or of an application", () =>
   Effect.gen(function* () {
     const { a, inject } = yield* makeCluster
     const first = { type: "here", process: "p", current: false, components: [], timeout_ms: 4500, seq: 0, age: 3 }

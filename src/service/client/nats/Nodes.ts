@@ -26,12 +26,10 @@ export type Notes = Pick<typeof GetOk.Type, "current" | "too_large">
 /**
  * Asks a node for a key. Set `isFollowUp` if the node has just answered: the request then does not wait for the node to
  * start.
- *
- * This request and {@link list} always have `partial`. If a command omits it, a node of 0.8.17 takes it for true.
  */
 export const get = ({ ask }: Requests, node: string, fields: Omit<typeof Get.Type, "type">, isFollowUp: boolean) =>
   ask(node, {
-    request: { type: "map_get", partial: false, ...fields },
+    request: { type: "map_get", ...fields },
     reply: GetOk,
     isFollowUp,
     mayBeHeld: !isFollowUp
@@ -45,7 +43,7 @@ export const list = (
   isFollowUp: boolean
 ) =>
   ask(node, {
-    request: { type: "map_list", partial: false, ...fields },
+    request: { type: "map_list", ...fields },
     reply: ListOk,
     isFollowUp,
     mayBeHeld: !isFollowUp

@@ -79,14 +79,12 @@ export type Gone = typeof Gone.Type
 export const Message = Schema.Union([
   Here,
   /**
-   * With `from`, the sender introduces itself, and asks all nodes for a heartbeat. With `starting` and `ask`, it has
-   * not joined yet, and only asks whether another process has its name. No node of this release reads `starting`, but
-   * without it a node of 0.8.17 answers with a heartbeat to all nodes.
+   * With `from`, the sender introduces itself, and asks all nodes for a heartbeat. With `ask`, it has not joined yet,
+   * and only asks whether another process has its name.
    */
   Schema.Struct({
     type: Schema.tag("who"),
     from: Schema.optionalKey(Here),
-    starting: Schema.optionalKey(Schema.Boolean),
     ask: Here.fields.ask
   }),
   /** The node has not joined yet, and may be replaying its journal. */

@@ -3,10 +3,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
-import * as Schema from "effect/Schema"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import * as Iblt from "../../../../src/node/gossip/data/Iblt.ts"
-import { GossipSketch } from "../../../../src/node/gossip/Messages.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { assertMentions } from "../../../Mentions.ts"
@@ -280,9 +278,4 @@ describe("the answer to a summary", () => {
     listHashes(node, "n2", [])
     assert.strictEqual(node.readiness, "catching-up")
   })
-})
-
-it("a summary has `pulls: true` on the wire, without which a node of 0.8.17 would not switch to a pull", () => {
-  const summary = { type: "gossip_sketch", kind: "hashes", part: 0, parts: 1, hashes: [] } as const
-  assert.propertyVal(Schema.encodeSync(GossipSketch)(summary), "pulls", true)
 })
