@@ -21,6 +21,7 @@ import * as Node from "../../src/node/runtime/loop/Node.ts"
 import { Transport } from "../../src/node/runtime/transport/Transport.ts"
 import { join, type NodeMap } from "../../src/promises.ts"
 import * as StandaloneTransport from "../../src/service/StandaloneTransport.ts"
+import { read } from "../cli/client/ImportReader.ts"
 import { freePort } from "../nats/Servers.ts"
 
 const recipe = await readFile(new URL("../../docs/examples/map/blocklist.ts", import.meta.url), "utf8")
@@ -219,6 +220,37 @@ it("a manual block stays when an imported entry for the same address is removed"
   await map.remove(key)
   assert.isTrue(await follow(map)("192.0.2.7"))
 })
+
+it("the blocklist finds each imported name in the spelling of its list", async ({ onTestFinished }) => {
+  const { close, map } = await join({ standalone: true, inMemory: true })
+  onTestFinished(close)
+  const names = ["Ads.example", "Offers@Mail.example", "zone.example.", "BÜCHER.example", "*.Wild.example"]
+  const keys = await Effect.runPromise(read(names.join("\n"), { prefix: "block/list/", value: true }))
+  await Promise.all(keys.map((key) => map.put(key, true)))
+  const isBlocked = follow(map)
+  for await (const name of names) assert.isTrue(await isBlocked(name), name)
+})
+
+it("a block by hand ignores the case of a domain, but not the case of a user's name", async ({ onTestFinished }) => {
+  const { close, map } = await join({ standalone: true, inMemory: true })
+  onTestFinished(close)
+  await Promise.all(["Ads.example", "user:Ann", "user:Ann.Lee"].map((name) => block(map, name, "abuse", "1 hour")))
+  const names = ["ads.EXAMPLE.", "user:Ann", "user:Ann.Lee", "user:ann", "user:ann.lee"]
+  assert.deepStrictEqual(await Promise.all(names.map(follow(map))), [true, true, true, false, false])
+})
+
+it.for(["Ads.example", "ads.example"])(
+  "a domain that is stored with capitals is blocked until %s is unblocked",
+  async (name, { onTestFinished }) => {
+    const { close, map } = await join({ standalone: true, inMemory: true })
+    onTestFinished(close)
+    await map.put("block/Ads.example", true)
+    const isBlocked = follow(map)
+    assert.isTrue(await isBlocked("Ads.example"))
+    await unblock(map, name)
+    assert.isFalse(await isBlocked("Ads.example"))
+  }
+)
 
 it.live("a node that is not up to date evaluates the feature flags that it has, and answers error 11 for others", () =>
   Effect.gen(function* () {

@@ -53,10 +53,14 @@ const parse = (text: string): Network | undefined => {
   return isMapped ? [address.toIPv4Address(), bits - 96] : [address, bits]
 }
 
-/** The same text for all spellings of an address or a network. */
+/** Matches a domain or an e-mail address, which `import` stores in lower case and without a final dot. */
+const domainOrEmail = /^(?:[\w.+-]+@|\*?\.)?(?:[\p{L}\p{M}\p{N}_-]+\.)+\p{L}[\p{L}\p{M}\p{N}-]+\.?$/u
+
+/** The same text for all spellings of an address, a network or a domain. Other names, such as `user:Ann`, stay. */
 const normalize = (text: string): string => {
-  const network = isIP(text) === 4 ? undefined : parse(text)
-  if (network === undefined) return text
+  if (isIP(text) === 4) return text
+  const network = parse(text)
+  if (network === undefined) return domainOrEmail.test(text) ? text.toLowerCase().replace(/\.$/, "") : text
   const [address, bits] = network
   if (bits === 8 * address.toByteArray().length) return address.toString()
   const family = address.kind() === "ipv4" ? ipaddr.IPv4 : ipaddr.IPv6
@@ -125,7 +129,7 @@ const warnedMaps = new WeakSet<NodeMap>()
 /** Warns of a key such as `block/list/drop/192.0.2.7`. It does so once, because a list has thousands. */
 const warnIfUnusable = (map: NodeMap, key: string): void => {
   const address = addressIn(key)
-  // `follow` also finds names such as domains, e-mail addresses and `user:42`, as they are written.
+  // `follow` also finds names such as domains, e-mail addresses and `user:42`.
   const isName = !/\/|:.*:|\.\d+(?::\d+)?$/.test(address)
   if (warnedMaps.has(map) || isName || isIP(address) !== 0 || parse(address) !== undefined) return
   warnedMaps.add(map)
@@ -171,16 +175,16 @@ export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) =>
   }
   // The mirror ends or fails when the node has left its cluster, and then `get` fails.
   const loaded = new Promise<void>((resolve) => void mirror(resolve).then(resolve, () => resolve()))
+  const hasKey = async (address: string) =>
+    (await map.get(prefix + address)) !== undefined ||
+    (!isCurrent && blocks.has(prefix + address)) ||
+    blocks.has(listPrefix + address)
   return async (address) => {
     // The first requests wait for the existing keys, or they would slip past the networks among them.
     await loaded
     const normal = normalize(withoutPort(address))
-    return (
-      (await map.get(prefix + normal)) !== undefined ||
-      (!isCurrent && blocks.has(prefix + normal)) ||
-      blocks.has(listPrefix + normal) ||
-      networks.contains(normal)
-    )
+    // `put` stores a name as it is written, so a key may have capitals.
+    return (await hasKey(normal)) || networks.contains(normal) || (address !== normal && hasKey(address))
   }
 }
 
