@@ -5,20 +5,25 @@
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
+import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as HeapSize from "../../node/protocol/HeapSize.ts"
+import * as Issue from "../../node/protocol/Issue.ts"
+import type { Value } from "../../node/protocol/Value.ts"
 import type { Client } from "../../service/client/Client.ts"
 import { Fingerprints } from "../../service/client/Fingerprints.ts"
 import { limits } from "../../service/http/Limits.ts"
+import { Put } from "../../service/map/Messages.ts"
 import * as Cluster from "../client/Cluster.ts"
 import { check, refuseCompressed, type Rules } from "../client/import/Check.ts"
 import * as Entries from "../client/import/Entries.ts"
-import { Notes } from "../client/import/Notes.ts"
+import type { Pass, Placed } from "../client/import/Findings.ts"
+import type { Query } from "../client/import/List.ts"
+import { Notes, print } from "../client/import/Notes.ts"
 import * as Source from "../client/import/Source.ts"
-import type * as Table from "../client/import/table/Table.ts"
 import * as Where from "../client/import/table/Where.ts"
 import * as Input from "../client/Input.ts"
 import * as Output from "../client/Output.ts"
@@ -29,8 +34,7 @@ import * as Process from "../Process.ts"
 interface Options extends Rules {
   readonly ttlMs: number | undefined
   readonly keepsExisting: boolean
-  /** Undefined unless the input is to be read as a table. */
-  readonly query: Table.Query | undefined
+  readonly query: Query
 }
 
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
@@ -39,14 +43,11 @@ const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"
 const maxBatch = { entries: 10_000, bytes: 8 * 1024 * 1024 }
 
 /** The entries of an input that has been checked, in batches. */
-const batchesOf = (
-  pass: Entries.Pass,
-  { file, skipsInvalid }: Options
-): Stream.Stream<ReadonlyArray<Entries.Placed>, Process.Failed> =>
+const batchesOf = (pass: Pass, { file, skipsInvalid }: Options): Stream.Stream<ReadonlyArray<Placed>, Process.Failed> =>
   Stream.suspend(() => {
-    const batch: Array<Entries.Placed> = []
+    const batch: Array<Placed> = []
     let bytes = 0
-    const add = (entry: Entries.Placed): ReadonlyArray<ReadonlyArray<Entries.Placed>> => {
+    const add = (entry: Placed): ReadonlyArray<ReadonlyArray<Placed>> => {
       bytes += HeapSize.of(entry.value)
       if (batch.push(entry) < maxBatch.entries && bytes < maxBatch.bytes) return []
       bytes = 0
@@ -79,7 +80,7 @@ class Selection {
     this.#existing = existing
   }
 
-  select(batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<Entries.Placed> {
+  select(batch: ReadonlyArray<Placed>): ReadonlyArray<Placed> {
     // Of two entries for one key the later wins, as with `put`.
     return [...new Map(batch.map((entry) => [entry.key, entry])).values()].filter((entry) => {
       const why = this.#whySkipped(entry)
@@ -94,7 +95,7 @@ class Selection {
     })
   }
 
-  #whySkipped({ key, node, ttl_ms }: Entries.Placed): string | undefined {
+  #whySkipped({ key, node, ttl_ms }: Placed): string | undefined {
     if (node !== undefined) return "announced, and so only there while a process lives"
     if (ttl_ms === 0) return "expired"
     return this.#existing?.has(key) ? "already there" : undefined
@@ -115,7 +116,7 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
   yield* Output.note(`format: ${input.list?.description ?? "entries as JSON"}`)
   if (options.keepsExisting) yield* Output.note("warning: --dry-run asks no node, so it also prints keys that exist")
   const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
-  const takeNewKeys = (batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<string> =>
+  const takeNewKeys = (batch: ReadonlyArray<Placed>): ReadonlyArray<string> =>
     selection.select(batch).flatMap(({ key }) => (printed.add(key) ? key : []))
   // The summary is printed only if the stream ends. If `head` closes the pipe early, the count would be too low.
   const summary = Effect.suspend(() =>
@@ -141,7 +142,7 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
   const unanswered: Array<string> = []
 
   /** Returns whether to go on. */
-  const send = Effect.fnUntraced(function* (batch: ReadonlyArray<Entries.Placed>) {
+  const send = Effect.fnUntraced(function* (batch: ReadonlyArray<Placed>) {
     unsent -= batch.length
     const writes = selection.select(batch).map((entry) => ({ ...entry, ttlMs: entry.ttl_ms ?? ttlMs }))
     const outcomes = yield* puts.putAll(writes)
@@ -160,12 +161,20 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
   yield* selection.printSkipped()
   yield* Console.log(`imported ${keys(written.size)}`)
   if (isComplete) return
-  yield* refused.print()
+  yield* print(refused.lines())
   const rest = keys(refused.count + unanswered.length + unsent)
   return yield* new Process.Failed({
     message: unanswered.length === 0 ? `${rest} refused` : `${rest} may be missing, so run it again: ${unanswered[0]}`
   })
 })
+
+const decodeValue = Schema.decodeUnknownEffect(Put.fields.value)
+
+/** Parses `--value`, and refuses a value that the map would refuse. */
+const parseValue = (text: string): Effect.Effect<Value, Process.UsageError> =>
+  Effect.flatMap(Input.parseArgument(text, "", "--value"), (value) =>
+    Effect.mapError(decodeValue(value), ({ issue }) => Process.usage(Issue.format(issue, ["--value"])))
+  )
 
 /** The subcommand. */
 export const importKeys = Command.make(
@@ -188,9 +197,13 @@ export const importKeys = Command.make(
       Flag.withMetavar("name=a,b"),
       Flag.atLeast(0),
       Flag.withDescription(
-        "With --value, reads FILE as a table, and imports only the rows that have one of these values in this column. " +
-          "If it is repeated, all conditions must hold"
+        "With --value, imports only the rows that have one of these values in this column. In a list without " +
+          "separators, column 2 is the text after the address. If it is repeated, all conditions must hold"
       )
+    ),
+    takesAllRows: Cluster.toggle(
+      "all-rows",
+      "With --value, imports every row, whatever its other columns, its remark or its section heading say"
     ),
     ttlMs: TtlFlag.make("The time to live of the keys that have none of their own"),
     keepsExisting: Cluster.toggle("keep-existing", "Sets only the keys that are not there when the import begins"),
@@ -213,31 +226,29 @@ export const importKeys = Command.make(
     )
   },
   Effect.fnUntraced(function* (flags) {
-    const { column, failsIfEmpty, file, isDryRun, keepsExisting, prefix, skipsInvalid, ttlMs, value, where } = flags
+    const { column, isDryRun, prefix, skipsInvalid, takesAllRows, value, where } = flags
     const isGiven = {
       "--prefix": prefix !== undefined,
       "--skip-invalid": skipsInvalid,
       "--column": column !== undefined,
-      "--where": where.length > 0
+      "--where": where.length > 0,
+      "--all-rows": takesAllRows
     }
     const [flag] = Object.entries(isGiven).find(([, is]) => is) ?? []
     if (value === undefined && flag !== undefined) {
       return yield* Process.usage(`${flag}: is for a list of addresses, which needs a value too, such as --value true`)
     }
-    const template =
-      value === undefined
-        ? undefined
-        : { prefix: prefix ?? "", value: yield* Input.parseArgument(value, "", "--value") }
+    const template = value === undefined ? undefined : { prefix: prefix ?? "", value: yield* parseValue(value) }
     const conditions = yield* Effect.forEach(where, Where.parse)
-    const query = column === undefined && conditions.length === 0 ? undefined : { column, conditions }
-    const options = { failsIfEmpty, file, keepsExisting, query, skipsInvalid, template, ttlMs }
+    const options = { ...flags, query: { column, conditions }, template }
     if (isDryRun) yield* Cluster.runCommand(dryRun(options))
     else yield* Cluster.withClient(flags, (client) => importFile(client, options))
   })
 ).pipe(
   Command.withDescription(
     "Sets many keys: the entries that list has printed, each with the time to live that it had left, or the addresses of a blocklist. " +
-      "If any entry is invalid, nothing is written, unless --skip-invalid is given."
+      "If any entry is invalid, nothing is written, unless --skip-invalid is given. " +
+      "A list with further columns or remarks needs --where or --all-rows."
   ),
   Command.withExamples([
     {

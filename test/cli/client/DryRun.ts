@@ -23,9 +23,10 @@ export const dryRun = (input: Buffer | string, ...flags: Flags) =>
     })
   )
 
-/** The arguments that a shell makes of the flag at the end of a message. */
+/** The arguments that a shell makes of the flag that the last line of a message suggests. */
 export const paste = (message = ""): Flags => {
-  const [, advice] = /add (--(?:where|column) .*)$/.exec(message.trimEnd()) ?? assert.fail(message)
+  const [, advice] =
+    /(--(?:where|column) .*?)(?:, or give --all-rows\..*)?$/.exec(message.trimEnd()) ?? assert.fail(message)
   return String(execFileSync("sh", ["-c", `printf '%s\\n' ${advice}`]))
     .split("\n")
     .slice(0, -1)

@@ -98,7 +98,7 @@ it.live("--skip-invalid imports the valid lines and reports the invalid ones, bu
         assert.notInclude(stderr, "--skip-invalid")
       }
       assert.strictEqual(yield* outputOf(url, ["list", "--count"]), "0\n")
-      const { exitCode, stderr, stdout } = yield* load(`${list}192.0.2.1 host.example`, "--skip-invalid")
+      const { exitCode, stderr, stdout } = yield* load(`${list}192.0.2.1 host.example`, "--skip-invalid", "--all-rows")
       assert.strictEqual(exitCode, 0)
       assertMentions(stdout, "20 keys")
       assertMentions(stderr, "host.example", ...Array.from({ length: 12 }, (_, at) => `line ${21 + at}`))

@@ -43,6 +43,13 @@ describe("a list of addresses", () => {
     [",spamhaus.org", "address"],
     ["203.0.113.999", "203.0.113.999"],
     ["203.0.113.0/33", "/33"],
+    ["198.51.100.7/8", "198.51.100.7 for", "198.0.0.0/8"],
+    ["2001:db8:7::/4 # cut off", "2001:db8:7:: for", "2000::/4"],
+    ["::ffff:192.0.2.7/120", "::ffff:192.0.2.0/120"],
+    ["192.0.2.0/25 192.0.2.129/25", "192.0.2.128/25"],
+    ['{"cidr":"192.0.2.1/24"}', "192.0.2.0/24"],
+    ["[2001:db8::1]", "2001:db8::1"],
+    [`${"x".repeat(2000)}.example`, "key", "bytes"],
     ["203.0.113.9:8080", "8080"],
     ["203.0.113.9 - 203.0.113.1", "range"],
     ["203.0.113.0/28 - 203.0.113.64/28", "range"],
@@ -161,24 +168,9 @@ describe("a list of addresses", () => {
     ["a.example,inetnum:192.0.2.0-192.0.2.255", "a.example", "192.0.2.255"],
     ["192.0.2.7,198.51.100.0-198.51.100.255", "192.0.2.7", "198.51.100.255"],
     ["192.0.2.7 192.0.2.0/24", "192.0.2.7", "192.0.2.0/24"],
-    ["a.example,banned\nb.example,allowed", "a.example", "b.example"],
-    ["a.example 521 go away\nb.example permit_auth_destination", "a.example", "b.example"],
-    ['a.example ERROR:"550 no"\nb.example RELAY', "a.example", "b.example"],
-    ["a.example,drop,ok\nb.example,accept,blocked before", "a.example", "b.example"],
-    ["a.example\nb.example - allow", "a.example", "b.example"],
-    ["192.0.2.1 deny\n192.0.2.2 - 192.0.2.3 allow", "192.0.2.1", "192.0.2.2"],
-    ["192.0.2.1-192.0.2.1 , 100 , a\n192.0.2.2-192.0.2.3 , 200 , b", "192.0.2.1", "192.0.2.3"],
     ["127.0.0.1,mail.example", "127.0.0.1", "mail.example"],
     ["0.0.0.0 a.example,source.example", "a.example", "source.example"],
     ["0.0.0.0 a.example seen by source.example", "a.example", "source.example"],
-    ["a.example CNAME .\nb.example CNAME rpz-passthru.", "a.example", "b.example"],
-    ["a.example CNAME .\nb.example 60 IN CNAME b.example.", "a.example", "b.example"],
-    ["a.example\nb.example * 3p noop", "a.example", "b.example"],
-    ["192.0.2.1 REJECT spam\n192.0.2.2 OK", "192.0.2.1", "192.0.2.2"],
-    ["192.0.2.1 1;\n192.0.2.2 0;", "192.0.2.1", "192.0.2.2"],
-    ["192.0.2.0/24\n192.0.2.2 nomatch", "192.0.2.0/24", "192.0.2.2"],
-    ['192.0.2.1,spam\n192.0.2.2,office,"Allow"', "192.0.2.1", "192.0.2.2"],
-    ["192.0.2.1 - 192.0.2.1 , 100 , a\n192.0.2.2 - 192.0.2.3 , 200 , b", "192.0.2.1", "192.0.2.3"],
     ["127.0.0.1 laptop localhost\n0.0.0.0 a.example", "a.example", "laptop"],
     ["0.0.0.0 a.example printer", "a.example", "printer"],
     ["::1 localhost\n192.168.0.2 nas.example\n0.0.0.0 a.example", "a.example", "nas.example"]
@@ -208,13 +200,7 @@ describe("a list of addresses", () => {
       "a.example"
     ],
     ["a CSV keeps loopback addresses that have a domain", "127.0.0.1,app.example\n::1,app.example", "127.0.0.1 ::1"],
-    ["a hosts line denies", "0.0.0.0 a.example\nb.example allow\nc.example allow", "a.example"],
-    ["a system's hosts file has no entries", `${hostsPreamble}\n10.0.0.1 nas`, ""],
-    [
-      "a section that allows is left out",
-      "{-block}\na.example\n{+block}\nb.example\n[whitelist]\nc.example",
-      "b.example"
-    ]
+    ["a system's hosts file has no entries", `${hostsPreamble}\n10.0.0.1 nas`, ""]
   ] as const)("import detects the format from all lines of a list: %s", ([, input, expected]) =>
     Effect.map(read(input, template), (found) => assert.strictEqual(keysOf(found).join(" "), expected))
   )
@@ -274,7 +260,11 @@ describe("a list of addresses", () => {
       const findingsOf = (count: number) => {
         const line = Buffer.from(`${"x".repeat(1000)}.example `.repeat(count))
         const pass = passOf([line, line], template)
-        return Stream.runCollect(Stream.map(Stream.flattenIterable(pass), ({ _tag }) => _tag))
+        return Stream.flattenIterable(pass).pipe(
+          Stream.map(({ _tag }) => _tag),
+          Stream.filter((tag) => tag !== "ChosenRow"),
+          Stream.runCollect
+        )
       }
       assert.deepStrictEqual(
         yield* findingsOf(50),

@@ -26,7 +26,7 @@ describe("a JSON array of strings", () => {
     Effect.gen(function* () {
       const keys = keysOf(yield* read(input, template))
       assert.deepStrictEqual(keys, keysOf(yield* read(lines.join("\n"), template)))
-      assert.lengthOf(keys, 5)
+      assert.lengthOf(keys, 6)
     })
   )
 
@@ -86,6 +86,26 @@ describe("a refused format", () => {
   )
 
   it.live.each([
+    ["||a.example^\n||b.example^\nplain.example", "plain.example"],
+    ["[Adblock Plus]\n||a.example^\n@7", "192.0.2.7"],
+    ["address=/a.example/#\nplain.example # why", "plain.example"],
+    ['local-zone: "a.example" static\n0.0.0.0 plain.example', "plain.example"],
+    ["deny @1;\n@7;", "192.0.2.7"],
+    ["<Limit GET>\ndeny from @1\n@7\n</Limit>", "192.0.2.7"],
+    ["@0 @3\n@4 @7\nplain.example # why", "plain.example"],
+    ["ALL: a.example\nALL: b.example\nplain.example # why", "plain.example"],
+    ['{"addresses": ["@0/24", "@7"]}', "192.0.2.7"],
+    ['[{"domain": "a.example"}, "plain.example"]', "plain.example"]
+  ] as const)(
+    "import names no recipe that would drop a plain address, but names that address: %j",
+    ([input, address]) =>
+      Effect.map(refusalOf(input), (hint) => {
+        assertMentions(hint, address)
+        assert.notInclude(hint, 'recipe "')
+      })
+  )
+
+  it.live.each([
     "1,http://a.example/x,c.example\n2,http://b.example/x,d.example",
     "1,source.example\n2,source.example",
     "1,elf\n2,tag.example\n3,arm",
@@ -93,6 +113,7 @@ describe("a refused format", () => {
     "1,a.example,c.example\n2,b..example,d.example",
     "@1,x\n@2,y\n@999,z",
     "@0 255.255.255.0",
+    "Network\n@0/24\n@7/24",
     '{"cidr":"@0/24"}\n{"cidr":"oops"}'
   ])("import suggests no column and no recipe if it cannot be sure where the addresses are: %j", (input) =>
     Effect.map(refusalOf(input), (hint) => assert.notMatch(hint, /--column|recipe/))

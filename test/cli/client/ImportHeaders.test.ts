@@ -7,8 +7,9 @@ import { assertMentions } from "../../Mentions.ts"
 import { live } from "../../process/Executable.ts"
 import { ask } from "./Ask.ts"
 
+/** The tables have further columns, which these tests are not about. */
 const dryRun = (input: string, ...flags: ReadonlyArray<string>) =>
-  live(ask("no://node", ["import", "--dry-run", "--value=1", ...flags, "-"], { input }))
+  live(ask("no://node", ["import", "--dry-run", "--value=1", "--all-rows", ...flags, "-"], { input }))
 
 const bothKeys = "a.example\nb.example\n"
 

@@ -18,11 +18,11 @@ const base64 = (text: string) => Buffer.from(text).toString("base64")
 const domains = { "a.example": true, "b.example": true }
 const settings = { "app/colour": "grün", "app/empty": "" }
 
-/** The name of a recipe, a sample, and the map that it stands for. A list has the value `true`. */
-const samples: ReadonlyArray<readonly [string, Buffer | string, Record<string, unknown>]> = [
+/** The name of a recipe, a sample, the map that it stands for, and a flag that its output needs. */
+const samples: ReadonlyArray<readonly [string, Buffer | string, Record<string, unknown>, string?]> = [
   ["gzip", gzipSync("a.example\nb.example\n"), domains],
   ["json-field", '[{"domain":"a.example","by":"c.example"},{"domain":"b.example"}]', domains],
-  ["columns", "bad a.example\nbad b.example\nwhitelist c.example\n", domains],
+  ["columns", "bad a.example\nbad b.example\nwhitelist c.example\n", domains, "--where=2=bad"],
   [
     "zeros",
     "010.000.000.100\r\n192.000.002.001/32\r\n007.example\r\n",
@@ -42,10 +42,11 @@ const samples: ReadonlyArray<readonly [string, Buffer | string, Record<string, u
   [
     "zeros",
     "192.000.002.000 - 192.000.002.015 , 000 , Example\n192.000.002.016-192.000.002.031,200,Allowed one\n",
-    { "192.0.2.0/28": true }
+    { "192.0.2.0/28": true },
+    "--all-rows"
   ],
   ["dnsmasq", "# c\naddress=/a.example/#\nserver=/b.example/a.example/\n", domains],
-  ["columns", "ALL: a.example\nALL: b.example\n", domains],
+  ["columns", "ALL: a.example\nALL: a.example\nb.example\n", domains, "--all-rows"],
   ["access-rules", "allow c.example;\ndeny a.example; # why\ndeny b.example;\ndeny all;\n", domains],
   [
     "access-rules",
@@ -61,7 +62,7 @@ const samples: ReadonlyArray<readonly [string, Buffer | string, Record<string, u
   [
     "adblock",
     "\uFEFF||a.example^\n||B.example^$doc\n||c.example^\n||x.c.example^\n" +
-      "@@||c.example^\n||d.example/x^$all\nads.js\n",
+      "@@||c.example^\n||d.example/x^$all\n-ads.js\n",
     domains
   ],
   ["dnsmasq", "local=/a.example/b.example/\r\nserver=/c.example/#\r\naddress=/d.example/192.0.2.1\r\n", domains],
@@ -79,7 +80,8 @@ const samples: ReadonlyArray<readonly [string, Buffer | string, Record<string, u
   [
     "ranges",
     '# c\nfirst,last\n192.0.2.0,192.0.2.3,XX\r\n"2001:db8::","2001:db8::1","XX"\n',
-    { "192.0.2.0/30": true, "2001:db8::/127": true }
+    { "192.0.2.0/30": true, "2001:db8::/127": true },
+    "--all-rows"
   ],
   [
     "consul",
@@ -118,13 +120,14 @@ const convert = Effect.fnUntraced(function* (url: string, flags: ReadonlyArray<s
 
 it.live.each(samples)(
   "the refusal of a file names the recipe %s, whose output imports: %#",
-  ([recipe, sample, expected]) =>
+  ([recipe, sample, expected, flag]) =>
     live(
       Effect.gen(function* () {
         const [{ url }, flags] = [yield* standalone(), expected === settings ? [] : ["--value", "true"]]
         const { input, name } = yield* convert(url, flags, sample)
         assert.strictEqual(name, recipe)
-        yield* outputOf(url, ["import", ...flags, "-"], { input })
+        if (flag !== undefined) assertMentions(recipes.get(name), flag.replace(/=.*/, ""))
+        yield* outputOf(url, ["import", ...flags, ...(flag === undefined ? [] : [flag]), "-"], { input })
         const entries = (yield* outputOf(url, ["list"]))
           .split("\n")
           .slice(0, -1)

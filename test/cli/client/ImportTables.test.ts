@@ -5,7 +5,7 @@ import { gzipSync } from "node:zlib"
 import { assert, describe, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
-import * as Lines from "../../../src/cli/client/import/Lines.ts"
+import * as Lines from "../../../src/cli/client/import/line/Lines.ts"
 import * as Csv from "../../../src/cli/client/import/table/Csv.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { live } from "../../process/Executable.ts"
@@ -42,7 +42,7 @@ describe("--column and --where", () => {
     Effect.gen(function* () {
       const input = `${title}Host,Blocked\na.example,yes\nb.example,yes`
       assertMentions((yield* dryRun(input, "--column", "Hots")).stderr, "Host", "Blocked")
-      assert.strictEqual((yield* dryRun(input, "--column", "1")).keys, "a.example b.example")
+      assert.strictEqual((yield* dryRun(input, "--column", "1", "--all-rows")).keys, "a.example b.example")
     })
   )
 
@@ -55,7 +55,7 @@ describe("--column and --where", () => {
     ["S.No,Domain,Do\n1,a.example,x\n2,b.example,x\n3,c.example,y", "--column 2 --where Do=x"],
     ["id,host.name\n1,a.example\n2,b.example", "--column host.name"]
   ] as const)("a row with a dotted heading is the header if the user names one of its headings: %j", ([input, flags]) =>
-    Effect.map(dryRun(input, ...flags.split(" ")), ({ keys, stderr }) => {
+    Effect.map(dryRun(input, "--all-rows", ...flags.split(" ")), ({ keys, stderr }) => {
       assert.strictEqual(keys, "a.example b.example", stderr)
       assert.notInclude(stderr, "not imported")
     })
@@ -68,12 +68,11 @@ describe("--column and --where", () => {
     ["other cells may be in Windows-1252", windows1252, "--where Do=x,früher", "@1"],
     ["a cell may have lines that are no rows", 'IP,A\n@1,"seen from\n@2"\n@4,y', "--column IP", "@1 @4"],
     ["a wider row may fail the condition anyway", "IP,Why,Do\n@1,a, b,y\n@2,c,x", "--where Do=x", "@2"],
-    ["--column alone skips a row that allows", actions, "--column IP", "@1 @3"],
-    ["allow counts before the address, and after a #", "x #1,deny,@1\nx #2,allow,@2\ny,deny,@3", "--column 3", "@1 @3"],
-    ["--where on another column skips it too", actions, "--column IP --where Who=a,b", "@1 @3"],
+    ["a # hides no later cell", "x #1,deny,@1\nx #2,allow,@2\ny,deny,@3", "--column 3 --where 2=deny", "@1 @3"],
     ["all conditions must hold", actions, "--column IP --where Who=a --where Action=allow,drop", "@3"],
     ["a row that is not chosen may be invalid", "IP,Do\nn/a,no\n@1,yes", "--where Do=yes", "@1"],
     ["a cell may have a range, or lines", 'a,@0 - @3\nb,"@8\n@9"', "--column 2", "@0/30 @8 @9"],
+    ["the only cell may have lines", 'Host\n"a.example\n@9"', "--column Host", "a.example @9"],
     ["other columns of addresses are ignored", "From,To\n@1,@2\n@3,@4", "--column To", "@2 @4"],
     ["a heading may look like a domain", "id,source.ip\n1,@1\n2,@2", "--column source.ip", "@1 @2"],
     ["a title may contain a heading", "Host,corp.example\nHost,#\na.example,1", "--column Host", "a.example"],
@@ -83,7 +82,7 @@ describe("--column and --where", () => {
     ["; begins a comment or an empty cell", "Why;IP\n;@1\n; old ones\n;a;b\nx;@2", "--column IP", "@1 @2"],
     ["a number reaches a cell that few rows have", "@1\n@2,x", "--where 2=x", "@2"]
   ])("import selects from a table with --column and --where: %s", ([, input, flags, expected]) =>
-    Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) =>
+    Effect.map(dryRun(input, "--all-rows", ...flags.split(" ")), ({ exitCode, keys, stderr }) =>
       assert.deepStrictEqual([exitCode, keys], [0, expected], stderr)
     )
   )
@@ -93,9 +92,10 @@ describe("--column and --where", () => {
     ["no match", table, "--column IP --where Blocked=ja", ["ja", "Blocked", "yes", "no", "0 keys"]],
     ["conditions that exclude each other", table, "--column 2 --where 1=web --where 3=no", ["no row", "0 keys"]],
     ["a row that is a comment", "Ticket,IP\n#7,@1\n8,@2", "--column IP", ["line 2", "192.0.2.1", "comment", "1 key"]],
+    ["a mistyped address above the header", "@999,x\nIP,Why\n@2,y", "--skip-invalid", ["line 1", "192.0.2.999"]],
     ["an address above the header", "Of,a.example\nId,IP\n8,@2", "--column IP", ["line 1", "a.example", "1 key"]]
   ])("the user is warned of %s", ([, input, flags, mentions]) =>
-    Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, stderr }) => {
+    Effect.map(dryRun(input, "--all-rows", ...flags.split(" ")), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 0)
       assertMentions(stderr, ...mentions)
     })
@@ -129,7 +129,7 @@ describe("--column and --where", () => {
     ["HTML", "<html>\n@1\n@2\n@3", "--column 1 --skip-invalid", ["HTML"]],
     ["gzip", gzipSync(table), "--column IP", ["gzip"]]
   ])("a refusal has exit code 2 and says why: %s", ([, input, flags, mentions]) =>
-    Effect.map(dryRun(input, ...flags.split(" ")), ({ exitCode, keys, stderr }) => {
+    Effect.map(dryRun(input, "--all-rows", ...flags.split(" ")), ({ exitCode, keys, stderr }) => {
       assert.deepStrictEqual([exitCode, keys], [2, ""])
       assertMentions(stderr, ...mentions)
     })
@@ -142,7 +142,7 @@ describe("--column and --where", () => {
     })
   )
 
-  it.live.each(["--column=1", "--where=1=a"])("%s needs --value", (flag) =>
+  it.live.each(["--column=1", "--where=1=a", "--all-rows"])("%s needs --value", (flag) =>
     Effect.map(live(ask("no://node", ["import", "--dry-run", flag, "-"])), ({ exitCode, stderr }) => {
       assert.strictEqual(exitCode, 2)
       assertMentions(stderr, "--value")

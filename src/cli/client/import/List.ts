@@ -1,44 +1,125 @@
 /**
- * What the ways to read a list of addresses have in common: line by line, as a table, and as a JSON array.
+ * A list of addresses. `open` chooses its reader, and `read` makes entries of the rows that `--where` chooses. Neither
+ * looks at what the words of a row mean.
  */
-import type * as Stream from "effect/Stream"
-import type * as Process from "../../Process.ts"
-import type { Format } from "./Layout.ts"
-import type { Outcome } from "./ListLines.ts"
-import type { Row } from "./table/Csv.ts"
-import type { Shape } from "./table/Shape.ts"
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as Issue from "../../../node/protocol/Issue.ts"
+import type { Value } from "../../../node/protocol/Value.ts"
+import { Key } from "../../../service/map/Messages.ts"
+import * as Process from "../../Process.ts"
+import { type Finding, invalid, type Pass, type Row } from "./Findings.ts"
+import { expand } from "./line/Addresses.ts"
+import * as Layout from "./line/Layout.ts"
+import * as Lines from "./line/Lines.ts"
+import * as LineList from "./LineList.ts"
+import type { Source } from "./Source.ts"
+import * as StringArray from "./StringArray.ts"
+import * as Table from "./Table.ts"
+import * as Columns from "./table/Columns.ts"
+import { isTable } from "./table/Separators.ts"
+import * as Shape from "./table/Shape.ts"
+import * as Where from "./table/Where.ts"
 
-/** What was read from a line, a row or an element. */
-export interface Placed {
-  /** Such as `line 7`. */
-  readonly place: string
-  readonly outcome: Outcome
-  /** Whether a failure refuses the whole list, even with `--skip-invalid`. */
-  readonly isFatal?: boolean | undefined
+/** The values of `--column` and `--where`. */
+export interface Query {
+  readonly column: string | undefined
+  readonly conditions: ReadonlyArray<Where.Condition>
+}
+
+/** How an address becomes an entry: the key is `prefix` plus the address, and the value is `value`. */
+export interface Template {
+  readonly prefix: string
+  readonly value: Value
+}
+
+/** A list whose reader is chosen, and in which the user's columns were found. */
+export interface List {
+  readonly format: Layout.Format
+  /** Names the format for the user. */
+  readonly description: string
+  /** Undefined unless the list is read as a table. */
+  readonly table?: Table.Table
+  readonly rows: Pass<Row | Finding>
+  readonly conditions: ReadonlyArray<Where.Located>
+}
+
+type Opening = Effect.fn.Return<Omit<List, "conditions">, Process.UsageError>
+
+/** A list without separators has only the columns 1 and 2, and no headings. */
+const needsTable = ({ column, conditions }: Query): boolean =>
+  column !== undefined || conditions.some(({ name }) => !/^\s*[12]\s*$/.test(name))
+
+const openArray = Effect.fnUntraced(function* (source: Source, query: Query): Opening {
+  if (needsTable(query)) {
+    return yield* Process.usage("the input is a JSON array of strings, and no table; leave out --column and --where")
+  }
+  return { format: "array", description: Layout.formats.array, rows: yield* StringArray.read(source) }
+})
+
+const openText = Effect.fnUntraced(function* (source: Source, query: Query): Opening {
+  const [text, names] = [Lines.decode(source), [query.column ?? [], query.conditions.map(({ name }) => name)].flat()]
+  const [shape, sample] = [yield* Shape.detect(text, names, query.column), yield* Lines.sample(text)]
+  // `--column` says where the addresses are, so the first line is enough: it shows a page of HTML.
+  const layout = yield* Layout.detect(query.column === undefined ? Lines.read(text) : Stream.make(sample.slice(0, 1)))
+  const { format } = layout
+  if (Layout.isMarkup(format) || !(needsTable(query) || isTable(shape, layout, sample, names.length > 0))) {
+    return { format, description: Layout.describe(layout), rows: LineList.read(text, layout) }
+  }
+  const data = Shape.readData(text, shape)
+  const column = query.column === undefined ? undefined : yield* Columns.locate(shape, data, "--column", query.column)
+  const header = shape.header && Lines.parse(shape.header.cells.join(), shape.header.firstLine)
+  const table = { shape, column, layout: column === undefined ? { ...layout, header } : Layout.plain }
+  return { format, description: Table.describe(shape), table, rows: Table.read(text, table) }
+})
+
+/** The shape by which the columns of a list are named. */
+export const shapeOf = ({ table }: Pick<List, "table">): Shape.Shape => table?.shape ?? Shape.ofList
+
+/** Reads ahead to find the format of a list, and the columns that the user has named. */
+export const open = Effect.fnUntraced(function* (source: Source, query: Query) {
+  const isArray = yield* StringArray.begins(source)
+  const list = yield* isArray ? openArray(source, query) : openText(source, query)
+  const rows = Stream.map(list.rows, (chunk) => chunk.filter((row) => row._tag === "Row"))
+  // To refuse a page as HTML helps more than an error about a missing column.
+  const conditions = yield* Effect.forEach(Layout.isMarkup(list.format) ? [] : query.conditions, (condition) =>
+    Effect.map(Columns.locate(shapeOf(list), rows, "--where", condition.name), (index) => ({ ...condition, index }))
+  )
+  return { ...list, conditions } satisfies List
+})
+
+const decodeKey = Schema.decodeResult(Key)
+
+const readChosen = ({ place, read }: Row, { prefix, value }: Template): ReadonlyArray<Finding> => {
+  const outcome = read()
+  if (Result.isFailure(outcome)) return [invalid(place, outcome.failure)]
+  const { addresses, warning } = outcome.success
+  const findings: Array<Finding> = addresses.length === 0 ? [] : [{ _tag: "ChosenRow", reading: outcome.success }]
+  for (const address of addresses.flatMap(expand)) {
+    const key = decodeKey(prefix + address)
+    if (Result.isSuccess(key)) findings.push({ _tag: "Entry", entry: { place, key: key.success, value } })
+    else findings.push(invalid(place, Issue.format(key.failure.issue, ["key"])))
+  }
+  if (warning !== undefined) findings.push({ _tag: "Warning", message: `${place}: ${warning}` })
+  return findings
 }
 
 /** One pass over a list. */
-export interface Reading {
-  readonly outcomes: Stream.Stream<ReadonlyArray<Placed>, Process.UsageError>
-  /** The warnings about the list as a whole. Call it after `outcomes` has ended. */
-  readonly summarise: () => ReadonlyArray<string>
-}
-
-/** A list seen as a table. */
-export interface TableView {
-  readonly shape: Shape
-  /** The index of the column that `--column` names. */
-  readonly column: number | undefined
-  /** The rows with data that meet the conditions of `--where`. */
-  readonly rows: Stream.Stream<ReadonlyArray<Row>, Process.UsageError>
-}
-
-/** A list whose layout is decided. */
-export interface List {
-  readonly format: Format
-  /** Names the format for the user. */
-  readonly description: string
-  /** If the list is refused, this shows whether `--column` would help. */
-  readonly table: TableView | undefined
-  readonly begin: () => Reading
-}
+export const read = (list: List, template: Template): Pass =>
+  Stream.suspend(() => {
+    const [{ conditions, rows }, shape] = [list, shapeOf(list)]
+    const misses = new Where.Misses(conditions)
+    const findingsOf = (row: Row): ReadonlyArray<Finding> => {
+      const isChosen = Where.matches(conditions, row.cells)
+      misses.add(row.cells, isChosen)
+      if (isChosen) return readChosen(row, template)
+      const reason = Where.explainNearMiss(conditions, row.cells, shape)
+      return reason === undefined ? [] : [invalid(row.place, reason)]
+    }
+    return Stream.concat(
+      Stream.map(rows, (chunk) => chunk.flatMap((row) => (row._tag === "Row" ? findingsOf(row) : row))),
+      Stream.sync(() => misses.describe(shape).map((message): Finding => ({ _tag: "Summary", message })))
+    )
+  })

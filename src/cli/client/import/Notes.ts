@@ -5,6 +5,10 @@ import * as Effect from "effect/Effect"
 import * as Words from "../../../node/text/Words.ts"
 import * as Output from "../Output.ts"
 
+/** Writes lines to standard error. */
+export const print = (lines: ReadonlyArray<string>): Effect.Effect<void> =>
+  Effect.forEach(lines, Output.note, { discard: true })
+
 /** Counts notes, and keeps the first few. Mutable. */
 export class Notes {
   readonly #first: Array<string> = []
@@ -14,10 +18,9 @@ export class Notes {
     if (this.count++ < Words.maxListed) this.#first.push(note)
   }
 
-  /** Writes the first ones to standard error, and how many more there are. */
-  print(): Effect.Effect<void> {
+  /** The first notes, and how many more there are. */
+  lines(): ReadonlyArray<string> {
     const more = this.count - this.#first.length
-    const rest = more > 0 ? [`and ${Words.number(more)} more like these`] : []
-    return Effect.forEach([...this.#first, ...rest], Output.note, { discard: true })
+    return more > 0 ? [...this.#first, `and ${Words.number(more)} more like these`] : this.#first
   }
 }

@@ -15,7 +15,8 @@ import * as Input from "../Input.ts"
 /** How much of a pipe may stay in memory because the temporary folder is full or read-only, as in many containers. */
 const maxUnspooledMiB = 256
 
-const chunkBytes = 64 * 1024
+/** The rows of a small chunk die before the garbage collector has to copy them, which saves time and memory. */
+const chunkBytes = 16 * 1024
 
 /** A stream of the input that can be run repeatedly, and yields the same bytes each time. */
 export type Source = Stream.Stream<Uint8Array, Process.UsageError>

@@ -7,16 +7,12 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../Process.ts"
+import { type Finding, invalid, type Pass, type Row } from "./Findings.ts"
 import { JsonArray, type Parsed } from "./JsonArray.ts"
-import * as Layout from "./Layout.ts"
-import { toRow } from "./LineList.ts"
-import * as Lines from "./Lines.ts"
-import type { List, Placed } from "./List.ts"
-import * as ListLines from "./ListLines.ts"
+import * as Layout from "./line/Layout.ts"
+import * as Lines from "./line/Lines.ts"
+import * as LineList from "./LineList.ts"
 import type { Source } from "./Source.ts"
-import { Survey } from "./Survey.ts"
-import * as Csv from "./table/Csv.ts"
-import * as Verdicts from "./Verdicts.ts"
 
 /** Whether an input begins as an array of strings, or as an empty array. `[allow]` begins a section of a plain list. */
 export const begins = (source: Source): Effect.Effect<boolean, Process.UsageError> =>
@@ -30,7 +26,7 @@ export const begins = (source: Source): Effect.Effect<boolean, Process.UsageErro
     Effect.map(Option.exists((head) => head === '["' || head === "[]"))
   )
 
-const readElements = (source: Source): Stream.Stream<ReadonlyArray<Parsed>, Process.UsageError> =>
+const readElements = (source: Source): Pass<Parsed> =>
   Stream.suspend(() => {
     const array = new JsonArray({ bytes: Lines.maxLineLength, source: "a line of a list" })
     return Stream.concat(
@@ -47,26 +43,16 @@ const toLine = ({ value }: Parsed): Result.Result<Lines.Line | undefined, string
       : Result.fail("is no string of one line")
   )
 
-const split = ({ text }: Lines.Line): Csv.Cells => Csv.splitLine(text, ",")
-
-/** Reads ahead to find the layout. */
-export const open = Effect.fnUntraced(function* (source: Source): Effect.fn.Return<List, Process.UsageError> {
+/** Reads ahead to find the format of the strings, and returns their rows. */
+export const read = Effect.fnUntraced(function* (source: Source) {
   const elements = readElements(source)
   const lines = Stream.map(elements, (chunk) => chunk.flatMap((one) => Result.getOrUndefined(toLine(one)) ?? []))
-  const survey = new Survey({ headings: [], shape: undefined })
-  const { format } = yield* Layout.detect(lines, (line) => survey.add(toRow(line, split)))
-  const policy = survey.conclude()
-  const begin: List["begin"] = () => {
-    const filter = Verdicts.makeFilter(policy)
-    const read = (element: Parsed): ReadonlyArray<Placed> => {
-      const [{ isFatal, place }, line] = [element, toLine(element)]
-      if (Result.isFailure(line)) return [{ place, outcome: Result.fail(line.failure), isFatal }]
-      if (line.success === undefined) return []
-      return [
-        { place, ...filter(toRow(line.success, split), ListLines.read(line.success, { format, header: undefined })) }
-      ]
-    }
-    return { outcomes: Stream.map(elements, (chunk) => chunk.flatMap(read)), summarise: () => [] }
+  // An array has no header.
+  const layout = { ...(yield* Layout.detect(lines)), header: undefined }
+  const toRows = (element: Parsed): ReadonlyArray<Row | Finding> => {
+    const [{ isFatal, place }, line] = [element, toLine(element)]
+    if (Result.isFailure(line)) return [invalid(place, line.failure, isFatal)]
+    return line.success === undefined ? [] : [LineList.toRow(line.success, layout, place)]
   }
-  return { format, description: "a JSON array of strings", table: undefined, begin }
+  return Stream.map(elements, (chunk) => chunk.flatMap(toRows))
 })

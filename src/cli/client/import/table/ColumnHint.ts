@@ -1,16 +1,12 @@
 /**
  * Suggests `--column` for a refused table, from its first rows.
  */
-import * as Effect from "effect/Effect"
-import * as Stream from "effect/Stream"
 import * as Shell from "../../../../node/text/Shell.ts"
-import { beginsWithAddress, kindOf } from "../Addresses.ts"
-import { hasDefanged } from "../Defanged.ts"
-import type { TableView } from "../List.ts"
+import { beginsWithAddress, clearHostBits, kindOf } from "../line/Addresses.ts"
+import { hasDefanged } from "../line/Defanged.ts"
 import * as Columns from "./Columns.ts"
-import type { Cells } from "./Csv.ts"
-
-const sampleRows = 100
+import type { Cells, Row } from "./Csv.ts"
+import type { Shape } from "./Shape.ts"
 
 /** The columns of a row with an address. Those after a URL only describe the URL, as by who has reported it. */
 const addressIndicesOf = (cells: Cells): ReadonlyArray<number> => {
@@ -19,13 +15,8 @@ const addressIndicesOf = (cells: Cells): ReadonlyArray<number> => {
 }
 
 /** The hint, which ends with its flag, so that the flag can be copied. Undefined if `--column` would not help. */
-export const find = Effect.fnUntraced(function* ({
-  column,
-  rows,
-  shape
-}: TableView): Effect.fn.Return<string | undefined> {
+export const find = (shape: Shape, column: number | undefined, sample: ReadonlyArray<Row>): string | undefined => {
   if (shape.width === 1 && shape.header === undefined) return undefined
-  const sample = yield* rows.pipe(Stream.ignore, Stream.flattenIterable, Stream.take(sampleRows), Stream.runCollect)
   const [first = [], ...others] = sample.map(({ cells }) => addressIndicesOf(cells)).filter(({ length }) => length > 0)
   const hasEntries = (index: number): boolean => {
     const cells = sample.map((row) => row.cells[index] ?? "")
@@ -38,7 +29,10 @@ export const find = Effect.fnUntraced(function* ({
   // If the leftmost addresses are ruled out, later columns may only describe them.
   if (index === undefined || index !== first[0]) return undefined
   // If `import` has read this column already, the refusal is due to an invalid row, which may pass for the header.
-  const hasInvalidRow = others.length + 1 < sample.length || shape.header?.cells.some(hasDefanged)
+  const hasInvalidRow =
+    others.length + 1 < sample.length ||
+    sample.some(({ cells }) => clearHostBits(cells[0] ?? "")) ||
+    shape.header?.cells.some(hasDefanged)
   const isRead = column === undefined ? index === 0 && hasInvalidRow : index === column
   if (isRead || more.includes(column ?? -1)) return undefined
   const [labels, flag] = [
@@ -48,4 +42,4 @@ export const find = Effect.fnUntraced(function* ({
   return more.length > 0
     ? `it is a table, and its columns ${labels} have addresses; name the one that you mean, as with ${flag}`
     : `it is a table; to import its column ${labels}, add ${flag}`
-})
+}

@@ -1,15 +1,20 @@
 /**
  * The names of columns: from what the user types to an index, and back. A name is a heading, or a number from 1.
  */
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
 import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
 import { printable, shorten } from "../../../../node/text/Untrusted.ts"
 import * as Words from "../../../../node/text/Words.ts"
+import * as Process from "../../../Process.ts"
 import * as Output from "../../Output.ts"
-import { hasDefanged } from "../Defanged.ts"
-import { cleanHeading, isNumber, isSameHeading, type Shape } from "./Shape.ts"
+import { hasDefanged } from "../line/Defanged.ts"
+import type { Cells } from "./Csv.ts"
+import { cleanHeading, isNumber, isSameHeading, ofList, type Shape } from "./Shape.ts"
 
 /** The longest heading or value that a message shows in full. */
-export const maxShownLength = 60
+const maxShownLength = 60
 
 /** Shows a heading or a value in quotes, shortened and with its control characters escaped. */
 export const show = (text: string): string => Output.json(shorten(text, maxShownLength))
@@ -18,7 +23,8 @@ export const show = (text: string): string => Output.json(shorten(text, maxShown
 const isPasteable = (text: string): boolean =>
   text.length <= maxShownLength && printable(text) === text && !/[\t\n\uFFFD]/.test(text)
 
-const maxListedColumns = 100
+/** The most columns that a message lists. */
+export const maxListedColumns = 100
 
 const listColumns = (cells: ReadonlyArray<string>): string => {
   const listed = cells.slice(0, maxListedColumns).map((cell, index) => `${index + 1} ${show(cell)}`)
@@ -27,8 +33,9 @@ const listColumns = (cells: ReadonlyArray<string>): string => {
 }
 
 /** Says that a table has no such column, and which columns it has. */
-export const describeUnknown = ({ firstRow, header }: Shape, name: string): string => {
-  const unknown = `the table has no column ${show(name)}`
+const describeUnknown = (shape: Shape, name: string): string => {
+  if (shape === ofList) return `the list has no column ${show(name)}, because no address is followed by a remark`
+  const [{ firstRow, header }, unknown] = [shape, `the table has no column ${show(name)}`]
   if (header !== undefined) {
     return `${unknown}; the headings on line ${header.firstLine} are ${listColumns(header.cells.map(cleanHeading))}`
   }
@@ -42,7 +49,7 @@ export const describeUnknown = ({ firstRow, header }: Shape, name: string): stri
  * `shape.width`, since later rows may be wider. But digits beyond that width that match a heading, such as `2026`, mean
  * that heading.
  */
-export const find = (shape: Shape, name: string): Result.Result<number, string> => {
+const find = (shape: Shape, name: string): Result.Result<number, string> => {
   const number = isNumber(name) ? Number(name) : 0
   const indices = shape.header?.cells.flatMap((cell, index) => (isSameHeading(name, cell) ? index : [])) ?? []
   if (number > 0 && (number <= shape.width || indices.length === 0)) return Result.succeed(number - 1)
@@ -52,8 +59,27 @@ export const find = (shape: Shape, name: string): Result.Result<number, string> 
   return Result.fail(`columns ${numbers} have the heading ${show(name)}; give the number of the one that you mean`)
 }
 
+/**
+ * Finds the index of the column that a flag names. A number means a column if the header or any of `rows` is wide
+ * enough for it.
+ */
+export const locate = Effect.fnUntraced(function* (
+  shape: Shape,
+  rows: Stream.Stream<ReadonlyArray<{ readonly cells: Cells }>, Process.UsageError>,
+  flag: string,
+  name: string
+): Effect.fn.Return<number, Process.UsageError> {
+  const found = find(shape, name)
+  // Read a row even if the name is unknown. An unclosed quote in the header would be the real mistake, and fails here.
+  const index = Result.getOrElse(found, () => 0)
+  const wideRow = Stream.runHead(Stream.filter(Stream.flattenIterable(rows), ({ cells }) => index < cells.length))
+  const exists = Option.isSome(yield* wideRow) || index < Math.max(shape.width, shape.header?.cells.length ?? 0)
+  if (exists && Result.isSuccess(found)) return index
+  return yield* Process.usage(`${flag}: ${Result.isFailure(found) ? found.failure : describeUnknown(shape, name)}`)
+})
+
 /** The heading of a column, unless it is empty, is really a defanged address, or would mean another column. */
-const uniqueHeadingOf = (shape: Shape, index: number): string | undefined => {
+export const uniqueHeadingOf = (shape: Shape, index: number): string | undefined => {
   const heading = cleanHeading(shape.header?.cells[index] ?? "")
   if (heading === "" || hasDefanged(heading)) return undefined
   return Result.getOrUndefined(find(shape, heading)) === index ? heading : undefined

@@ -8,7 +8,7 @@ import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../../Process.ts"
-import { maxLineLength } from "../Lines.ts"
+import { maxLineLength } from "../line/Lines.ts"
 
 /** The cells of a row, without their quotes and without white space around them. */
 export type Cells = ReadonlyArray<string>
@@ -50,12 +50,14 @@ const countLineFeeds = (cells: Cells): number =>
   cells.reduce((count, cell) => (cell.includes("\n") ? count + cell.split("\n").length - 1 : count), 0)
 
 /**
- * Matches a comment mark, such as `#`, at the start of a line. Such a line is a comment only outside a quoted cell, and
- * only the parser knows where those cells are. So `read` adds a carriage return to each mark, and gives the parser that
- * character as its comment character. The text itself has no carriage returns.
+ * Matches a comment mark, such as `#`, at the start of a line or after its leading address. A quote in such a comment
+ * opens no cell. But the mark is text within a quoted cell, and only the parser knows where those cells are. So `read`
+ * adds a carriage return to each mark, which is the parser's comment character. The text has no carriage returns.
  */
-const commentMarkOf = (separator: string): RegExp =>
-  new RegExp(String.raw`(?:^|\n)[^\S\n${separator}]*(?:[#!]|//|${separator === ";" ? "; " : ";"})`, "g")
+const commentMarkOf = (separator: string): RegExp => {
+  const [blank, address] = [String.raw`[^\S\n${separator}]`, String.raw`[\w/-]*[.:][\w.:/-]*`]
+  return new RegExp(`(?:^|\n)${blank}*(?:(?:${address}${blank}+)?(?:#|//)|!|${separator === ";" ? "; " : ";"})`, "g")
+}
 
 /** Reads the rows that each chunk completes. Lines must end with a line feed alone. A comment is a row of one line. */
 export const read = <E>(
@@ -69,7 +71,7 @@ export const read = <E>(
     // The text from `nextLine` on. The option `raw` of csv-parse is no substitute: it garbles a no-break space that it
     // trims. Nor does `max_record_size` bound the memory, since it does not count separators.
     let unfinished = ""
-    let nextLine = 1
+    let [nextLine, hasSeenQuote] = [1, false]
     let failure: Process.UsageError | undefined
     const add = (lenient: Cells): void => {
       const lastLine = nextLine + countLineFeeds(lenient)
@@ -109,8 +111,13 @@ export const read = <E>(
         unfinished += chunk ?? ""
         const lines = partialLine + (chunk ?? "")
         const end = chunk === undefined ? lines.length : lines.lastIndexOf("\n") + 1
-        const marked = lines.slice(0, end).replaceAll(commentMark, "$&\r")
         partialLine = lines.slice(end)
+        // Up to the first quote, each line is a row, so the slow parser is not needed.
+        if (!(hasSeenQuote ||= lines.includes('"'))) {
+          for (const [line] of lines.slice(0, end).matchAll(/[^\n]*\n|[^\n]+/gy)) add(splitLine(line, separator))
+          return done()
+        }
+        const marked = lines.slice(0, end).replaceAll(commentMark, "$&\r")
         if (chunk === undefined) parser.end(marked, done)
         else parser.write(marked, done)
       })

@@ -7,10 +7,9 @@ import * as Effect from "effect/Effect"
 import * as Order from "effect/Order"
 import * as Stream from "effect/Stream"
 import type * as Process from "../../../Process.ts"
-import { addressLike, beginsWithAddress, isAddress, kindOf } from "../Addresses.ts"
-import { hasDefanged } from "../Defanged.ts"
-import * as Lines from "../Lines.ts"
-import type { Source } from "../Source.ts"
+import { addressLike, beginsWithAddress, isAddress, kindOf } from "../line/Addresses.ts"
+import { hasDefanged } from "../line/Defanged.ts"
+import * as Lines from "../line/Lines.ts"
 import * as Csv from "./Csv.ts"
 
 /** How a table is laid out. */
@@ -22,6 +21,9 @@ export interface Shape {
   /** The number of cells in the first row of data with an address, or else in the header. */
   readonly width: number
 }
+
+/** The shape of a list without separators, whose columns have only numbers. */
+export const ofList: Shape = { separator: ",", header: undefined, firstRow: undefined, width: 1 }
 
 /** Whether the name of a column is a number rather than a heading. */
 export const isNumber = (name: string): boolean => /^\s*\d+\s*$/.test(name)
@@ -46,7 +48,8 @@ const hasAddress = ({ cells }: Csv.Row): boolean => cells.some(beginsWithAddress
 const commentStart = /^[\s"']*(?:[#;!]|\/\/|sep=)/
 
 /** If `;` is the separator, a row that begins with it may just have an empty first cell. */
-const isComment = (row: Csv.Row): boolean => commentStart.test(row.raw) && (row.cells[0] !== "" || !hasAddress(row))
+export const isComment = (row: Csv.Row): boolean =>
+  commentStart.test(row.raw) && (row.cells[0] !== "" || !hasAddress(row))
 
 /**
  * Whether a leading `;` ends an empty first cell, and does not begin a comment. `;192.0.2.999;yes` has no valid
@@ -220,10 +223,10 @@ const findHeader = (
 /** The limits of the sample. `contentLines` skips comments and blank lines, since a long licence may come first. */
 const maxSample = { contentLines: 200, lines: 2000, chars: 2 * Lines.maxLineLength }
 
-const readSample = (source: Source): Effect.Effect<ReadonlyArray<string>, Process.UsageError> =>
+const readSample = (text: Lines.Text): Effect.Effect<ReadonlyArray<string>, Process.UsageError> =>
   Effect.suspend(() => {
     let [lineCount, charCount] = [0, 0]
-    return Lines.decode(source).pipe(
+    return text.pipe(
       Stream.takeUntil(({ length }) => (charCount += length) > maxSample.chars),
       Stream.splitLines,
       Stream.takeUntil((line) => /^\s*[^\s#!/]/.test(line) && ++lineCount === maxSample.contentLines),
@@ -254,11 +257,11 @@ const isAddressCell = (cell: string): boolean => beginsWithAddress(cell) && !Lin
 
 /** Reads the first lines of a table. `names` are the columns that the user has named, including `column`. */
 export const detect = Effect.fnUntraced(function* (
-  source: Source,
+  text: Lines.Text,
   names: ReadonlyArray<string>,
   column?: string
 ): Effect.fn.Return<Shape, Process.UsageError> {
-  const lines = yield* readSample(source)
+  const lines = yield* readSample(text)
   const headings = names.filter((name) => !isNumber(name))
   const tryOut = (separator: string) =>
     Effect.map(splitSample(lines, separator), (rows) => {
@@ -270,7 +273,8 @@ export const detect = Effect.fnUntraced(function* (
         countNames(header, headings),
         split.filter(({ cells }) => cells.some(isAddressCell)).length,
         split.filter(({ cells }) => cells.length === width).length,
-        width
+        width,
+        header?.cells.length ?? 0
       ]
       return { shape: { separator, header, firstRow: content[0], width }, rank }
     })
@@ -279,8 +283,6 @@ export const detect = Effect.fnUntraced(function* (
   return (bestOf([comma, ...(yield* Effect.forEach(others, tryOut))], ({ rank }) => rank) ?? comma).shape
 })
 
-/** All rows of a table, including titles, the header, comments and empty rows. */
-export const readRows = (
-  source: Source,
-  { separator }: Shape
-): Stream.Stream<ReadonlyArray<Csv.Row>, Process.UsageError> => Csv.read(Lines.decode(source), separator)
+/** The rows of a table that are below its header, and are neither empty nor comments. */
+export const readData = (text: Lines.Text, shape: Shape): Stream.Stream<ReadonlyArray<Csv.Row>, Process.UsageError> =>
+  Stream.map(Csv.read(text, shape.separator), (chunk) => chunk.filter((row) => isData(shape, row)))

@@ -11,7 +11,7 @@ import type { Shape } from "./Shape.ts"
 /** A condition as the user has given it. */
 export interface Condition {
   readonly name: string
-  /** In lower case. */
+  /** Normalised. */
   readonly values: ReadonlySet<string>
 }
 
@@ -20,12 +20,15 @@ export interface Located extends Condition {
   readonly index: number
 }
 
+/** The form in which values are compared: letter case and the kind of white space do not matter. */
+export const normalise = (value: string): string => value.toLowerCase().replaceAll(/\s+/g, " ")
+
 /** Parses the argument of `--where`. The name ends at the first `=`. */
 export const parse = (text: string): Effect.Effect<Condition, Process.UsageError> => {
   const [, name, list = ""] = /^([^=]+)=(.*)$/s.exec(text) ?? []
   const values = Csv.splitStrictly(list, ",")
   if (name !== undefined && values !== undefined) {
-    return Effect.succeed({ name, values: new Set(values.map((value) => value.toLowerCase())) })
+    return Effect.succeed({ name, values: new Set(values.map(normalise)) })
   }
   return Effect.fail(
     Process.usage(
@@ -35,74 +38,61 @@ export const parse = (text: string): Effect.Effect<Condition, Process.UsageError
   )
 }
 
-/** The cell in lower case, or "" if the row is too short to have it. */
-const valueAt = (cells: Csv.Cells, index: number): string => (cells[index] ?? "").toLowerCase()
+/** The normalised cell, or "" if the row is too short to have it. */
+const valueAt = (cells: Csv.Cells, index: number): string => normalise(cells[index] ?? "")
 
 /** Whether a row meets all conditions. */
 export const matches = (conditions: ReadonlyArray<Located>, cells: Csv.Cells): boolean =>
   conditions.every(({ index, values }) => values.has(valueAt(cells, index)))
 
-/**
- * Whether a row is wider than the header, and would meet the conditions if an unquoted separator had not shifted it.
- */
-export const matchesIfShifted = (conditions: ReadonlyArray<Located>, cells: Csv.Cells, { header }: Shape): boolean => {
-  const surplus = cells.length - (header?.cells.length ?? Infinity)
-  return (
-    surplus > 0 &&
-    cells.at(-1) !== "" &&
-    conditions.every(({ index, values }) => [0, surplus].some((shift) => values.has(valueAt(cells, index + shift))))
-  )
-}
+const toAscii = (text: string): string => text.replaceAll(/\P{ASCII}/gu, "")
 
-/**
- * Whether a row would meet the conditions if its invalid bytes were the letters of a value. A file in Windows-1252 has
- * such a byte for `ü`.
- */
-export const matchesIfDecoded = (conditions: ReadonlyArray<Located>, cells: Csv.Cells): boolean => {
-  const toAscii = (text: string): string => text.replaceAll(/\P{ASCII}/gu, "")
-  return conditions.every(({ index, values }) => {
+/** Why a row that fails the conditions is invalid: it may have been meant to meet them. Undefined if it was not. */
+export const explainNearMiss = (all: ReadonlyArray<Located>, cells: Csv.Cells, shape: Shape): string | undefined => {
+  // An unquoted separator shifts the later cells of its row.
+  const surplus = cells.at(-1) === "" ? 0 : cells.length - (shape.header?.cells.length ?? Infinity)
+  const holdsIfShifted = ({ index, values }: Located): boolean =>
+    [0, surplus].some((shift) => values.has(valueAt(cells, index + shift)))
+  if (surplus > 0 && all.every(holdsIfShifted)) {
+    return "has more cells than the header, and meets --where if they have shifted; quote its separators"
+  }
+  // A file in Windows-1252 has an invalid byte for a letter such as `ü`.
+  const holdsIfDecoded = ({ index, values }: Located): boolean => {
     const cell = valueAt(cells, index)
     if (!cell.includes("\uFFFD")) return values.has(cell)
     return [...values].some((value) => value !== toAscii(value) && toAscii(value) === toAscii(cell))
-  })
-}
-
-/** What the rows have in the column of a condition. Mutable. */
-interface Seen {
-  readonly condition: Located
-  readonly missing: Set<string>
-  /** The first few different values. */
-  readonly examples: Set<string>
+  }
+  return all.every(holdsIfDecoded) ? "is not UTF-8, so --where cannot compare it; save the table as UTF-8" : undefined
 }
 
 /** Finds the values that no row has, which may be misspelt. Mutable. */
 export class Misses {
-  readonly #shape: Shape
-  readonly #seen: ReadonlyArray<Seen>
-  #hasMatch = false
+  /** For each condition, the values that no row has had so far, and the first few values of its column. */
+  readonly #seen: ReadonlyArray<{ index: number; missing: Set<string>; examples: Set<string> }>
+  #hasMatch: boolean
 
-  constructor(shape: Shape, conditions: ReadonlyArray<Located>) {
-    this.#shape = shape
-    this.#seen = conditions.map((condition) => ({ condition, missing: new Set(condition.values), examples: new Set() }))
+  constructor(conditions: ReadonlyArray<Located>) {
+    this.#seen = conditions.map(({ index, values }) => ({ index, missing: new Set(values), examples: new Set() }))
+    this.#hasMatch = conditions.length === 0
   }
 
   add(cells: Csv.Cells, isMatch: boolean): void {
     this.#hasMatch ||= isMatch
-    for (const { condition, examples, missing } of this.#seen) {
-      const value = valueAt(cells, condition.index)
+    for (const { examples, index, missing } of this.#seen) {
+      const value = valueAt(cells, index)
       missing.delete(value)
       if (examples.size < Words.maxListed) examples.add(value)
     }
   }
 
   /** The warnings, once all rows have been added. */
-  describe(): ReadonlyArray<string> {
+  describe(shape: Shape): ReadonlyArray<string> {
     const list = (values: ReadonlySet<string>, conjunction: "and" | "or"): string =>
       Words.shortList([...values].map(Columns.show), conjunction)
-    const warnings = this.#seen.flatMap(({ condition: { index }, examples, missing }) => {
+    const warnings = this.#seen.flatMap(({ examples, index, missing }) => {
       if (missing.size === 0) return []
       const hint = this.#hasMatch || examples.size === 0 ? "" : `; its values include ${list(examples, "and")}`
-      return `--where: no row has ${list(missing, "or")} in column ${Columns.labelOf(this.#shape, index)}${hint}`
+      return `--where: no row has ${list(missing, "or")} in column ${Columns.labelOf(shape, index)}${hint}`
     })
     return this.#hasMatch || warnings.length > 0 ? warnings : ["--where: no row meets all conditions at once"]
   }

@@ -7,7 +7,7 @@ import ipaddr from "ipaddr.js"
 /** Networks and ranges are of the kind `ip`. */
 export type Kind = "ip" | "domain" | "e-mail"
 
-const widthBitsOf = (address: string): number => (isIP(address) === 4 ? 32 : 128)
+const widthBitsOf = (address: string): number => (address.includes(":") ? 128 : 32)
 
 /** Whether a text is an IP address or a CIDR network. */
 export const isNetwork = (text: string): boolean => {
@@ -16,9 +16,10 @@ export const isNetwork = (text: string): boolean => {
 }
 
 const toInteger = (address: string): bigint => {
+  if (widthBitsOf(address) === 32) return BigInt(address.split(".").reduce((sum, byte) => 256 * sum + Number(byte), 0))
   // ipaddr.js refuses some zones, such as `%eth0.7`, and would take `::192.0.2.7` for `::ffff:192.0.2.7`.
-  const bytes = ipaddr.parse(address.replace(/%.*/, "").replace(/^::(?=\d+\.)/, "0::")).toByteArray()
-  return bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n)
+  const { parts } = ipaddr.IPv6.parse(address.replace(/%.*/, "").replace(/^::(?=\d+\.)/, "0::"))
+  return parts.reduce((sum, part) => (sum << 16n) | BigInt(part), 0n)
 }
 
 const toAddress = (integer: bigint, widthBits: number): string => {
@@ -67,6 +68,18 @@ const spanOf = (network: string): Span => {
   return { first: written & ~hostMask, last: written | hostMask }
 }
 
+/**
+ * For a network with host bits, such as `198.51.100.7/8`, the network without them: `198.0.0.0/8`. Undefined for any
+ * other address.
+ */
+export const clearHostBits = (text: string): string | undefined => {
+  if (!text.includes("/") || !isNetwork(text)) return undefined
+  const [address = "", prefixBits] = text.split("/")
+  const [widthBits, written] = [widthBitsOf(address), toInteger(address)]
+  const hostBits = BigInt.asUintN(widthBits - Number(prefixBits), written)
+  return hostBits === 0n ? undefined : `${toAddress(written - hostBits, widthBits)}/${prefixBits}`
+}
+
 /** Whether a network or range has all addresses of another, and more. False for any other text. */
 export const encloses = (outer: string, inner: string): boolean => {
   const [a, b] = [outer, inner].map((text) => {
@@ -111,6 +124,8 @@ export const isAddress = (text: string): boolean => kindOf(text) !== undefined
 /** Whether the first word of a text is an address. */
 export const beginsWithAddress = (text: string): boolean => isAddress(/^'?([^\s,;|']*)/.exec(text)?.[1] ?? "")
 
+const capitalOrFinalDot = /\p{Lu}|\.$/u
+
 /**
  * What an address is stored as: a range as its networks, and an IP address or a network as it is written. A name is
  * stored as it is looked up: in lower case, and without a final dot.
@@ -118,5 +133,5 @@ export const beginsWithAddress = (text: string): boolean => isAddress(/^'?([^\s,
 export const expand = (address: string): ReadonlyArray<string> => {
   const networks = networksIn(address)
   if (networks.length > 0) return networks
-  return [/\p{Lu}|\.$/u.test(address) && !isNetwork(address) ? address.toLowerCase().replace(/\.$/, "") : address]
+  return [capitalOrFinalDot.test(address) && !isNetwork(address) ? address.toLowerCase().replace(/\.$/, "") : address]
 }

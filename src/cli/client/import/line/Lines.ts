@@ -1,7 +1,12 @@
 /**
  * The text of a list: its lines, comments and fields. What they mean is decided elsewhere.
  */
+import type * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
+import type * as Process from "../../../Process.ts"
+
+/** The text of a list in chunks, with line feeds as line ends. It can be read repeatedly. */
+export type Text = Stream.Stream<string, Process.UsageError>
 
 /** A line that is neither blank nor a comment. */
 export interface Line {
@@ -26,8 +31,17 @@ export const columnSeparator = new RegExp(`[${separators.join("")}]`)
 export const fieldsOf = (text: string): ReadonlyArray<string> =>
   text
     .split(/[\s,;|]+/)
-    .map((field) => field.replaceAll(/^["']|["']$/g, ""))
+    .map((field) => (/["']/.test(field) ? field.replaceAll(/^["']|["']$/g, "") : field))
     .filter((field, index) => index === 0 || field !== "")
+
+/** The rest of a text after its first `count` fields, from the next field on. */
+export const dropFields = (text: string, count: number): string => {
+  let left = count
+  for (const { 0: word, index } of text.matchAll(/[^\s,;|]+/g)) {
+    if (!/^["']{1,2}$/.test(word) && left-- === 0) return text.slice(index)
+  }
+  return ""
+}
 
 /** The longest line, or row of a table, that is read whole. */
 export const maxLineLength = 1024 * 1024
@@ -44,10 +58,8 @@ export const parse = (whole: string, number: number): Line | undefined => {
   return fields[0] === "" && fields.every((field) => /^-?$/.test(field)) ? undefined : { number, raw, text, fields }
 }
 
-/**
- * The text of each chunk, with line feeds as line ends. A comment may be in any encoding, so bad bytes are replaced.
- */
-export const decode = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<string, E> =>
+/** Decodes UTF-8. A comment may be in any encoding, so bad bytes are replaced. */
+export const decode = (source: Stream.Stream<Uint8Array, Process.UsageError>): Text =>
   Stream.suspend(() => {
     const decoder = new TextDecoder()
     let isAfterCarriageReturn = false
@@ -64,17 +76,21 @@ export const decode = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<s
   })
 
 /** The lines that each chunk completes. */
-export const read = <E>(source: Stream.Stream<Uint8Array, E>): Stream.Stream<ReadonlyArray<Line>, E> =>
+export const read = (text: Text): Stream.Stream<ReadonlyArray<Line>, Process.UsageError> =>
   Stream.suspend(() => {
     let [unfinished, lineCount] = ["", 0]
-    const split = (text: string): ReadonlyArray<string> => {
-      const [first = "", ...others] = text.split("\n")
+    const split = (chunk: string): ReadonlyArray<string> => {
+      const [first = "", ...others] = chunk.split("\n")
       const lines = [unfinished.length > maxLineLength ? unfinished : unfinished + first, ...others]
       unfinished = lines.pop() ?? ""
       return lines
     }
-    return Stream.map(decode(source), split).pipe(
+    return Stream.map(text, split).pipe(
       Stream.concat(Stream.sync(() => [unfinished])),
       Stream.map((lines) => lines.flatMap((line) => parse(line, ++lineCount) ?? []))
     )
   })
+
+/** The first lines of a list, from which its kind is judged. */
+export const sample = (text: Text): Effect.Effect<ReadonlyArray<Line>, Process.UsageError> =>
+  read(text).pipe(Stream.flattenIterable, Stream.take(1000), Stream.runCollect)

@@ -5,32 +5,58 @@
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import { isAddress, isLocal, kindOf, p2pRangeOf } from "./Addresses.ts"
-import * as Apache from "./Apache.ts"
 import { hasDefanged } from "./Defanged.ts"
 import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
-/**
- * The format of a list. `p2p` is PeerGuardian's format, and `drop` is Spamhaus's DROP as JSON. `apache` and `html`
- * begin with a tag, and are refused as a whole.
- */
-export type Format = "plain" | "hosts" | "p2p" | "drop" | "apache" | "html"
+/** The formats of a list, with their names for the user. */
+export const formats = {
+  plain: "a list of addresses",
+  hosts: "a hosts file",
+  p2p: "ranges in the P2P format",
+  dshield: "DShield's list of networks",
+  drop: "Spamhaus's DROP as JSON",
+  array: "a JSON array of strings",
+  apache: "Apache's access rules",
+  html: "a page of HTML"
+}
+
+/** The format of a list. */
+export type Format = keyof typeof formats
 
 /** What holds for all lines of a list. */
 export interface Layout {
   readonly format: Format
   readonly header: Line | undefined
+  /** Whether some address is followed by a cell in quotes, which may span lines. */
+  readonly hasQuotedCells: boolean
 }
 
 /** The layout of a list of addresses without a header. */
-export const plain: Layout = { format: "plain", header: undefined }
+export const plain: Layout = { format: "plain", header: undefined, hasQuotedCells: false }
+
+/** Matches `[whitelist]`, Privoxy's `{-block}`, `whitelist:` and `"whitelist": [`, but no array of JSON. */
+const sectionHeading =
+  /^(?:\[+(?![[{"])[^\]]+\]+|\{\s*[+-].*|"?(?=\P{L}*\p{L})[\p{L}\p{M}\p{N}_-]+"?\s*[:：]\s*[[{]?)$/u
+
+/** Whether a line without its comment begins a section. `[2001:db8::1]` does not: it is a misspelt entry. */
+export const isSectionHeading = (text: string): boolean => {
+  if (!/[[{:：]/.test(text)) return false
+  // A spreadsheet quotes a heading, and pads its row with empty cells.
+  const heading = text.replaceAll(/^[\s,|]+|(?<![\s,;|])[\s,;|]+$/g, "").replace(/^"([^"]*)"$/, "$1")
+  return sectionHeading.test(heading) && kindOf(/^\[\s*([^\s,\]]*)/.exec(heading)?.[1] ?? "") !== "ip"
+}
+
+/** DShield's seven columns are: first address, last address, prefix length, attacks, name, country and contact. */
+export const isDShieldRow = ({ raw, text }: Line): boolean =>
+  /^[\d.]+\s+[\d.]+\s+\d+\s+\d+(?:\s|$)/.test(text) && raw.trim().split("\t").length <= 7
 
 /**
  * What a line looks like. An `idleSink` begins with an address such as `0.0.0.0` but blocks no domain, so it is no
  * evidence for any format. A `preamble` is a line that only a system's hosts file has, such as the line for
  * `broadcasthost`.
  */
-type Appearance = "line" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
+type Appearance = "line" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "dshield" | "drop" | "quoted"
 type Trait = Appearance | Hosts.Role
 
 /** How many lines have a trait. */
@@ -54,7 +80,9 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
     role === undefined && Hosts.beginsWithSink(text) && "idleSink",
     role === "own" && /broadcasthost|ip6-all/.test(text) && "preamble",
     p2pRangeOf(text) !== undefined && !fields.slice(0, -1).some(isAddress) && "p2p",
-    text.startsWith('{"cidr"') && "drop"
+    isDShieldRow(line) && "dshield",
+    text.startsWith('{"cidr"') && "drop",
+    /[,;|\t] *"/.test(text) && /^[^\s,;|]+ *[,;|\t]/.test(text) && isAddress(fields[0] ?? "") && "quoted"
   ]
 }
 
@@ -82,18 +110,27 @@ const areStrays = (count: Count, first: Line | undefined): boolean => {
   return count("remark") >= hostsLines || count("mapping") - machines > maxMappings
 }
 
-/** Whether the first line of an input begins with a tag: of HTML, or of a section of Apache's configuration. */
-export const beginsWithTag = (text: string): boolean => /^<[!?a-z]/i.test(text)
+/** Whether a format begins with a tag, and so is refused as a whole. */
+export const isMarkup = (format: Format): boolean => format === "html" || format === "apache"
+
+/**
+ * Matches the start of a section that may hold Apache's access rules, such as `<Limit GET POST>`. Its argument is not
+ * of the form `name=`, unlike that of XML such as `<files count="2">`.
+ */
+const apacheSection = new RegExp(
+  String.raw`^<(?:Require(?:All|Any|None)\s*>|(?:Limit|LimitExcept|(?:Files|Directory|Location|Proxy)(?:Match)?|` +
+    String.raw`If(?:Module|Version|Define)?|VirtualHost)\s+(?![\w:-]+=)[^\s>])`,
+  "i"
+)
 
 const formatOf = (count: Count, first: Line | undefined): Format => {
   const [blocks, own] = [count("block"), count("own")]
   const isUsual = (lines: number): boolean => lines > 0 && 2 * lines >= count("line") - count("idleSink")
-  if (first !== undefined && beginsWithTag(first.text)) return Apache.opensSection(first.text) ? "apache" : "html"
+  if (first !== undefined && /^<[!?a-z]/i.test(first.text)) return apacheSection.test(first.text) ? "apache" : "html"
   if (count("csvBlock") > 1 && isUsual(count("csvBlock"))) return "hosts"
   if (blocks > 0 && !areStrays(count, first) && (blocks + own > 1 || isUsual(blocks + count("machine")))) return "hosts"
   if (isUsual(own) && (own === count("line") || count("preamble") > 0)) return "hosts"
-  if (isUsual(count("p2p"))) return "p2p"
-  return isUsual(count("drop")) ? "drop" : "plain"
+  return (["p2p", "dshield", "drop"] as const).find((format) => isUsual(count(format))) ?? "plain"
 }
 
 /** Matches a single word, such as a heading or a host name. It has no dot or colon, unlike a mistyped address. */
@@ -104,33 +141,23 @@ const isHeader = ({ fields, text }: Line): boolean => {
   return word.test(first) && !isAddress(second) && !hasDefanged(text) && p2pRangeOf(text) === undefined
 }
 
-/** Detects the layout from all lines. `visit` gets each line too, which saves its caller a pass. */
+/** Detects the layout from all lines. */
 export const detect = Effect.fnUntraced(function* <E>(
-  lines: Stream.Stream<ReadonlyArray<Line>, E>,
-  visit?: (line: Line) => void
+  lines: Stream.Stream<ReadonlyArray<Line>, E>
 ): Effect.fn.Return<Layout, E> {
   const counts = new Map<Trait, number>()
   const count: Count = (trait) => counts.get(trait) ?? 0
   let first: Line | undefined
   const add = (line: Line): void => {
+    if (isSectionHeading(line.text)) return
     first ??= line
-    visit?.(line)
     for (const trait of traitsOf(line)) if (trait) counts.set(trait, count(trait) + 1)
   }
   yield* Stream.runForEach(lines, (chunk) => Effect.sync(() => chunk.forEach(add)))
   const header = first !== undefined && count("line") > 1 && isHeader(first) ? first : undefined
-  return { format: formatOf(count, first), header }
+  return { format: formatOf(count, first), header, hasQuotedCells: count("quoted") > 0 }
 })
-
-const names: Record<Format, string> = {
-  plain: "a list of addresses",
-  hosts: "a hosts file",
-  p2p: "ranges in the P2P format",
-  drop: "Spamhaus's DROP as JSON",
-  apache: "Apache's access rules",
-  html: "a page of HTML"
-}
 
 /** Names a layout for the user. */
 export const describe = ({ format, header }: Layout): string =>
-  names[format] + (header === undefined ? "" : `, with a header on line ${header.number}`)
+  formats[format] + (header === undefined ? "" : `, with a header on line ${header.number}`)

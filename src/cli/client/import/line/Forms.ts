@@ -1,24 +1,36 @@
 /**
- * Parses one line of a list. By default, the first field is the address, and the rest is a remark, which is not
- * imported. An address in a remark gets a warning. docs/COMMANDS.md lists the forms that are read differently.
+ * Reads one line of a list. By default, the first field is the address, and the rest is a remark. docs/COMMANDS.md
+ * lists the forms that are read differently.
  */
 import { isIP } from "node:net"
 import * as Arr from "effect/Array"
 import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import * as Output from "../Output.ts"
-import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
+import * as Output from "../../Output.ts"
+import {
+  addressLike,
+  clearHostBits,
+  encloses,
+  isAddress,
+  isNetwork,
+  isRange,
+  kindOf,
+  networksIn,
+  p2pRangeOf
+} from "./Addresses.ts"
 import { hasDefanged } from "./Defanged.ts"
 import * as Hosts from "./Hosts.ts"
-import { type Layout, word } from "./Layout.ts"
-import { columnSeparator, fieldsOf, type Line, maxLineLength } from "./Lines.ts"
+import { isDShieldRow, type Layout, word } from "./Layout.ts"
+import { columnSeparator, dropFields, fieldsOf, type Line, maxLineLength } from "./Lines.ts"
 
 type Fields = ReadonlyArray<string>
 
 /** What is imported from a valid line. */
 export interface Accepted {
   readonly addresses: Fields
+  /** The end of the line that was not read, without its comment. Empty if the form accounts for the whole line. */
+  readonly remark: string
   readonly warning: string | undefined
 }
 
@@ -30,7 +42,8 @@ type Form = (line: Line, layout: Layout) => Outcome | undefined
 
 const quote = (text: string): string => Output.json(text.slice(0, 60))
 
-const accept = (addresses: Fields, warning?: string): Outcome => Result.succeed({ addresses, warning })
+const accept = (addresses: Fields, remark = "", warning?: string): Outcome =>
+  Result.succeed({ addresses, remark, warning })
 
 const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Outcome =>
   Result.fail(`${quote(text)} is ${what}`)
@@ -42,12 +55,14 @@ const severalOrRemarks =
 
 const defangedHint = "this line has a defanged address, so restore its usual spelling first"
 
-/** Refuses a text with a defanged address. */
-export const refuseDefanged = (text: string): Outcome => refuse(text, `not imported; ${defangedHint}`)
+/** Why a text with a defanged address is invalid. */
+export const explainDefanged = (text: string): string => `${quote(text)} is not imported; ${defangedHint}`
 
-/** Accepts `addresses`, with a warning that `fields` are not imported, if there are any. */
-export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Outcome =>
-  accept(addresses, fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`)
+/** The warning that `fields` are left out, if there are any. */
+export const warnOf = (fields: Fields, why = "counts as a remark"): string | undefined =>
+  fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`
+
+const leaveOut = (fields: Fields, why: string): Outcome => accept([], "", warnOf(fields, why))
 
 const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike.test(field)
 
@@ -55,15 +70,18 @@ const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike
  * Accepts an address, and warns of further addresses in its remark. An e-mail address after an IP address or a domain
  * is probably a contact, so it gets no warning.
  */
-const withRemark = (address: string, remark: Fields): Outcome => {
+const withRemark = (address: string, remark: string): Outcome => {
   const mayBeEntry = (field: string): boolean =>
     mayBeAddress(field) && (kindOf(field) !== "e-mail" || kindOf(address) === "e-mail")
-  return leaveOut([address], remark.filter(mayBeEntry))
+  return accept([address], remark, remark === "" ? undefined : warnOf(fieldsOf(remark).filter(mayBeEntry)))
 }
 
 const decodeDrop = Schema.decodeUnknownOption(
   Schema.fromJsonString(
-    Schema.Union([Schema.Struct({ cidr: Schema.String }), Schema.Struct({ type: Schema.Literal("metadata") })])
+    Schema.Union([
+      Schema.StructWithRest(Schema.Struct({ cidr: Schema.String }), [Schema.Record(Schema.String, Schema.Unknown)]),
+      Schema.Struct({ type: Schema.Literal("metadata") })
+    ])
   )
 )
 
@@ -72,7 +90,9 @@ const readDrop: Form = ({ raw, text }) => {
   const object = text.startsWith("{") ? Option.getOrUndefined(decodeDrop(raw.trim())) : undefined
   if (object === undefined) return undefined
   if (!("cidr" in object)) return accept([])
-  return kindOf(object.cidr) === "ip" ? accept([object.cidr]) : refuse(object.cidr)
+  const foreign = Object.entries(object).filter(([name]) => !["cidr", "sblid", "rir"].includes(name))
+  const remark = foreign.map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(", ")
+  return kindOf(object.cidr) === "ip" ? accept([object.cidr], remark) : refuse(object.cidr)
 }
 
 /**
@@ -84,10 +104,10 @@ const readHosts: Form = (line, { format }) => {
   if (format !== "hosts" && role !== "block") {
     // `0.0.0.0 0.0.0.0` and `0 localhost` can only be hosts lines, so they are skipped in other lists too.
     const isStray = role === "own" && (address === "0" || isIP(rest[0] ?? "") !== 0)
-    return isStray ? leaveOut([], line.fields, "belongs in a hosts file") : undefined
+    return isStray ? leaveOut(line.fields, "belongs in a hosts file") : undefined
   }
   if (role === "own" || Hosts.ownName.test(line.text)) return accept([])
-  if (role === "mapping") return leaveOut([], rest, `is sent to ${address}, not blocked`)
+  if (role === "mapping") return leaveOut(rest, `is sent to ${address}, not blocked`)
   if (!Hosts.sink.test(address)) return undefined
   const [, column = ""] = /[\s,;|]+([^,;|]*)/.exec(line.text) ?? []
   const names = Arr.takeWhile(fieldsOf(column).filter(Hosts.isForeign), isAddress)
@@ -97,7 +117,8 @@ const readHosts: Form = (line, { format }) => {
   // A tab between names is spacing only if a tab also follows the sink. Otherwise it may begin a column.
   const hasTabBetweenNames = names.length > 1 && column.slice(0, column.lastIndexOf(names.at(-1) ?? "")).includes("\t")
   if (hasTabBetweenNames && !line.text.startsWith(`${address}\t`)) return refuse(line.text, severalOrRemarks)
-  return leaveOut(names, remark)
+  const readCount = line.fields.indexOf(next, 1 + names.length)
+  return accept(names, remark.length === 0 ? "" : dropFields(line.text, readCount), warnOf(remark))
 }
 
 /**
@@ -109,9 +130,8 @@ const readP2p: Form = ({ fields, text }, { format }) => {
   const range = p2pRangeOf(text)
   if (range === undefined || kindOf(fields[0] ?? "") === "ip") return undefined
   if (format !== "p2p" && isAddress(fields[0] ?? "")) return undefined
-  return isRange(range)
-    ? withRemark(range, format === "p2p" ? [] : fieldsOf(text.replace(/:[^:]*$/, "")))
-    : refuse(range)
+  const name = format === "p2p" ? [] : fieldsOf(text.replace(/:[^:]*$/, ""))
+  return isRange(range) ? accept([range], "", warnOf(name.filter(mayBeAddress))) : refuse(range)
 }
 
 /**
@@ -129,7 +149,7 @@ const readSpacedRange: Form = ({ fields, text }) => {
   // Between tabs, a dash may be an empty column.
   const fillsLine = remark === "" && !link.includes("\t")
   if (!fillsLine && fields[0] === first && !takesRemark) return refuse(text, twoAddresses)
-  return isRange(range) ? withRemark(range, fieldsOf(remark)) : refuse(range)
+  return isRange(range) ? withRemark(range, dropFields(remark, 0)) : refuse(range)
 }
 
 /**
@@ -153,12 +173,12 @@ const readSeveral: Form = ({ fields, text }, { header }) => {
  * Reads DShield's `192.0.2.0 192.0.2.255 24`. Without the matching prefix length, the line is refused, because it could
  * mean two addresses or a range.
  */
-const readTwoAddresses: Form = ({ fields, text }) => {
-  const [first = "", last = "", bits] = fields.filter((field) => field !== "-")
+const readTwoAddresses: Form = (line, { format }) => {
+  const [first = "", last = "", bits = ""] = line.fields.filter((field) => field !== "-")
   if (isIP(last) === 0 || isIP(first) === 0) return undefined
-  return networksIn(`${first}-${last}`).join() === `${first}/${bits}`
-    ? accept([`${first}/${bits}`])
-    : refuse(text, twoAddresses)
+  if (networksIn(`${first}-${last}`).join() !== `${first}/${bits}`) return refuse(line.text, twoAddresses)
+  const isKnown = format === "dshield" && isDShieldRow(line)
+  return accept([`${first}/${bits}`], isKnown ? "" : dropFields(line.text, line.fields.indexOf(bits) + 1))
 }
 
 const forms: ReadonlyArray<Form> = [readDrop, readHosts, readP2p, readSpacedRange, readSeveral, readTwoAddresses]
@@ -176,25 +196,38 @@ const readAnyForm = (line: Line, layout: Layout): Outcome => {
   if (layout.format === "apache") return refuse(text, "part of Apache's access rules")
   if (raw.length > maxLineLength) return refuse(text, "longer than 1 MiB; put each address on a line of its own")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
-  if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
+  if (line.number === layout.header?.number) return leaveOut(remark.filter(mayBeAddress), "is in the header")
   for (const form of forms) {
     const outcome = form(line, layout)
     if (outcome !== undefined) return outcome
   }
   if (!isAddress(first)) {
     const isOwnName = Hosts.ownName.test(first) && remark.every((field) => field === "-")
-    return isOwnName ? leaveOut([], [first], "is no domain") : refuse(first || text)
+    return isOwnName ? leaveOut([first], "is no domain") : refuse(first || text)
   }
   return isIP(first) !== 0 && fragment.test(text)
     ? refuse(text, "perhaps a range or a network; write it in full and without spaces, or remove its end")
-    : withRemark(first, remark)
+    : withRemark(first, remark.length === 0 ? "" : dropFields(text, 1))
 }
 
-/** Reads the addresses of a line, whether the line allows or denies them. */
+/** Refuses a network with host bits: `198.51.100.7/8` may mean one address, or sixteen million. */
+const checkHostBits = (accepted: Accepted): Outcome => {
+  for (const address of accepted.addresses) {
+    const network = clearHostBits(address)
+    if (network === undefined) continue
+    const readings = `${address.replace(/\/.*/, "")} for the address alone, or ${network} for the whole network`
+    return refuse(address, `ambiguous, because it has bits beyond its prefix; write ${readings}`)
+  }
+  return Result.succeed(accepted)
+}
+
+/** Reads the addresses of a line. */
 export const read = (line: Line, layout: Layout): Outcome => {
-  const outcome = readAnyForm(line, layout)
+  const outcome = Result.flatMap(readAnyForm(line, layout), checkHostBits)
   if (!hasDefanged(line.text)) return outcome
   if (Result.isFailure(outcome)) return Result.fail(`${outcome.failure}; ${defangedHint}`)
   // `0.0.0.0 a[.]example` is valid as the address `0.0.0.0` with a remark, but its author meant the domain.
-  return outcome.success.addresses.every((address) => Hosts.sink.test(address)) ? refuseDefanged(line.text) : outcome
+  return outcome.success.addresses.every((address) => Hosts.sink.test(address))
+    ? Result.fail(explainDefanged(line.text))
+    : outcome
 }

@@ -1,0 +1,52 @@
+/**
+ * What a pass over the input finds. The readers of a list (`LineList`, `StringArray` and `Table`) only take the text
+ * apart into rows. `List` then makes findings of the rows that `--where` chooses.
+ */
+import type * as Result from "effect/Result"
+import type * as Stream from "effect/Stream"
+import type { Value } from "../../../node/protocol/Value.ts"
+import type * as Process from "../../Process.ts"
+import type { Accepted } from "./line/Forms.ts"
+import type { Cells } from "./table/Csv.ts"
+
+/** An entry, and where in the input it is, such as `line 7`. */
+export interface Placed {
+  readonly place: string
+  readonly key: string
+  readonly value: Value
+  readonly ttl_ms?: number
+  readonly node?: string
+}
+
+/** What was read from a valid row. Its `remark` is unread text that shares a cell with an address. */
+export interface Reading extends Accepted {
+  /** The cells of the row, with "" in place of each cell that was read. */
+  readonly unread: Cells
+}
+
+/** Each message begins with its place, except in a `Summary`. `--skip-invalid` cannot skip a fatal mistake. */
+export type Finding =
+  | { readonly _tag: "Entry"; readonly entry: Placed }
+  | { readonly _tag: "Invalid"; readonly message: string; readonly isFatal?: boolean | undefined }
+  | { readonly _tag: "Warning" | "Summary" | "SectionHeading"; readonly message: string }
+  | { readonly _tag: "ChosenRow"; readonly reading: Reading }
+
+/** A line of a list, a string of a JSON array, or a row of a table. */
+export interface Row {
+  readonly _tag: "Row"
+  readonly place: string
+  /** What `--where` tests. */
+  readonly cells: Cells
+  /** Reads the addresses, or says why the row is invalid. */
+  readonly read: () => Result.Result<Reading, string>
+}
+
+/** The findings or rows of each chunk. It reads the input anew each time that it is run. */
+export type Pass<A = Finding> = Stream.Stream<ReadonlyArray<A>, Process.UsageError>
+
+/** The finding for an invalid part of the input. */
+export const invalid = (place: string, reason: string, isFatal?: boolean): Finding => ({
+  _tag: "Invalid",
+  message: `${place}: ${reason}`,
+  isFatal
+})

@@ -1,0 +1,33 @@
+/**
+ * Tells a table from a list that merely has separators in it, as in the comment of `192.0.2.1 # scanner, seen twice`.
+ * `Shape` finds a separator in both.
+ */
+import * as Result from "effect/Result"
+import { isAddress } from "../line/Addresses.ts"
+import * as Forms from "../line/Forms.ts"
+import type { Layout } from "../line/Layout.ts"
+import type { Line } from "../line/Lines.ts"
+import { isComment, type Shape } from "./Shape.ts"
+
+/** Whether the header names several columns, and is no title or comment that happens to have a separator. */
+const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
+  if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
+  // Below `IP ; Action`, the `;` begins no comment. Prose has no space before its semicolon.
+  if (separator === ";" && (!isComment(header) || /^#.*\s;/.test(header.raw))) return true
+  // A comment is prose if a space follows its separator, and hosts files indent their comments with tabs.
+  if (isComment(header) && (separator === "\t" || header.raw.includes(`${separator} `))) return false
+  return sample.some(({ fields: [first = ""], text }) => isAddress(first) && text.includes(separator))
+}
+
+/**
+ * Whether a list has columns between separators, judged by its first lines. If these have no unread text, the list is a
+ * table only if `--where` needs one: it can then test a comment after a `;`.
+ */
+export const isTable = (shape: Shape, layout: Layout, sample: ReadonlyArray<Line>, hasWhere: boolean): boolean => {
+  if (layout.format !== "plain" && layout.format !== "hosts") return false
+  if (layout.hasQuotedCells || hasHeadings(shape, sample)) return true
+  const remarked = sample.filter((line) => Result.getOrUndefined(Forms.read(line, layout))?.remark)
+  if (remarked.length === 0) return hasWhere && shape.width > 1
+  // A last separator ends no column, as in nginx's `192.0.2.1 1;`.
+  return 2 * remarked.filter(({ text }) => text.slice(0, -1).includes(shape.separator)).length > remarked.length
+}

@@ -1,0 +1,179 @@
+/** The one rule of `import`: if a list has text that it does not read, the user says which rows are meant. */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { assertMentions } from "../../Mentions.ts"
+import { dryRun, type Flags, rows } from "./DryRun.ts"
+
+/** Asserts that `import` refuses the input, and returns its message. */
+const refusalOf = (input: string, ...flags: Flags) =>
+  Effect.map(dryRun(input, ...flags), ({ exitCode, keys, stderr }) => {
+    assert.deepStrictEqual([exitCode, keys], [2, ""], stderr)
+    return stderr
+  })
+
+/** Asserts that `import` takes just these keys, and returns its notes. */
+const assertKeys = (input: string, flags: Flags, expected: string) =>
+  Effect.map(dryRun(input, ...flags), ({ exitCode, keys, stderr }) => {
+    assert.deepStrictEqual([exitCode, keys], [0, expected], stderr)
+    return stderr
+  })
+
+describe("unread text", () => {
+  it.live.each<readonly [string, string, mention: string, keys?: string]>([
+    ["a column in another language", "Adresse;Décision\n@1;bloquer\n@2;autoriser", "autoriser"],
+    ["a column without a header", "@1,active\n@2,lifted", "lifted"],
+    ["a column that is mostly empty", "ip,spared\n@1,\n@2,x", "spared"],
+    ["a harmless column", "IP,State\n@1,TX\n@2,OK", "OK"],
+    ["the same remark in all rows", "@1 allow\n@2 allow", "allow (2)"],
+    ["a remark after a range", "@1\n@2 - @2,office", "office"],
+    ["a remark in the cell of an address", "IP,Why\n@1,\n@2 (office),", "(office)"],
+    ["a second address that is not imported", "@1\n@2 host.example", "host.example"],
+    ["a semicolon between spaces", "IP ; Action\n@1 ; block\n@2 ; allow", "allow"],
+    ["such a semicolon in a header that is a comment", "# IP ; Action\n@1 ; block\n@2 ; allow", "allow"],
+    ["such a semicolon far below the header", `IP ; Action\n${"@1\n".repeat(1100)}@2 ; allow`, "allow"],
+    ["a # in an earlier cell", "IP,Ticket,Blocked\n@1,#7,yes\n@2,#8,no", "no (1)"],
+    ["a # in a quoted cell", '@1,"#7",yes\n@2,"#8",no', "no (1)"],
+    ["a # below a header that is a comment", "#IP,Ticket,Blocked\n@1,#7,yes\n@2,#8,no", "no (1)"],
+    ["a column, and stray quotes in comments", '@1 # a,"b\n@2,spam\n@1 // c,"d', "spam"],
+    ["a remark in a late line", `${"@1\n".repeat(1100)}@2 trusted`, "trusted"],
+    ["a remark in a JSON array", '["@1", "@2 never ban"]', "never ban"],
+    ["a remark in a hosts file", "0.0.0.0 a.example\n0.0.0.0 b.example allow", "allow", "a.example b.example"],
+    ["a field that Spamhaus does not have", '{"cidr":"@1"}\n{"cidr":"@2","action":"allow"}', "action"],
+    ["a column that DShield does not have", "@0\t@3\t30\tallow", "allow", "@0/30"],
+    ["a column after DShield's seven", "@0\t@3\t30\t9\tNet\tUS\tNone\tallow", "allow", "@0/30"],
+    ["a section on line 1", "[whitelist]\n@1\n@2", "[whitelist]"],
+    ["a word and a colon on line 1", "Ausnahmen:\n@1\n@2", "Ausnahmen:"],
+    ["a later section", "@1\nautorisés : # ours\n@2", "line 2"],
+    ["a section of Privoxy", "{+block}\n@1\n{ -block }\n@2", "-block"],
+    ["a section of JSON", '"allow": [\n"@1",\n"@2"', "allow"],
+    ["a section in a table", 'IP,Why\n@1,\n"[our own]",\n@2,', "[our own]"],
+    ["a section above a header", "whitelist:\nIP\n@1\n@2", "whitelist:"],
+    ["a section in a JSON array", '["@1", "[whitelist]", "@2"]', "[whitelist]"]
+  ])("a list with %s is refused, even with --skip-invalid, until --all-rows is given", ([, input, mention, keys]) =>
+    Effect.gen(function* () {
+      assertMentions(yield* refusalOf(input), mention, "--all-rows")
+      assertMentions(yield* refusalOf(input, "--skip-invalid"), mention, "--all-rows")
+      yield* assertKeys(input, ["--all-rows"], keys ?? "@1 @2")
+    })
+  )
+
+  it.live.each<readonly [string, string, keys?: string]>([
+    ["a title", "Our addresses, March\n@1\n@2"],
+    ["comments with separators", "# A list, daily\n@1 # scanner, seen twice\n@2\t// a; b|c"],
+    ["comments below a title with a comma", "A list, daily\n@1 # scanner, seen twice\n@2"],
+    ["stray quotes in comments", '@1 # see,"the wiki\n@2 ; "a\n@3\t# b"', "@1 @2 @3"],
+    ["Spamhaus's comments", "; A list; daily\n; Expires: soon\n@1 ; SBL1\n@2 ; SBL2"],
+    ["a separator at the end of each line", "@1; # a\n@2; // b"],
+    ["an empty column", "Review,\n\nIP,Comment\n@1,\n@2,"],
+    ["addresses between commas", '@1,@2,@3 # a,"b\n@4 # c, d', "@1 @2 @3 @4"],
+    ["hosts between tabs", '#\tHosts\n::\ta.example\t# a\t"b\n::\tb.example\n@1\tnas', "a.example b.example"],
+    ["names in the P2P format", "Net, Inc:@1-@1\na.example, allow:@2-@2"],
+    ["Spamhaus's fields", '{"cidr":"@1","sblid":"SBL1","rir":"arin"}\n{"cidr":"@2"}\n{"type":"metadata","size":2}'],
+    ["DShield's fields", 'Start\tEnd\tBits\n@0\t@3\t30\t9\t"Net #3, Inc\tUS\tNone\n@4\t@7\t30\t8', "@0/30 @4/30"]
+  ])("a list with %s needs no flag", ([, input, keys]) => assertKeys(input, [], keys ?? "@1 @2"))
+
+  it.live("a table keeps the machines of a hosts file out, also if spaces follow their addresses", () =>
+    assertKeys("::\ta.example\tads\n::\tb.example\tads\n10.0.0.1 nas", ["--all-rows"], "a.example b.example")
+  )
+
+  it.live("--column alone does not say which rows are meant", () =>
+    Effect.gen(function* () {
+      const input = "Action,IP\nblock,@1\nallow,@2"
+      assertMentions(yield* refusalOf(input, "--column=IP"), "Action", "allow", "--where Action=VALUE")
+      yield* assertKeys(input, ["--column=IP", "--all-rows"], "@1 @2")
+    })
+  )
+
+  it.live("a list with both an invalid line and unread text is told of both at once", () =>
+    Effect.map(refusalOf("@1,x\n@2,y\noops,z"), (stderr) =>
+      assertMentions(stderr, "--all-rows", "oops", "--skip-invalid")
+    )
+  )
+})
+
+describe("the refusal", () => {
+  it.live("the refusal has a line for each column, with the most frequent values of the whole file", () =>
+    Effect.gen(function* () {
+      const middle = rows(1200, (at) => `@2,${at < 1100 ? "Yes" : "yes"},c${at % 20}`)
+      const input = `IP,Blocked,Comment\n@1,no,\n${middle}@3,no,`
+      const [, blocked, comment, advice] = (yield* refusalOf(input)).split("\n")
+      assertMentions(blocked, "Blocked", "Yes (1,200)", "no (2)")
+      assertMentions(comment, "Comment", "c0 (60)", "16 others")
+      assertMentions(advice, "--where Blocked=VALUE", "--all-rows")
+    })
+  )
+
+  it.live("the refusal counts empty cells, and at most 1,000 distinct values", () =>
+    Effect.map(refusalOf(`${rows(1500, (at) => `@1,v${at}`)}@2,v7\n@2,\n@2\n@2`), (stderr) =>
+      assertMentions(stderr, '"" (3)', "v7 (2)", "more than 996 others")
+    )
+  )
+
+  it.live("the refusal of a very wide table lists 100 columns, and says that there are more", () =>
+    Effect.map(refusalOf(`@1${",x".repeat(5000)}`), (stderr) => {
+      assertMentions(stderr, "column 101", "further columns")
+      assert.notInclude(stderr, "column 102")
+    })
+  )
+
+  it.live("the refusal escapes control characters, and gives the number of a column whose heading has any", () =>
+    Effect.map(refusalOf("IP,Action\u009b\n@1,\u001b[2J\u202e"), (stderr) => {
+      assertMentions(stderr, "\\u009b", "\\u001b", "\\u202e", "--where 2=VALUE")
+      for (const control of ["\u001b", "\u009b", "\u202e"]) assert.notInclude(stderr, control)
+    })
+  )
+})
+
+describe("--where", () => {
+  it.live("--where skips no row for its words, and shows the other columns of the chosen rows", () =>
+    Effect.gen(function* () {
+      const input = "IP,Type,Action\n@1,ip,Block\n@2,ip,Allow\n@3,net,Log"
+      const notes = yield* assertKeys(input, ["--where=Type=ip"], "@1 @2")
+      assertMentions(notes, "Action", "Block (1)", "Allow (1)")
+      assert.notMatch(notes, /Type|Log/)
+    })
+  )
+
+  it.live.each<readonly [string, string, value: string, keys?: string]>([
+    ["a response policy zone", "$TTL 60\n@1 CNAME . ; a, b\n@2 CNAME rpz-passthru. ; c\n@3  CNAME\t. ; d", "CNAME ."],
+    ["a comma in one remark", "@1 REJECT\n@2 OK ours, really\n@3 REJECT", "reject"],
+    ["tabs in most lines", "@1\tREJECT\n@2\tOK\n@3 REJECT", "reject"],
+    ["nginx's values", "@1 1;\n@2 0;\n@3 1;", "1;"],
+    ["no remark in the chosen lines", "@1\n@2 nomatch\n@3", ""],
+    ["a JSON array", '["@1 ban", "@2 ok", "@3 ban"]', "ban"],
+    ["several fields before the remark", "@0 - @3 ban\n@4 - @7 ok", "ban", "@0/30"],
+    ["a hosts file", ":: a.example ads\n:: b.example ours", "ads", "a.example"],
+    ["nothing but comments after semicolons", "@1 ; ban\n@2 ; ok\n@3 ; ban", "ban"]
+  ])("the remark is column 2 in a list with %s", ([, input, value, keys]) =>
+    assertKeys(input, [`--where=2=${value}`], keys ?? "@1 @3")
+  )
+
+  it.live("a list without any remark has no column 2", () =>
+    Effect.map(refusalOf("@1\n@2", "--where=2=x"), (stderr) => assertMentions(stderr, "no column", "2", "remark"))
+  )
+
+  it.live.each([
+    "@1 x\n[whitelist]\n@2 x\n@3 y",
+    "IP,Do\n@1,x\nwhitelist:,\n@2,x\n@3,y",
+    "@1,x\n[whitelist, ours]\n@2,x"
+  ])("--where does not lift the rule for sections, but chooses rows beside --all-rows: %j", (input) =>
+    Effect.gen(function* () {
+      assertMentions(yield* refusalOf(input, "--where=2=x"), "whitelist", "split", "--all-rows")
+      yield* assertKeys(input, ["--where=2=x", "--all-rows"], "@1 @2")
+    })
+  )
+})
+
+describe("a quoted cell with a line break", () => {
+  it.live.each([
+    ["in the last column", 'IP,Comment\r\n@1,"scanner,\nreported twice"\r\n@2,spam'],
+    ["in a middle column", 'IP,Comment,Blocked\n@1,"scanner,\nreported twice",yes\n@2,spam,yes'],
+    ["before an address", '@1;"seen with\n@9 today"\n@2;spam'],
+    ["before an address and a comma", 'IP,Comment\n@1,"seen with\n@9, twice"\n@2,spam'],
+    ["before a word and a colon", '@1,"seen at\nports:\n22"\n@2,spam'],
+    ["in a late row", `${"@1,\n".repeat(1100)}@2,"seen with\n@9"`],
+    ["among the addresses", 'IP,Comment\n"@1\n@2",spam']
+  ] as const)("a line break %s begins no row, also without --column", ([, input]) =>
+    assertKeys(input, ["--all-rows"], "@1 @2")
+  )
+})
