@@ -70,11 +70,11 @@ const spanOf = (network: string): Span => {
 
 /**
  * For a network with host bits, such as `198.51.100.7/8`, the network without them: `198.0.0.0/8`. Undefined for any
- * other address.
+ * other valid address.
  */
-export const clearHostBits = (text: string): string | undefined => {
-  if (!text.includes("/") || !isNetwork(text)) return undefined
-  const [address = "", prefixBits] = text.split("/")
+export const clearHostBits = (valid: string): string | undefined => {
+  const [address = "", prefixBits] = valid.split("/")
+  if (prefixBits === undefined) return undefined
   const [widthBits, written] = [widthBitsOf(address), toInteger(address)]
   const hostBits = BigInt.asUintN(widthBits - Number(prefixBits), written)
   return hostBits === 0n ? undefined : `${toAddress(written - hostBits, widthBits)}/${prefixBits}`

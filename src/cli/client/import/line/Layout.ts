@@ -41,7 +41,8 @@ const sectionHeading =
 
 /** Whether a line without its comment begins a section. `[2001:db8::1]` does not: it is a misspelt entry. */
 export const isSectionHeading = (text: string): boolean => {
-  if (!/[[{:：]/.test(text)) return false
+  // Most lines end here, also those with the colons of IPv6.
+  if (!/[[{]|[:：][\s",;|]*$/.test(text)) return false
   // A spreadsheet quotes a heading, and pads its row with empty cells.
   const heading = text.replaceAll(/^[\s,|]+|(?<![\s,;|])[\s,;|]+$/g, "").replace(/^"([^"]*)"$/, "$1")
   return sectionHeading.test(heading) && kindOf(/^\[\s*([^\s,\]]*)/.exec(heading)?.[1] ?? "") !== "ip"

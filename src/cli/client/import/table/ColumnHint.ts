@@ -2,7 +2,7 @@
  * Suggests `--column` for a refused table, from its first rows.
  */
 import * as Shell from "../../../../node/text/Shell.ts"
-import { beginsWithAddress, clearHostBits, kindOf } from "../line/Addresses.ts"
+import { beginsWithAddress, clearHostBits, isNetwork, kindOf } from "../line/Addresses.ts"
 import { hasDefanged } from "../line/Defanged.ts"
 import * as Columns from "./Columns.ts"
 import type { Cells, Row } from "./Csv.ts"
@@ -31,7 +31,7 @@ export const find = (shape: Shape, column: number | undefined, sample: ReadonlyA
   // If `import` has read this column already, the refusal is due to an invalid row, which may pass for the header.
   const hasInvalidRow =
     others.length + 1 < sample.length ||
-    sample.some(({ cells }) => clearHostBits(cells[0] ?? "")) ||
+    sample.some(({ cells: [cell = ""] }) => isNetwork(cell) && clearHostBits(cell)) ||
     shape.header?.cells.some(hasDefanged)
   const isRead = column === undefined ? index === 0 && hasInvalidRow : index === column
   if (isRead || more.includes(column ?? -1)) return undefined
