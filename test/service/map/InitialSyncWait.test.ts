@@ -129,7 +129,10 @@ it.effect("a node goes on reading its input while 3,000 handlers wait for the in
   })
 )
 
-/** The handler `locked` reads under a lock, and `slow` takes a minute after its read. `ping` does not read. */
+/**
+ * The handler `locked` reads under a lock, and `lockedLater` takes that lock after its read. `slow` takes a minute
+ * after its read. `ping` does not read.
+ */
 const mixed = (running = { now: 0, most: 0 }) => {
   const lock = Semaphore.makeUnsafe(1)
   const work = Effect.acquireUseRelease(
@@ -146,6 +149,7 @@ const mixed = (running = { now: 0, most: 0 }) => {
   return Layer.mergeAll(
     caller,
     handlerOf("locked", lock.withPermit(calls.get)),
+    handlerOf("lockedLater", Effect.andThen(calls.get, lock.withPermit(Effect.void))),
     handlerOf("slow", Effect.andThen(calls.get, work)),
     handlerOf("ping", Effect.void)
   )
@@ -175,6 +179,14 @@ it.effect.each([
     const types = yield* collect(earlier.length + 2000, settle, yield* finishSync)
     assert.sameMembers(types, earlier.length === 0 ? ["ok"] : ["call_ok", "ok"])
     assert.notMatch(log.join(), /deadlock|defect/)
+  })
+)
+
+it.effect("after the sync, the holder of a lock resumes before later readers that then wait for its lock", () =>
+  Effect.gen(function* () {
+    const { finishSync, send, settle } = yield* joining(mixed())
+    yield* send({ type: "locked" }, ...times(600, "lockedLater"), ...times(600, "locked"))
+    assert.deepStrictEqual(yield* collect(1201, settle, yield* finishSync), ["ok"])
   })
 )
 

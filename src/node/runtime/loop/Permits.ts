@@ -41,9 +41,9 @@ export interface Permits {
    */
   readonly whileReleased: AroundWait
   /**
-   * Like `whileReleased`, but the permit goes into a reserve, from which only such waiters take it back. Suppose that a
-   * handler holds a lock while it waits. Without the reserve, the handlers that wait for the lock would get all permits,
-   * and the holder could never resume.
+   * Like `whileReleased`, but released permits first fill a reserve, from which only such waiters take, oldest first.
+   * Suppose that a handler holds a lock while it waits. Without the reserve, the handlers that wait for the lock would
+   * get all permits, and the holder could never resume.
    */
   readonly whileReserved: AroundWait
 }
@@ -60,15 +60,23 @@ const between =
 /** Makes the permits of a node. */
 export const make: Effect.Effect<Permits> = Effect.map(Semaphore.make(maxConcurrentHandlers), (semaphore) => {
   let releaseCount = 0
-  /** How many handlers hold a permit or wait for one. */
+  /** How many permits are taken or asked for. The permits in the reserve count as taken. */
   let demand = 0
+  const reserve = Semaphore.makeUnsafe(0)
+  let reservedCount = 0
+  /** How many handlers wait for the initial sync, or for a permit after it. */
+  let waiterCount = 0
   const take = Effect.suspend(() => {
     demand++
     return semaphore.take(1)
   })
   const release = Effect.suspend(() => {
-    demand--
     releaseCount++
+    if (reservedCount < Math.min(waiterCount, maxReservedPermits)) {
+      reservedCount++
+      return reserve.release(1)
+    }
+    demand--
     return semaphore.release(1)
   })
   let stall: "none" | "logged" | "over" = "none"
@@ -87,20 +95,26 @@ export const make: Effect.Effect<Permits> = Effect.map(Semaphore.make(maxConcurr
     stall = "over"
     return logEnd("the handlers that had to wait are resuming")
   })
-  const takeOrWarn = Effect.flatMap(Effect.forkChild(warnOfStall), (watchdog) =>
-    take.pipe(Effect.andThen(Fiber.interrupt(watchdog)), Effect.andThen(endStall))
-  )
+  const withWatchdog = (wait: Effect.Effect<unknown>): Effect.Effect<unknown> =>
+    Effect.flatMap(Effect.forkChild(warnOfStall), (watchdog) =>
+      wait.pipe(Effect.andThen(Fiber.interrupt(watchdog)), Effect.andThen(endStall))
+    )
   const areExhausted = (): boolean => demand >= maxConcurrentHandlers
-  const resume = Effect.suspend((): Effect.Effect<unknown> => (areExhausted() ? takeOrWarn : take))
-  // The reserve has one permit for each of these waiters, up to its limit.
-  let waiterCount = 0
-  const reserve = Effect.suspend(() => (++waiterCount > maxReservedPermits ? release : Effect.void))
-  const reclaim = Effect.suspend(() => (waiterCount-- > maxReservedPermits ? resume : Effect.void))
+  const resume = Effect.suspend(() => (areExhausted() ? withWatchdog(take) : take))
+  const takeReserved = Effect.map(reserve.take(1), () => reservedCount--)
+  const beginWait = Effect.suspend(() => {
+    waiterCount++
+    return release
+  })
+  const endWait = Effect.suspend(() => {
+    if (reservedCount > 0) return takeReserved
+    return areExhausted() ? withWatchdog(takeReserved) : take
+  }).pipe(Effect.map(() => waiterCount--))
   return {
     take,
     release,
     areExhausted,
     whileReleased: between(release, resume),
-    whileReserved: between(reserve, reclaim)
+    whileReserved: between(beginWait, endWait)
   }
 })
