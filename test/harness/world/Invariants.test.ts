@@ -24,6 +24,7 @@ const turn = (messages: ReadonlyArray<Outgoing>): Turn => ({ messages, counts: [
 const resolved = (parts: ReadonlyArray<Part>): Resolved => ({
   parts,
   byType: new Map(),
+  observers: [],
   read: () => assert.fail("nothing is decoded")
 })
 

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
+import * as SchemaTransformation from "effect/SchemaTransformation"
 import * as TestClock from "effect/testing/TestClock"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
@@ -23,6 +24,15 @@ const among = (neighbours: ReadonlyArray<string>): Selection => ({
 const neighbours = Layer.succeed(Peers, among([]))
 
 const OwnTopology = body("topology", { topology: Schema.Json })
+const AsMap = Schema.Record(Schema.String, Schema.Json).pipe(
+  Schema.decodeTo(
+    Schema.ReadonlyMap(Schema.String, Schema.Json),
+    SchemaTransformation.transform<ReadonlyMap<string, Schema.Json>, Record<string, Schema.Json>>({
+      decode: (record) => new Map(Object.entries(record)),
+      encode: Object.fromEntries
+    })
+  )
+)
 const OwnOk = body("own_ok", {})
 
 const handler = (request: MessageSchema, override = false): Parts =>
@@ -64,16 +74,16 @@ it.effect.each<[string, Parts, string]>([
   ["beside the set", Gossip.layer, "topology_ok"],
   ["beside a handler of topology", handler(Topology), "own_ok"],
   ["beside a handler with a schema of its own", handler(OwnTopology), "own_ok"],
+  ["beside a handler that ignores the field topology", handler(body("topology", {})), "own_ok"],
+  ["beside a handler that decodes the topology to a Map", handler(body("topology", { topology: AsMap })), "own_ok"],
   ["beside a component with a schema of its own", component, "own_ok"]
 ])("the map follows the topology %s", ([, other, reply]) =>
   Effect.map(putInLine(other, neighbours), (result) => assert.deepStrictEqual(result, [reply, true]))
 )
 
-it.effect.each<[string, Parts]>([
-  ["ignores the field topology", handler(body("topology", {}))],
-  ["replaces the set's", Layer.merge(Gossip.layer, handler(Topology, true))]
-])("the map keeps its peers beside a handler that %s", ([, other]) =>
+it.effect("the map keeps its peers beside a handler that replaces the set's", () =>
   Effect.gen(function* () {
+    const other = Layer.merge(Gossip.layer, handler(Topology, true))
     assert.deepStrictEqual(yield* putInLine(other, Peers.layerTopology), ["own_ok", true])
     assert.deepStrictEqual(yield* putInLine(other, neighbours), ["own_ok", false])
   })

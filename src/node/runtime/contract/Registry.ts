@@ -13,12 +13,10 @@ import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
-import { constTrue } from "effect/Function"
 import * as Layer from "effect/Layer"
 import type * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import type * as Result from "effect/Result"
-import * as Schema from "effect/Schema"
 import type { Line } from "../../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
 import type * as Wire from "../../protocol/Wire.ts"
@@ -114,12 +112,6 @@ export interface Ended {
 export interface Work {
   readonly _tag: "Work"
   readonly effect: Effect.Effect<ReadonlyArray<Output<WireBody>>, RequestError>
-  /**
-   * The step of the components that observe the same message. Default: none.
-   *
-   * @since 0.10.0
-   */
-  readonly observed?: Stepped
 }
 
 /**
@@ -348,27 +340,30 @@ export interface Resolved {
   readonly parts: ReadonlyArray<Part>
   /** The part that handles each type. */
   readonly byType: ReadonlyMap<string, Part>
+  /**
+   * The components that observe a type which another part handles. Each reads the line with its own schema.
+   *
+   * @since 0.10.0
+   */
+  readonly observers: ReadonlyArray<{ readonly type: string; readonly part: Part; readonly read: Resolved["read"] }>
   /** Reads a line as the reply to a call, as `init`, or as a message that a part handles. */
   readonly read: (line: Line) => Wire.Reading
 }
 
 /**
- * Combines two parts for one message type. Each message goes to `first`, which answers it. If the message `fits` the
- * component `second`, it then goes to that component too.
+ * Combines two parts that share a message type. Each message goes to `first`, which answers it, and then to `second`.
  */
-const chain = (first: Part, second: Part, fits: (message: Tagged) => boolean = constTrue): Part => ({
+const chain = (first: Part, second: Part): Part => ({
   ...first,
   receive: (slices, received, env) => {
-    const outcome = first.receive(slices, received, env)
-    if (!fits(received.message)) return outcome
-    const before = outcome._tag === "Work" ? outcome.observed : outcome
-    const after = second.receive(before?.slices ?? slices, received, env)
-    if (after._tag === "Work") return outcome
+    const before = first.receive(slices, received, env)
+    if (before._tag === "Work") return before
+    const after = second.receive(before.slices, received, env)
+    if (after._tag === "Work") return before
     // The second part's reply to this message is dropped. Its replies to earlier requests, such as a long poll, are
     // kept.
     const others = after.outputs.filter((output) => output._tag !== "Reply" || output.received !== undefined)
-    const stepped = { ...after, outputs: [...(before?.outputs ?? []), ...others] }
-    return outcome._tag === "Work" ? { ...outcome, observed: stepped } : stepped
+    return { ...after, outputs: [...before.outputs, ...others] }
   }
 })
 
@@ -382,7 +377,10 @@ const findSharingProblem = (part: Part, type: string, owner: Part | undefined): 
     : `would get none, because "${owner.name}" has another schema for that type: let both use the same schema object`
 }
 
-const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, Part>, Conflict> => {
+const assignTypes = (
+  parts: ReadonlyArray<Part>,
+  makeReader: typeof Wire.reader
+): Effect.Effect<Pick<Resolved, "byType" | "observers">, Conflict> => {
   const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
   const names = new Set<string>()
   for (const part of parts) {
@@ -410,14 +408,14 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
       owners.set(type, owner === undefined ? part : chain(owner, part))
     }
   }
+  const observers: Array<Resolved["observers"][number]> = []
   for (const part of parts) {
-    for (const [type, schema] of Object.entries(part.requests)) {
-      if (part.observes?.includes(type) !== true || overrides.has(type)) continue
-      const owner = owners.get(type)
-      owners.set(type, owner === undefined ? part : chain(owner, part, Schema.is(schema)))
+    for (const type of part.observes ?? []) {
+      if (!owners.has(type)) owners.set(type, part)
+      else if (!overrides.has(type)) observers.push({ type, part, read: makeReader(part.requests) })
     }
   }
-  return Effect.succeed(owners)
+  return Effect.succeed({ byType: owners, observers })
 }
 
 /**
@@ -427,12 +425,14 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
  * @since 0.1.0
  */
 export const resolve = (parts: ReadonlyArray<Part>): Effect.Effect<Resolved, Conflict> =>
-  Effect.zipWith(assignTypes(parts), ReaderFactory, (byType, makeReader) => {
+  Effect.gen(function* () {
+    const makeReader = yield* ReaderFactory
+    const { byType, observers } = yield* assignTypes(parts, makeReader)
     const requests = [...byType].flatMap(([type, part]) => {
       const schema = part.requests[type]
       return schema === undefined ? [] : [[type, schema] as const]
     })
-    return { parts, byType, read: makeReader(Object.fromEntries([[initType, Init], ...requests])) }
+    return { parts, byType, observers, read: makeReader(Object.fromEntries([[initType, Init], ...requests])) }
   })
 
 /**

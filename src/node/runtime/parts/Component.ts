@@ -147,7 +147,7 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly isOverridable?: boolean
   /**
    * Like `shares`, but the other part may be a handler, and may have a schema of its own. This component then gets each
-   * decoded message that also fits its schema. A part with `override` takes the type away. For example, the map
+   * message that fits both schemas. A part with `override` takes the type away. For example, the map
    * observes `topology`. Default: none.
    *
    * @since 0.10.0

@@ -230,12 +230,12 @@ const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Iden
     return failWithDefect(next, received, new Defect(`${part.name}, ${message.type}`, thrown, from))
   }
   next.state.awake ??= now
-  const stepped = outcome._tag === "Work" ? outcome.observed : outcome
-  if (stepped !== undefined) {
-    next.setSlices(stepped.slices)
-    next.post(received, EarlyReads.hold(next, part, read, stepped))
+  if (outcome._tag === "Work") {
+    next.actions.push({ _tag: "Task", received, effect: outcome.effect })
+  } else {
+    next.setSlices(outcome.slices)
+    next.post(received, EarlyReads.hold(next, part, read, outcome))
   }
-  if (outcome._tag === "Work") next.actions.push({ _tag: "Task", received, effect: outcome.effect })
 }
 
 /** Drops a reply that matches no pending call, and that no part handles. It counts as late. */
@@ -263,9 +263,14 @@ const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void
   }
   const { message } = read
   const part = env.parts.byType.get(message.type)
-  if (part !== undefined) return deliver(next, part, read, identity, env)
+  if (part !== undefined) deliver(next, part, read, identity, env)
   // No part handles `init`: the node answers it itself.
-  if (isInit(message)) onRepeatedInit(next, read, message, identity, lineNumber)
+  else if (isInit(message)) onRepeatedInit(next, read, message, identity, lineNumber)
+  for (const observer of env.parts.observers) {
+    const observed = observer.type === message.type ? observer.read(text) : undefined
+    // Without the `msg_id`, no reply of the observer is sent.
+    if (observed?._tag === "Received") deliver(next, observer.part, { ...observed, id: undefined }, identity, env)
+  }
 }
 
 /** Sends a finished handler's outputs, or its error. */
