@@ -172,6 +172,33 @@ it.effect.each([
   })
 )
 
+it.effect("a replay may fill in place what `without` has returned, because that is not the shared `initial`", () =>
+  Effect.gen(function* () {
+    const parts = Component.layer({
+      name: "ids",
+      requests: Message.union(UniqueIds.Generate),
+      sends: Message.union(UniqueIds.GenerateOk),
+      initial: { next: 0 },
+      step: ({ next }, { _tag }) =>
+        _tag === "Received"
+          ? [
+              { next: next + 1 },
+              [Output.of<typeof UniqueIds.GenerateOk.Type>().reply({ type: "generate_ok", id: next })]
+            ]
+          : [{ next }, []],
+      persistence: {
+        perStep: false,
+        added: (_, { next }) => [{ kind: "count", at: 0, next }],
+        restore: (state, { next }) => Object.assign(state, { next: Number(next) }),
+        without: () => ({ next: 0 })
+      }
+    })
+    const faults = [{ from: 1000, to: 1100, fault: Fault.Crash({ nodes: ["n0"] }) }]
+    const scenario = { ...Scenario.defaults, node_count: 1, time_limit: 3000, faults }
+    assert.isTrue((yield* Simulation.simulate({ scenario, parts, workload: UniqueIds.uniqueIds })).verdict.valid)
+  })
+)
+
 const stored = [{ set: "counter", kind: "add", at: 0, delta: 7 }]
 
 it.effect("`changes` emits the state that the journal has restored, before any further change", () =>

@@ -205,8 +205,8 @@ export interface Persistence<State> {
   }
   /**
    * Returns the state with its persistent part reset to what it is in the component's `initial`. The two must agree,
-   * because a replay may begin with either: a process begins with `initial`, whereas the replay of a snapshot, and a
-   * simulated restart with `recover`, begin with the result of `without`. For example, if `initial` has a balance of 100 and the records
+   * because a replay may begin with either: a process begins with `initial`, whereas a simulated restart and the replay
+   * of a snapshot begin with the result of `without`. For example, if `initial` has a balance of 100 and the records
    * are deltas, `without` must reset the balance to 100, and a snapshot must hold the difference from 100.
    */
   readonly without: (state: State) => State

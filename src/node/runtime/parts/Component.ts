@@ -458,8 +458,8 @@ export const register = Effect.fnUntraced(function* <
     if (!Slices.has(slices, slot)) return initial
     const last = Slices.get(slices, slot)
     if (persistence === undefined || !isJournaled()) return recover === undefined ? last : recover(last)
-    // The journal will replay the persistent part.
-    return recover === undefined ? initial : persistence.without(recover(last))
+    // The journal will replay the persistent part. A replay may fill it in place, and all nodes share `initial`.
+    return persistence.without(recover === undefined ? initial : recover(last))
   }
   yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, slot, recovered(node.slices)) }))
   const [providedTimeout, timeoutOfNode] = [
