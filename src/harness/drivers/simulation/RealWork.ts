@@ -94,6 +94,7 @@ export const make = Effect.fnUntraced(function* (time: VirtualTime): Effect.fn.R
     const fiber = type === suspensionType ? undefined : (Fiber.getCurrent() ?? ticks.get(triggerId))
     if (fiber?.getRef(Scheduler.Scheduler) !== scheduler || suspects.has(fiber)) return
     const isTick = type === "TickObject" || type === "Microtask"
+    // What a microtask starts does not count, because vitest's `console.log` starts a promise there.
     if (type === "TickObject") ticks.set(id, fiber)
     // A promise that no fiber awaits may still complete a `Deferred`. So let it settle before virtual time advances.
     if (isTick || type === "PROMISE") time.block(Effect.map(Effect.yieldNow, () => ticks.clear()))

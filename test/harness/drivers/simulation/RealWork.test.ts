@@ -63,7 +63,10 @@ const throughTick = Effect.tap(Deferred.make<void>(), (done) =>
 
 it.effect.each<[string, Effect.Effect<unknown>]>([
   ["calls nextTick beside a wait", waitBeside(() => process.nextTick(() => {}))],
-  ["calls queueMicrotask beside a wait", waitBeside(() => queueMicrotask(() => {}))],
+  [
+    "starts a promise in a microtask beside a wait, as vitest's console does,",
+    waitBeside(() => queueMicrotask(() => void Promise.resolve()))
+  ],
   ["waits for a tick", Effect.callback<void>((resume) => process.nextTick(resume, Effect.void))],
   ["waits for a Deferred that a tick completes", throughTick],
   ["sleeps", Effect.sleep(10)],
