@@ -59,6 +59,18 @@ it.live("standard output has only messages, whoever logs", () =>
   )
 )
 
+it.live("console.timeEnd and console.table keep their formats on standard error", () =>
+  live(
+    Effect.gen(function* () {
+      const options = yield* program(`StdioRuntime.runMain(node)
+        console.time("work"); console.timeEnd("work"); console.table([{ a: 1 }])`)
+      const { stderr, stdout } = yield* run("", options)
+      assert.match(stderr, /work: [\d.]+m?s.*\(index\)/s)
+      assert.isEmpty(stdout)
+    })
+  )
+)
+
 it.live("a node with a journal has its values after a restart", () =>
   live(
     Effect.gen(function* () {

@@ -8,16 +8,12 @@ import * as References from "effect/References"
 /** The methods of a console that write to standard output. */
 const stdoutMethods = "count debug dir dirxml group groupCollapsed info log table timeEnd timeLog".split(" ")
 
-/** Replacements for the methods of a console that write to standard output. They write to standard error. */
-export const redirectedMethods = (output: Pick<Console.Console, "error">): object => {
-  const error = output.error.bind(output)
-  return Object.fromEntries(stdoutMethods.map((name) => [name, error]))
-}
-
 /** Effect's default logger obeys `LogToStderr`. Others, such as `Logger.consoleJson`, always call `Console.log`. */
 export const layer: Layer.Layer<never> = Layer.effectContext(
   Effect.map(Console.Console, (output) => {
-    const redirected: Console.Console = Object.assign(Object.create(output), redirectedMethods(output))
+    const error = output.error.bind(output)
+    const methods = Object.fromEntries(stdoutMethods.map((name) => [name, error]))
+    const redirected: Console.Console = Object.assign(Object.create(output), methods)
     return Context.make(References.LogToStderr, true).pipe(Context.add(Console.Console, redirected))
   })
 )

@@ -10,6 +10,7 @@ interface Modules {
       readonly disable: () => void
     }
   }
+  readonly "node:console": { readonly Console: new (output: unknown) => object }
   readonly "node:fs": {
     readonly openSync: (path: string, flags: "r") => number
     readonly readSync: (fd: number, buffer: Uint32Array) => number

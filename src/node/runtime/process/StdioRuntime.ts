@@ -11,7 +11,7 @@ import * as Layer from "effect/Layer"
 import type { Path } from "effect/Path"
 import * as Runtime from "effect/Runtime"
 import type { Stdio } from "effect/Stdio"
-import * as LogToStderr from "../diagnostics/LogToStderr.ts"
+import { findHost } from "../environment/Host.ts"
 import * as StdioTransport from "../transport/StdioTransport.ts"
 import type { Transport } from "../transport/Transport.ts"
 
@@ -40,8 +40,9 @@ const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
  * @since 0.10.0
  */
 export const runMain = <A, E>(program: Effect.Effect<A, E, Transport | Stdio | FileSystem | Path>): void => {
+  const host = findHost()
   // The global console, because the application's own code and other packages write there, and not through Effect.
-  Object.assign(console, LogToStderr.redirectedMethods(console))
+  Object.assign(console, host && new (host.getBuiltinModule("node:console").Console)(host.stderr))
   // The package's root exports this module. With a static import, every program would load Node's platform.
   void import("./Platform.ts").then((platform) =>
     program.pipe(
