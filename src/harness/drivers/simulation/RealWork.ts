@@ -6,8 +6,8 @@
  * Node.js announces each promise, timer and I/O request to an async hook. A fiber waits for that work if it suspends in
  * the very operation that has started the work. A fiber that goes on, as after `console.log`, does not.
  *
- * A tick, which here is a callback of `process.nextTick` or `queueMicrotask`, is no such work: it always runs before
- * the next turn of the event loop. So virtual time stops for that turn. But a tick may start real work, as it does for
+ * A microtask, of `queueMicrotask` or `process.nextTick`, is no such work: it always runs before the next turn of the
+ * event loop. So virtual time stops for that turn. But a microtask may start I/O or a timer, as it does for
  * `fs.createReadStream`, and that work counts as started by the fiber.
  */
 import * as Context from "effect/Context"
@@ -68,14 +68,14 @@ export const make = Effect.fnUntraced(function* (time: VirtualTime): Effect.fn.R
   const failure = yield* Deferred.make<never>()
   /** The fibers whose latest operation has started real work, each with the error whose stack shows where. */
   const suspects = new Map<AnyFiber, Error>()
-  /** The pending calls of `process.nextTick` by their resource id, each with the fiber whose latest operation made it. */
-  const ticks = new Map<number, AnyFiber>()
+  /** The pending microtasks by their resource id, each with the fiber whose latest operation made it. */
+  const microtasks = new Map<number, AnyFiber>()
   const scheduler: Scheduler.Scheduler = {
     ...time.scheduler,
     // A fiber asks this before each of its operations.
     shouldYield: (fiber) => {
       if (suspects.size > 0) suspects.delete(fiber)
-      if (ticks.size > 0) for (const [id, owner] of ticks) if (owner === fiber) ticks.delete(id)
+      if (microtasks.size > 0) for (const [id, owner] of microtasks) if (owner === fiber) microtasks.delete(id)
       return false
     }
   }
@@ -91,14 +91,14 @@ export const make = Effect.fnUntraced(function* (time: VirtualTime): Effect.fn.R
     })
   }
   const init: OnResource = (id, type, triggerId) => {
-    const fiber = type === suspensionType ? undefined : (Fiber.getCurrent() ?? ticks.get(triggerId))
+    const fiber = type === suspensionType ? undefined : (Fiber.getCurrent() ?? microtasks.get(triggerId))
     if (fiber?.getRef(Scheduler.Scheduler) !== scheduler || suspects.has(fiber)) return
-    const isTick = type === "TickObject" || type === "Microtask"
-    // What a microtask starts does not count, because vitest's `console.log` starts a promise there.
-    if (type === "TickObject") ticks.set(id, fiber)
+    const isMicrotask = type === "TickObject" || type === "Microtask"
+    if (isMicrotask) microtasks.set(id, fiber)
     // A promise that no fiber awaits may still complete a `Deferred`. So let it settle before virtual time advances.
-    if (isTick || type === "PROMISE") time.block(Effect.map(Effect.yieldNow, () => ticks.clear()))
-    if (!isTick) suspect(fiber, type)
+    if (isMicrotask || type === "PROMISE") time.block(Effect.map(Effect.yieldNow, () => microtasks.clear()))
+    // In vitest, `console.log` starts a promise in a microtask.
+    if (!isMicrotask && (type !== "PROMISE" || fiber === Fiber.getCurrent())) suspect(fiber, type)
   }
   if (recognizesSuspension(suspensionType)) {
     yield* Effect.acquireRelease(

@@ -32,6 +32,11 @@ const readStream = Effect.callback<void>((resume) => {
 })
 
 it.effect.each<[string, Parts, string]>([
+  [
+    "a timer that a microtask starts",
+    echoAfter(Effect.callback<void>((resume) => queueMicrotask(() => setTimeout(resume, 1, Effect.void)))),
+    "Timeout"
+  ],
   ["I/O that a tick starts", echoAfter(readStream), "real I/O"],
   ["a promise in a handler's finalizer", echoAfter(Effect.ensuring(Effect.void, promise)), "a promise"],
   ["a promise in a handler", echoAfter(promise), "a promise"],
