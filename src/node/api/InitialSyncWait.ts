@@ -13,7 +13,7 @@ import type { State } from "../gossip/State.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import { RequestError } from "../runtime/contract/RequestError.ts"
 import * as Lifecycle from "../runtime/setup/Lifecycle.ts"
-import { WaitingForSync } from "../runtime/loop/Permits.ts"
+import { Waiting } from "../runtime/loop/Rpc.ts"
 import { changesOf, running, Self } from "../runtime/loop/Self.ts"
 import { NodeState, type State as Node } from "../runtime/step/State.ts"
 import { Transport } from "../runtime/transport/Transport.ts"
@@ -30,7 +30,8 @@ export interface InitialSyncWait {
 /**
  * Makes the waits for the replica whose state `replicaIn` finds.
  *
- * If the node stops first, the wait dies with a `RequestError`, so that a handler answers with error 11.
+ * A handler that waits does not count as running. If the node stops first, the wait dies with a `RequestError`, so
+ * that a handler answers with error 11.
  */
 export const make = Effect.fnUntraced(function* (
   replicaIn: (node: Node) => State | undefined
@@ -52,7 +53,9 @@ export const make = Effect.fnUntraced(function* (
 
   const wait = Effect.fnUntraced(function* (what: string) {
     yield* running(self, what)
-    yield* (yield* WaitingForSync)(Fiber.await(yield* follower))
+    const fiber = yield* follower
+    // Once the node is stopping, there is no wait, and so no permit to give up and to wait for.
+    if (fiber.pollUnsafe() === undefined) yield* (yield* Waiting)(Fiber.await(fiber))
     if (isDone()) return
     const text = `${what} has no answer: this node is stopping before it has caught up with its cluster`
     return yield* Effect.die(new RequestError({ code: ErrorCode.temporarilyUnavailable, text }))

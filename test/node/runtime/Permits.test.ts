@@ -9,7 +9,7 @@ import { layerLog } from "./Cluster.ts"
 
 /** Starts handlers that wait for 1 ms. Meanwhile, 1,024 other handlers take all permits. */
 const startBlocked = Effect.fnUntraced(function* (count: number) {
-  const permits = yield* Permits.make
+  const permits = Permits.make(() => false)
   const handler = Effect.andThen(permits.take, permits.whileReleased(Effect.sleep(1)))
   const handlers = yield* Effect.replicateEffect(Effect.forkChild(handler, { startImmediately: true }), count)
   yield* Effect.replicateEffect(permits.take, 1024)

@@ -130,14 +130,14 @@ it.effect("a node goes on reading its input while 3,000 handlers wait for the in
 )
 
 /**
- * The handler `locked` reads under a lock, and `lockedLater` takes that lock after its read. `slow` takes a minute
- * after its read. `ping` does not read.
+ * The handler `locked` reads under a lock, and `lockedLater` takes that lock after its read. `slow` takes 4 s after
+ * its read, and `wide` makes 600 reads at once under the lock. `ping` does not read.
  */
 const mixed = (running = { now: 0, most: 0 }) => {
   const lock = Semaphore.makeUnsafe(1)
   const work = Effect.acquireUseRelease(
     Effect.sync(() => (running.most = Math.max(running.most, ++running.now))),
-    () => Effect.sleep("1 minute"),
+    () => Effect.sleep("4 seconds"),
     () => Effect.sync(() => running.now--)
   )
   const handlerOf = (type: string, effect: Effect.Effect<unknown, never, ReplicatedMap>) =>
@@ -150,6 +150,7 @@ const mixed = (running = { now: 0, most: 0 }) => {
     caller,
     handlerOf("locked", lock.withPermit(calls.get)),
     handlerOf("lockedLater", Effect.andThen(calls.get, lock.withPermit(Effect.void))),
+    handlerOf("wide", lock.withPermit(Effect.replicateEffect(calls.get, 600, { concurrency: "unbounded" }))),
     handlerOf("slow", Effect.andThen(calls.get, work)),
     handlerOf("ping", Effect.void)
   )
@@ -182,11 +183,15 @@ it.effect.each([
   })
 )
 
-it.effect("after the sync, the holder of a lock resumes before later readers that then wait for its lock", () =>
+it.effect.each([
+  ["the lock's holder comes first", [{ type: "locked" }, ...times(600, "lockedLater"), ...times(600, "locked")]],
+  ["the lock's holder comes last", [...times(2000, "lockedLater"), ...times(2000, "locked")]],
+  ["the lock's holder makes 600 reads at once", [{ type: "wide" }, ...times(2000, "locked")]]
+] as const)("all requests are answered after the sync if %s", ([, requests]) =>
   Effect.gen(function* () {
     const { finishSync, send, settle } = yield* joining(mixed())
-    yield* send({ type: "locked" }, ...times(600, "lockedLater"), ...times(600, "locked"))
-    assert.deepStrictEqual(yield* collect(1201, settle, yield* finishSync), ["ok"])
+    yield* send(...requests)
+    assert.deepStrictEqual(yield* collect(requests.length, settle, yield* finishSync), ["ok"])
   })
 )
 
@@ -212,7 +217,7 @@ it.effect("after the initial sync, at most 1,024 handlers run, and the node stop
     const { finishSync, send, settle } = yield* joining(mixed(running))
     yield* Effect.all([send(...times(2000, "slow")), finishSync, send({ type: "ping" })])
     assert.isEmpty(yield* send(...writes))
-    yield* collect(2003, Effect.andThen(TestClock.adjust("1 minute"), settle), [])
+    yield* collect(2003, Effect.andThen(TestClock.adjust("1 second"), settle), [])
     assert.strictEqual(running.most, 1024)
   })
 )

@@ -22,8 +22,8 @@ export type Apply = (taken: Taken, awaitsJournal?: boolean) => Effect.Effect<voi
 
 const wakes = ({ after, before }: Taken): boolean => awakeSince(after) !== awakeSince(before)
 
-/** Whether a step has moved the next tick earlier, so that the timer must be set again. */
-export const advancesTick = ({ after, before }: Taken): boolean => after.alarm < before.alarm
+/** Whether a step has moved the next tick earlier. The timer must then be set again. */
+export const movesTickEarlier = ({ after, before }: Taken): boolean => after.alarm < before.alarm
 
 /** Whether the subscribers of `Self.changed` must hear of a step. */
 const isChange = (taken: Taken): boolean => {
@@ -53,7 +53,7 @@ export const make = Effect.fnUntraced(function* (
   const afterSend = Effect.fnUntraced(function* (taken: Taken) {
     if (wakes(taken)) yield* signalAwake
     for (const action of taken.turn.actions) yield* perform(action)
-    if (advancesTick(taken)) yield* timer.restart
+    if (movesTickEarlier(taken)) yield* timer.restart
   })
 
   return (taken, awaitsJournal = true) => {
@@ -68,7 +68,7 @@ export const make = Effect.fnUntraced(function* (
     }
     // A failed `send` stops the node even under a `tell`, because the state already treats the messages as sent.
     const sent = turn.messages.length === 0 ? Effect.void : supervise(PlainData.send(transport, turn.messages))
-    const isOnlySend = turn.actions.length === 0 && !wakes(taken) && !advancesTick(taken)
+    const isOnlySend = turn.actions.length === 0 && !wakes(taken) && !movesTickEarlier(taken)
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)
     // `publishUnsafe` is the fast path. It fails while any subscriber has not taken the previous notification. In that

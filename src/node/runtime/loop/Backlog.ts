@@ -8,25 +8,22 @@
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
 import * as MutableList from "effect/MutableList"
-import * as Ref from "effect/Ref"
-import { NodeState } from "../step/State.ts"
 import type { Permits } from "./Permits.ts"
 
 /** Starts a handler, which must release its permit. Returns when the node may read on. */
 export type Start = (handler: Effect.Effect<void>) => Effect.Effect<unknown>
 
 /** Makes the function with which the node's loop starts handlers. `fork` runs an effect in a new fiber. */
-export const make = Effect.fnUntraced(function* (
+export const make = (
   permits: Permits,
+  isSyncing: () => boolean,
   fork: (effect: Effect.Effect<void>) => Effect.Effect<unknown>
-): Effect.fn.Return<Start, never, NodeState> {
-  const state = yield* NodeState
-  const isSyncing = (): boolean => Ref.getUnsafe(state).availability?.isInitialSyncDone === false
+): Start => {
   const start: Start = (handler) => Effect.andThen(permits.take, fork(handler))
 
   const backlog = MutableList.make<Effect.Effect<void>>()
   /** Open while no handler waits in the backlog. */
-  const drained = yield* Latch.make(true)
+  const drained = Latch.makeUnsafe(true)
   const drain = Effect.gen(function* () {
     for (let next = MutableList.take(backlog); next !== MutableList.Empty; next = MutableList.take(backlog)) {
       yield* start(next)
@@ -43,4 +40,4 @@ export const make = Effect.fnUntraced(function* (
     Effect.suspend(() =>
       !drained.isOpen() || (permits.areExhausted() && isSyncing()) ? enqueue(handler) : start(handler)
     )
-})
+}

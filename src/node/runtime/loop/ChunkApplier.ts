@@ -26,8 +26,8 @@ const catchesUpOrFallsBehind = ({ after, before }: Taken): boolean => {
 export const make = (apply: Apply, dispatch: (input: Lines) => Effect.Effect<void>): Apply => {
   let unsyncedSteps = 0
   return (taken) => {
-    const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0 && !catchesUpOrFallsBehind(taken)
-    unsyncedSteps = isSilent && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
+    const hasNoOutputs = taken.turn.messages.length + taken.turn.actions.length === 0 && !catchesUpOrFallsBehind(taken)
+    unsyncedSteps = hasNoOutputs && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
     const { unread: lines = [] } = taken.turn
     const applied = apply(taken, unsyncedSteps === 0)
     if (lines.length === 0) return applied

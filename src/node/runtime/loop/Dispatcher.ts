@@ -63,7 +63,7 @@ export const make = Effect.fnUntraced(function* (
   const applyForCaller = (taken: Taken): Effect.Effect<void> =>
     Effect.tapDefect(
       Effect.suspend(() => apply(taken)),
-      () => (Applier.advancesTick(taken) ? timer.restart : Effect.void)
+      () => (Applier.movesTickEarlier(taken) ? timer.restart : Effect.void)
     )
   const applySupervised = (taken: Taken): Effect.Effect<void> => supervise(Effect.suspend(() => apply(taken)))
   /**

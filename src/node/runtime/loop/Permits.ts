@@ -5,12 +5,10 @@ import * as Semaphore from "effect/Semaphore"
 import { logEnd } from "../diagnostics/ConditionLog.ts"
 import * as SetupLog from "../diagnostics/SetupLog.ts"
 
-/**
- * While this many handlers are running, the node starts no further handler and stops reading its input (backpressure).
- */
+/** While this many handlers are running, the node starts no further handler. */
 const maxConcurrentHandlers = 1024
 
-/** The node warns if a handler cannot resume, and no handler has released a permit for this long. */
+/** The handlers are **stalled** if one of them cannot resume, and none has released a permit for this long. */
 const stallMs = 5000
 
 const stallWarning =
@@ -22,36 +20,48 @@ const stallWarning =
 export interface Permits {
   readonly take: Effect.Effect<unknown>
   readonly release: Effect.Effect<unknown>
+  /** Whether `take` would have to wait. */
+  readonly areExhausted: () => boolean
   /**
    * Releases the caller's permit during a wait, because the node must keep reading to receive what the handler waits
    * for. Afterwards the handler needs a permit again.
+   *
+   * Suppose that the handler holds a lock, and the handlers that wait for the lock have taken all permits. A program
+   * avoids that deadlock around its calls with `Rpc.Waiting`. But any read may wait for the initial sync. So after a
+   * wait that began during that sync, a stalled handler resumes beyond the limit.
    */
   readonly whileReleased: <A, E, R>(wait: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }
 
-/** Makes the permits of a node. */
-export const make: Effect.Effect<Permits> = Effect.map(Semaphore.make(maxConcurrentHandlers), (semaphore) => {
+/** Makes the permits of a node. `isSyncing` says whether the node is in its initial sync. */
+export const make = (isSyncing: () => boolean): Permits => {
+  const semaphore = Semaphore.makeUnsafe(maxConcurrentHandlers)
   let releaseCount = 0
   /** How many handlers hold a permit or wait for one. */
   let demand = 0
+  /** How many handlers run beyond the limit. */
+  let excess = 0
+  const areExhausted = (): boolean => demand >= maxConcurrentHandlers
   const take = Effect.suspend(() => {
     demand++
     return semaphore.take(1)
   })
-  const release = Effect.suspend(() => {
+  const release = Effect.suspend((): Effect.Effect<unknown> => {
     demand--
+    // A handler beyond the limit frees no permit, so a stall goes on.
+    if (excess > 0) return Effect.succeed(excess--)
     releaseCount++
     return semaphore.release(1)
   })
-  let stall: "none" | "logged" | "over" = "none"
   // A long queue of handlers that resume one after another is backpressure, and no stall.
-  const warnOfStall: Effect.Effect<void> = Effect.suspend(() => {
+  const awaitStall: Effect.Effect<void> = Effect.suspend(() => {
     const before = releaseCount
-    return Effect.flatMap(Effect.sleep(stallMs), () => {
-      if (releaseCount !== before) return warnOfStall
-      if (stall === "none") stall = "logged"
-      return SetupLog.warn(stallWarning)
-    })
+    return Effect.flatMap(Effect.sleep(stallMs), () => (releaseCount === before ? Effect.void : awaitStall))
+  })
+  let stall: "none" | "logged" | "over" = "none"
+  const warnOfStall = Effect.flatMap(awaitStall, () => {
+    if (stall === "none") stall = "logged"
+    return SetupLog.warn(stallWarning)
   })
   // The warning is logged only once, and so is its end.
   const endStall = Effect.suspend(() => {
@@ -62,15 +72,19 @@ export const make: Effect.Effect<Permits> = Effect.map(Semaphore.make(maxConcurr
   const takeOrWarn = Effect.flatMap(Effect.forkChild(warnOfStall), (watchdog) =>
     take.pipe(Effect.andThen(Fiber.interrupt(watchdog)), Effect.andThen(endStall))
   )
-  const resume = Effect.suspend((): Effect.Effect<unknown> => (demand < maxConcurrentHandlers ? take : takeOrWarn))
+  const takeOrExceed = Effect.raceFirst(
+    take,
+    Effect.map(awaitStall, () => excess++)
+  )
   return {
     take,
     release,
+    areExhausted,
     whileReleased: (wait) =>
       Effect.acquireUseRelease(
-        release,
+        Effect.map(release, isSyncing),
         () => wait,
-        () => resume
+        (beganInSync): Effect.Effect<unknown> => (areExhausted() ? (beganInSync ? takeOrExceed : takeOrWarn) : take)
       )
   }
-})
+}

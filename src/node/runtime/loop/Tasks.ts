@@ -1,18 +1,18 @@
 /** Runs handlers concurrently with the node's loop: a bounded number at a time, each until its reply deadline. */
 import * as Cause from "effect/Cause"
-import * as Context from "effect/Context"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as FiberSet from "effect/FiberSet"
 import * as Predicate from "effect/Predicate"
+import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
 import { ErrorCode } from "../../protocol/Message.ts"
 import { Defect } from "../diagnostics/Defect.ts"
 import { RequestError } from "../contract/RequestError.ts"
 import * as Rpc from "./Rpc.ts"
-import type { NodeState } from "../step/State.ts"
+import { NodeState } from "../step/State.ts"
 import type { Done } from "../step/Step.ts"
 import * as Backlog from "./Backlog.ts"
 import { OnHandler } from "./Observer.ts"
@@ -63,7 +63,9 @@ export const make = Effect.fnUntraced(function* (
   // then fails too. `isClosed` keeps that failure from being reported as a defect.
   let isClosed = false
   yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
-  const permits = yield* Permits.make
+  const state = yield* NodeState
+  const isSyncing = (): boolean => Ref.getUnsafe(state).availability?.isInitialSyncDone === false
+  const permits = Permits.make(isSyncing)
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
   const onHandler = yield* OnHandler
   const forkHandler = <A>(effect: Effect.Effect<A>) =>
@@ -73,12 +75,9 @@ export const make = Effect.fnUntraced(function* (
     })
   const report = (input: Done | Defect): Effect.Effect<void> => (isClosed ? Effect.void : dispatch(input))
 
-  const waits = Context.make(Rpc.Waiting, permits.whileReleased).pipe(
-    Context.add(Permits.WaitingForSync, permits.whileReserved)
-  )
   const run = (task: Task) =>
     task.effect.pipe(
-      Effect.provideContext(waits),
+      Effect.provideService(Rpc.Waiting, permits.whileReleased),
       Effect.catchCause((cause) => Effect.fail(failureOf(task, cause))),
       Effect.result
     )
@@ -109,7 +108,7 @@ export const make = Effect.fnUntraced(function* (
       })
     )
 
-  const startWithPermit = yield* Backlog.make(permits, forkHandler)
+  const startWithPermit = Backlog.make(permits, isSyncing, forkHandler)
   const start = (task: Task) => {
     const { replyBy } = task.received
     const handled = (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
