@@ -7,13 +7,22 @@ import { isAddress } from "../line/Addresses.ts"
 import * as Forms from "../line/Forms.ts"
 import type { Layout } from "../line/Layout.ts"
 import type { Line } from "../line/Lines.ts"
+import { splitLine } from "./Csv.ts"
 import { isComment, type Shape } from "./Shape.ts"
+
+/** Whether a line is a full row, whose last column a comment would hide, as in `192.0.2.1,#7,allow`. */
+const hidesColumn = ({ raw, text }: Line, separator: string, width: number): boolean => {
+  if (width < 3 || !raw.trim().slice(text.length).trimStart().includes(separator)) return false
+  const cells = splitLine(raw, separator)
+  return cells.length === width && isAddress(cells[0] ?? "")
+}
 
 /** Whether the header names several columns, and is no title or comment that happens to have a separator. */
 const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
   if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
-  // Below `IP ; Action`, the `;` begins no comment. Prose has no space before its semicolon.
-  if (separator === ";" && (!isComment(header) || /^#.*\s;/.test(header.raw))) return true
+  // Below `IP ; Action`, the `;` begins no comment. Prose has a space after its semicolon, and none before it.
+  if (separator === ";" && (!isComment(header) || /^[#/].*(?:\s;|;\S)/.test(header.raw))) return true
+  if (sample.some((line) => hidesColumn(line, separator, header.cells.length))) return true
   // A comment is prose if a space follows its separator, and hosts files indent their comments with tabs.
   if (isComment(header) && (separator === "\t" || header.raw.includes(`${separator} `))) return false
   return sample.some(({ fields: [first = ""], text }) => isAddress(first) && text.includes(separator))
