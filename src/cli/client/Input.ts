@@ -3,6 +3,8 @@
  * unaltered, or refused.
  */
 import { isUtf8 } from "node:buffer"
+import { createReadStream } from "node:fs"
+import * as NodeStream from "@effect/platform-node/NodeStream"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Result from "effect/Result"
@@ -59,13 +61,13 @@ export const parseArgument = (
 export const nameOf = (file: string): string => (file === "-" ? "standard input" : file)
 
 /** The bytes of a file, or of standard input for `-`. */
-export const bytesOf = (
-  file: string
-): Stream.Stream<Uint8Array, Process.Failed | Process.UsageError, FileSystem.FileSystem | Stdio.Stdio> => {
-  const bytes = Effect.gen(function* () {
-    return file === "-" ? (yield* Stdio.Stdio).stdin : (yield* FileSystem.FileSystem).stream(file)
-  })
-  return Stream.mapError(Stream.unwrap(bytes), (error) => {
+export const bytesOf = (file: string): Stream.Stream<Uint8Array, Process.Failed | Process.UsageError, Stdio.Stdio> => {
+  // `FileSystem.stream` reads at positions, which a pipe such as `<(curl …)` does not have.
+  const bytes: Stream.Stream<Uint8Array, Error, Stdio.Stdio> =
+    file === "-"
+      ? Stream.unwrap(Effect.map(Stdio.Stdio, ({ stdin }) => stdin))
+      : NodeStream.fromReadable({ evaluate: () => createReadStream(file), onError: (error) => error as Error })
+  return Stream.mapError(bytes, (error) => {
     const message = `${nameOf(file)} cannot be read (${error.message})`
     return file === "-" ? new Process.Failed({ message }) : Process.usage(message)
   })

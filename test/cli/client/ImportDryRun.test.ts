@@ -1,6 +1,7 @@
 /**
  * What `import` says about an input. `--dry-run` shows it without a node.
  */
+import { execFileSync } from "node:child_process"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -24,6 +25,18 @@ it.live("a dry run prints each key once, and the warnings and the format on stan
     assertMentions(stderr, "line 3", "c.example", "hosts file", "2 keys")
     assert.notInclude(stderr, "a.example")
   })
+)
+
+it.live("import reads a pipe that has a name, as the shell's <(…) does", () =>
+  live(
+    Effect.gen(function* () {
+      const [fs, pipe] = [yield* FileSystem.FileSystem, `${yield* emptyFolder}/pipe`]
+      execFileSync("mkfifo", [pipe])
+      const importing = ask("no://node", ["import", "--dry-run", "--value=1", pipe])
+      const [{ stdout }] = yield* Effect.all([importing, fs.writeFileString(pipe, "a.example\n")], { concurrency: 2 })
+      assert.strictEqual(stdout, "a.example\n")
+    })
+  )
 )
 
 it.live("a dry run on the output of list skips announced keys, as a real import does", () =>
