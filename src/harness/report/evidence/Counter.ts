@@ -6,7 +6,7 @@ import { sumAll } from "effect/Number"
 import * as Predicate from "effect/Predicate"
 import { number, plural } from "../../../node/text/Words.ts"
 import * as Sums from "../../checker/counter/Sums.ts"
-import type { Ending, Operation } from "../../history/History.ts"
+import { betweenServers, type Ending, type Operation } from "../../history/History.ts"
 import type { Case } from "./Case.ts"
 import { findUnreachable } from "./HappensBefore.ts"
 import { ms } from "./Messages.ts"
@@ -42,10 +42,13 @@ const noteLostAdditions = (found: Case, read: Operation, value: number): void =>
   // A saved history has no messages.
   if (first === undefined || history.transmissions.length === 0) return
   const lost = new Set(unreachable.map(({ operation }) => operation))
-  const others = [...acknowledged.filter((one) => !lost.has(one)), ...additionsOf(found, "info")].map(deltaOf)
-  const [lowest, highest] = [sumAll(others.filter((one) => one < 0)), sumAll(others.filter((one) => one > 0))]
+  const others = acknowledged.filter((one) => !lost.has(one))
+  // If no server sent a message, the others were made at the read's node, so the read should show them all.
+  const [certain, optional] = history.transmissions.some(betweenServers(history)) ? [[], others] : [others, []]
+  const deltas = [...optional, ...additionsOf(found, "info")].map(deltaOf)
+  const rest = value - sumOf(certain)
   // The other additions cannot make up this sum, so the nodes may share state in another way, such as through a file.
-  if (value < lowest || value > highest) return
+  if (rest < sumAll(deltas.filter((one) => one < 0)) || rest > sumAll(deltas.filter((one) => one > 0))) return
 
   const { amnesia, operation } = first
   const { completed, invoked, node } = operation

@@ -75,6 +75,11 @@ it.each<{ what: string; script: Script; value?: number; rest?: Partial<History> 
     value: 10
   },
   { what: "the sum shows that the nodes share state without messages", script: adding(), value: 3 },
+  {
+    what: "the nodes never talk, and the sum is not that of the read's own node",
+    script: adding().ask("n1", add(8), addOk, [20, 21]),
+    value: 5
+  },
   { what: "the history has no messages", script: adding(), rest: { transmissions: [] } }
 ])("no addition is cited if $what", ({ rest, script, value = 0 }) => {
   const { notes, requests } = evidenceFor(script, value, rest)
