@@ -186,6 +186,20 @@ browse("the page of a run", (it) => {
     })
   )
 
+  it.effect("a click on a chart selects no time range, even if the pointer slips down", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open("light")
+      yield* Effect.promise(async () => {
+        const chart = page.locator("#traffic .u-over")
+        await chart.hover({ position: { x: 200, y: 50 } })
+        await page.mouse.down()
+        await chart.hover({ position: { x: 200, y: 53 } })
+        await page.mouse.up()
+        assert.match(await page.locator(".heading h2").innerText(), /^Trace of value/)
+      })
+    })
+  )
+
   it.effect("charts and diagrams with the same time axis zoom together, and a fault keeps its label", () =>
     Effect.gen(function* () {
       const { consoleOutput, page } = yield* open("light")

@@ -234,8 +234,9 @@ const draw = (id: string, timeAxis: Zoom.Axis, [options, data]: Chart): void => 
   if (container === null) return
   plots.get(id)?.destroy()
   const timeAt = (x: number): number => plot.posToVal(x, "x") * axes[timeAxis].unitUs
-  const publishDrag = ({ select: { left, width } }: uPlot): void =>
-    Zoom.publish(timeAxis, [timeAt(left), timeAt(left + width)])
+  const publishDrag = ({ select: { left, width } }: uPlot): void => {
+    if (width > 0) Zoom.publish(timeAxis, [timeAt(left), timeAt(left + width)])
+  }
   const hooks = { ...options.hooks, setSelect: [publishDrag] }
   const plot = new uPlot({ ...options, hooks, width: container.clientWidth, height: chartHeight }, data, container)
   plot.over.addEventListener("dblclick", () => Zoom.publish(timeAxis, undefined))
