@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import type * as Cause from "effect/Cause"
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
@@ -177,7 +178,9 @@ it.effect.each([
     const { finishSync, log, send, settle } = yield* joining(mixed())
     assert.isEmpty(yield* send(...earlier, ...times(2000, "locked")))
     assert.lengthOf(yield* send(...writes), 2)
+    const beganMs = yield* Clock.currentTimeMillis
     const types = yield* collect(earlier.length + 2000, settle, yield* finishSync)
+    assert.isBelow((yield* Clock.currentTimeMillis) - beganMs, 5000, "the handlers have stalled")
     assert.sameMembers(types, earlier.length === 0 ? ["ok"] : ["call_ok", "ok"])
     assert.notMatch(log.join(), /deadlock|defect/)
   })

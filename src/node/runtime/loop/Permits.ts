@@ -8,6 +8,9 @@ import * as SetupLog from "../diagnostics/SetupLog.ts"
 /** While this many handlers are running, the node starts no further handler. */
 const maxConcurrentHandlers = 1024
 
+/** How many handlers keep their permits while they wait during the initial sync. */
+const maxKeptPermits = 16
+
 /** The handlers are **stalled** if one of them cannot resume, and none has released a permit for this long. */
 const stallMs = 5000
 
@@ -27,11 +30,15 @@ export interface Permits {
    * for. Afterwards the handler needs a permit again.
    *
    * Suppose that the handler holds a lock, and the handlers that wait for the lock have taken all permits. A program
-   * avoids that deadlock around its calls with `Rpc.Waiting`. But any read may wait for the initial sync. So after a
-   * wait that began during that sync, a stalled handler resumes beyond the limit.
+   * avoids that deadlock around its calls with `Rpc.Waiting`, but any read may wait for the initial sync. So during
+   * that sync, the first few waiters keep their permits. After the sync, they pass these on to the other waiters. If
+   * the handlers stall even so, the waiters resume beyond the limit.
    */
   readonly whileReleased: <A, E, R>(wait: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }
+
+/** What a handler does after a wait, in order to have a permit again. */
+type Resume = Effect.Effect<unknown>
 
 /** Makes the permits of a node. `isSyncing` says whether the node is in its initial sync. */
 export const make = (isSyncing: () => boolean): Permits => {
@@ -76,15 +83,19 @@ export const make = (isSyncing: () => boolean): Permits => {
     take,
     Effect.map(awaitStall, () => excess++)
   )
-  return {
-    take,
-    release,
-    areExhausted,
-    whileReleased: (wait) =>
-      Effect.acquireUseRelease(
-        Effect.map(release, isSyncing),
-        () => wait,
-        (beganInSync): Effect.Effect<unknown> => (areExhausted() ? (beganInSync ? takeOrExceed : takeOrWarn) : take)
-      )
-  }
+  const resumeOr = (ifExhausted: Resume): Resume => Effect.suspend(() => (areExhausted() ? ifExhausted : take))
+  let keptCount = 0
+  const releaseKept = Effect.sync(() => keptCount--)
+  const whileReleased: Permits["whileReleased"] = (wait) =>
+    Effect.acquireUseRelease(
+      Effect.suspend((): Effect.Effect<Resume> => {
+        if (!isSyncing()) return Effect.as(release, resumeOr(takeOrWarn))
+        if (keptCount === maxKeptPermits) return Effect.as(release, resumeOr(takeOrExceed))
+        keptCount++
+        return Effect.succeed(releaseKept)
+      }),
+      () => wait,
+      (resume) => resume
+    )
+  return { take, release, areExhausted, whileReleased }
 }
