@@ -29,9 +29,9 @@ export const cutBetween = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Cut =>
   return (src, dest) => groupOf.get(src) !== groupOf.get(dest)
 }
 
-/** The nodes outside the largest group count as cut off. */
+/** The nodes outside the largest group count as cut off. In a tie, the groups that are listed first do. */
 const impactOf = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Impact.Impact | undefined => {
-  const [, ...smaller] = groups.toSorted((a, b) => b.length - a.length)
+  const [, ...smaller] = groups.toReversed().toSorted((a, b) => b.length - a.length)
   const isolated = smaller.flat()
   return isolated.length === 0 ? undefined : Impact.ofNodes(isolated, "cut off")
 }

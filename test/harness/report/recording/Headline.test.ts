@@ -28,7 +28,7 @@ const cutOff = { fault: Fault.Partition({ groups: [["n0"], ["n1"]] }), from: 0, 
 
 describe("the headline of a run", () => {
   it.each([
-    { fault: Fault.Partition({ groups: [["n0"], ["n1"]] }), facts: ["n1", "cut off"] },
+    { fault: Fault.Partition({ groups: [["n1"], ["n0"]] }), facts: ["n1", "cut off"] },
     { fault: Fault.OneWay({ deaf: ["n1"], others: ["n0"] }), facts: ["n1", "deaf"] },
     { fault: Fault.Loss({ share: 0.3 }), facts: ["30 %", "lost"] },
     { fault: Fault.Duplicate({ share: 0.125 }), facts: ["12.5 %", "twice"] },
