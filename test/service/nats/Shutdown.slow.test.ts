@@ -92,6 +92,18 @@ it.effect("nodes that spread writes by gossip report no loss if the disk stops f
   )
 )
 
+it.effect("nodes in memory that stop together with the disk exit within a second", () =>
+  Effect.gen(function* () {
+    const cluster = yield* makeCluster()
+    yield* cluster.start("disk", "a", "b")
+    yield* (yield* cluster.mapOf("a")).put("k", 1)
+    yield* TestClock.adjust("1 second")
+    const { losses, tookMs } = yield* cluster.stop("a", "b", "disk")
+    assert.isEmpty(losses)
+    assert.isBelow(tookMs, 1000)
+  })
+)
+
 it.effect.each([
   { peer: "its disk comes back", before: ["disk"] },
   { peer: "its first peer starts", before: [] }

@@ -167,11 +167,11 @@ export const removeHashes = (before: Unacknowledged, hashes: Iterable<number>): 
   return tracked === before.tracked ? before : { ...before, tracked, trackedBytes }
 }
 
-/** Removes all writes, because a peer has them. An open offer stays open, because another peer may still need it. */
-export const clear = ({ lastId, overflow: { offer: open } }: Unacknowledged): Unacknowledged => ({
+/** Removes all writes, because a peer has them. With `keepsOffer`, an open offer stays open for another peer. */
+export const clear = ({ lastId, overflow: { offer: open } }: Unacknowledged, keepsOffer: boolean): Unacknowledged => ({
   ...none,
   lastId,
-  overflow: { ...zero, offer: open && { ...open, count: 0 } }
+  overflow: { ...zero, offer: keepsOffer ? open && { ...open, count: 0 } : undefined }
 })
 
 /** A peer has acknowledged the request or the offer with this id. */

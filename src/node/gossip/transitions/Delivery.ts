@@ -196,7 +196,10 @@ const settle = (
   )
 }
 
-/** `gossip_ack`: the writes of that request or offer are delivered. With this node's digest, all writes are. */
+/**
+ * `gossip_ack`: the writes of that request or offer are delivered. With this node's digest, all writes are, and a drain
+ * goes on only for a joiner.
+ */
 export const onAck = (
   state: State,
   { digest, durable, id }: Omit<typeof GossipAck.Type, "type">,
@@ -208,7 +211,7 @@ export const onAck = (
   return digest !== undefined && Digest.equals(digest, state.store.digest)
     ? settle(
         updateDelivery(state, { volatileCopies: HashMap.empty() }),
-        Unacknowledged.clear(unacknowledged),
+        Unacknowledged.clear(unacknowledged, LastCopy.mustHandOver(state)),
         undefined,
         env
       )

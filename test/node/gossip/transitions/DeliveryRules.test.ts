@@ -308,6 +308,17 @@ describe("a cluster that may have a disk", () => {
     assert.deepStrictEqual(node.write("a")[0]?.["ack"], { id: node.nowMs, ...ack })
   })
 
+  it.each([
+    { joiners: [], waitsMs: 0 },
+    { joiners: ["n2"], waitsMs: 3000 }
+  ])("a disk that leaves with all the data ends a drain after $waitsMs ms, with the joiners $joiners", (given) => {
+    const node = caughtUp({}, { ...withDisk(true), joiners: given.joiners })
+    node.write("a")
+    node.drain()
+    node.receive("n3", { type: "gossip_ack", id: 0, durable: true, digest: node.state.store.digest })
+    assert.strictEqual(drainMs(node), given.waitsMs)
+  })
+
   it("a leaving node asks the disk first, and then any peer, because the disk may just have crashed", () => {
     const node = caughtUp({}, withDisk(true))
     node.write("a")
