@@ -85,12 +85,14 @@ it.effect.each([undefined, "default"] as const)(
     )
 )
 
-it.effect("nodes that spread writes by gossip report no loss if the disk stops first", () =>
-  Effect.map(
-    lossesOf(`start disk a b c, ${"put a, wait 0.3, put b, ".repeat(4)}wait 2, stop disk, stop a, stop b c`, "default"),
-    assert.isEmpty
-  )
-)
+it.effect.each([
+  ["stops first", "stop disk"],
+  ["crashes", "crash disk, wait 6"]
+] as const)("nodes that spread writes by gossip report no loss if the disk %s", ([, end]) => {
+  const writes = "put a, wait 0.3, put b, ".repeat(4)
+  const script = `start disk a b c d e, ${writes}wait 2, ${end}, stop a, stop b, stop c, stop d e`
+  return Effect.map(lossesOf(script, "default"), assert.isEmpty)
+})
 
 it.effect("nodes in memory that stop together with the disk exit within a second", () =>
   Effect.gen(function* () {

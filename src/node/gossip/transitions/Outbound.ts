@@ -32,32 +32,39 @@ export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random 
 }
 
 /**
- * Chooses a random peer for an acknowledgement. A node without a disk prefers the peers with a disk. But such a peer
- * may just have crashed, and a drain ends before it is declared dead. So only a drain's first attempt prefers them.
+ * Chooses a random peer for an acknowledgement. A node without a disk chooses a ready peer with a disk if there is one,
+ * even if that is none of `receivers`. But such a peer may just have crashed, and a drain ends before it is declared
+ * dead. So only a drain's first attempt prefers it.
  */
-export const chooseAcknowledger = (state: State, peers: ReadonlyArray<NodeId>, env: Env): NodeId | undefined => {
+export const chooseAcknowledger = (state: State, receivers: ReadonlyArray<NodeId>, env: Env): NodeId | undefined => {
   const { drain, retries } = state.delivery
   const prefersDisk = !state.options.isDurable && (drain === undefined || retries <= 1)
-  return choosePeer(state, prefersDisk ? prefer(peers, (peer) => VolatileCopies.maySave(state, peer)) : peers, env)
+  const disks = prefersDisk ? peersOf(env).filter((peer) => VolatileCopies.maySave(state, peer)) : []
+  return choosePeer(state, disks.length > 0 ? disks : receivers, env)
 }
 
 type Carrier = Forward | Arrival | List
 
-/** Asks one of the receivers to acknowledge a message, if it carries an unacknowledged write. */
-const requestAck = (
+/** Sends one batch. If it carries an unacknowledged write, it asks one peer for an acknowledgement. */
+const sendBatch = (
   state: State,
   body: Carrier,
   items: ReadonlyArray<Item>,
   receivers: ReadonlyArray<NodeId>,
   env: Env
-): readonly [State, Carrier] => {
+): Step => {
   const { delivery, link } = state
-  if (delivery.unacknowledged.tracked.count === 0) return [state, body]
+  const sendToAll = (sent: Carrier): ReadonlyArray<Output<Sent>> => receivers.map((to) => send(to, sent))
+  if (delivery.unacknowledged.tracked.count === 0) return [state, sendToAll(body)]
   const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, items, env.now)
-  const by = chooseAcknowledger(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
-  if (id === undefined || by === undefined) return [state, body]
+  const reached = receivers[0] === link?.all ? peersOf(env) : receivers
+  const by = chooseAcknowledger(state, reached, env)
+  if (id === undefined || by === undefined) return [state, sendToAll(body)]
   const ack = { id, by, ...VolatileCopies.unsavedField(state, by) }
-  return [updateDelivery(state, { unacknowledged }), { ...body, ack }]
+  const outputs = reached.includes(by)
+    ? sendToAll({ ...body, ack })
+    : [...sendToAll(body), send(by, { type: "gossip", kind: "forward", values: body.values, ack })]
+  return [updateDelivery(state, { unacknowledged }), outputs]
 }
 
 /** Sends all these items to each of the receivers. `bodyOf` makes the message for one batch. */
@@ -73,10 +80,10 @@ export const sendItems = (
   let from = 0
   for (const values of Batches.chunkPacked(items, boundsOf(state))) {
     const to = from + values.length
-    const [next, body] = requestAck(state, bodyOf(values, to === items.length), items.slice(from, to), receivers, env)
     // Each batch goes to all receivers before the next batch does, because consecutive messages with the same body are
     // encoded and printed only once.
-    for (const receiver of receivers) outputs.push(send(receiver, body))
+    const [next, sent] = sendBatch(state, bodyOf(values, to === items.length), items.slice(from, to), receivers, env)
+    outputs.push(...sent)
     state = next
     from = to
   }

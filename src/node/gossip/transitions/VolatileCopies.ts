@@ -64,13 +64,9 @@ export const onUnsaved = (state: State, peer: NodeId, unsaved = 0): State =>
 
 /**
  * Releases all copies if this node is about to leave unsaved writes behind. Their holders may have got the same
- * SIGTERM, so only a new acknowledgement shows that a copy stays. A ready peer with a disk gets the writes by gossip.
+ * SIGTERM, so only a new acknowledgement shows that a copy stays.
  */
-export const onShutdown = (state: State, nowMs: number): State => {
-  const peers = [...(state.link?.peers?.values() ?? [])]
-  const hasReadyDisk = peers.some(({ current, isDurable }) => current === true && isDurable === true)
-  return reliesOnDisk(state) && !hasReadyDisk ? release(state, nowMs) : state
-}
+export const onShutdown = (state: State, nowMs: number): State => (reliesOnDisk(state) ? release(state, nowMs) : state)
 
 /**
  * Handles a peer without a disk that is shutting down. If it is this node's only peer, and other peers were declared

@@ -339,6 +339,13 @@ describe("a cluster that may have a disk", () => {
     assert.deepStrictEqual([drainMs(node), node.health.undelivered], [3000 * given.undelivered, given.undelivered])
   })
 
+  it("a leaving node reports unsaved writes if a disk that looks ready does not acknowledge them", () => {
+    const node = caughtUp({}, withDisk(true))
+    node.receive("n2", { type: "gossip", kind: "forward", values: [1, 2], ack: { id: 7, by: "n1", unsaved: 2 } })
+    node.drain()
+    assert.deepStrictEqual([drainMs(node), node.health.undelivered], [3000, 2])
+  })
+
   it("a node that ends without a drain counts the unsaved writes that it has acknowledged for a peer", () => {
     const node = caughtUp({}, withDisk(false))
     const forward = { type: "gossip", kind: "forward", values: [1, 2], ack: { id: 7, by: "n1", unsaved: 2 } } as const
