@@ -26,7 +26,7 @@ export const paced = Effect.fnUntraced(function* <A, E>(poll: Effect.Effect<A, E
 export const forever = <A>(stream: Stream.Stream<A, { readonly message: string }>): Stream.Stream<A> => {
   const log = ConditionLog.make()
   const onFailure = (message: string) =>
-    Effect.andThen(log.warn(message, { onlyIfChanged: true }), Effect.sleep(pollInterval))
+    Effect.andThen(log.warn(message, { oncePer: message }), Effect.sleep(pollInterval))
   return stream.pipe(
     Stream.tap(() => log.end("the watch has resumed")),
     Stream.catch(({ message }) => Stream.fromEffectDrain(onFailure(message))),

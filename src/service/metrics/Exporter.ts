@@ -1,12 +1,13 @@
 /**
- * One export by OpenTelemetry's OTLP/HTTP exporter, which encodes, compresses, sends and retries it. In the executable,
- * this module is a bundle of its own, without Effect.
+ * One attempt at an export by OpenTelemetry's OTLP/HTTP exporter, which encodes, compresses and sends it. In the
+ * executable, this module is a bundle of its own, without Effect.
  *
  * The exporter is put together as in OpenTelemetry's classes `OTLPMetricExporter`. Those classes do not fit: they add
  * the headers from the environment even if these are invalid, and tell only a global logger of rejected data points.
  */
+import { subscribe, unsubscribe } from "node:diagnostics_channel"
 import { readFile } from "node:fs/promises"
-import { OTLPExporterError } from "@opentelemetry/otlp-exporter-base"
+import { IncomingMessage } from "node:http"
 import { createOtlpHttpExportDelegate, httpAgentFactoryFromOptions } from "@opentelemetry/otlp-exporter-base/node-http"
 import * as Transformer from "@opentelemetry/otlp-transformer"
 import { defaultResource, resourceFromAttributes } from "@opentelemetry/resources"
@@ -14,19 +15,21 @@ import manifest from "../../../package.json" with { type: "json" }
 import * as MetricData from "./MetricData.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
-/** The collector's last answer: acceptance, perhaps with rejected data points, or an HTTP status of failure. */
+/** The collector's answer: acceptance, perhaps with rejected data points, or an HTTP status of failure. */
 export type Answer =
   | { readonly _tag: "Accepted"; readonly rejectedCount: number; readonly message: string }
-  | { readonly _tag: "Refused"; readonly status: string; readonly isRetryable: boolean }
+  | { readonly _tag: "Refused"; readonly status: number; readonly retryAfter: string }
 
 const encodings = {
   "http/json": ["application/json", Transformer.JsonMetricsSerializer],
   "http/protobuf": ["application/x-protobuf", Transformer.ProtobufMetricsSerializer]
 } as const
 
+const responses = "http.client.response.finish"
+
 /** Exports the metrics of a period. It rejects if the collector has not answered. */
 export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
-  const { attributes, compression, headers, protocol, temporality, timeoutMs, tls, url } = config
+  const { attributes, compression, headers, protocol, temporality, tls, url } = config
   // The TLS files may be rotated, so each export reads them, and has an exporter of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
   const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
@@ -37,7 +40,8 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
     {
       url,
       compression,
-      timeoutMillis: timeoutMs,
+      // Turns off the exporter's retries. They would hide each failure, and the counts that wait, for up to 10 s.
+      timeoutMillis: 0,
       concurrencyLimit: 1,
       headers: async () => ({ ...headers, "content-type": contentType }),
       userAgent: Object.entries(headers).find(([name]) => name.toLowerCase() === "user-agent")?.[1] ?? "",
@@ -51,12 +55,19 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
   const resource = defaultResource().merge(resourceFromAttributes(attributes))
   const scope = { name: manifest.name, version: manifest.version }
   const scopeMetrics = [{ scope, metrics: MetricData.ofPeriod(period, temporality) }]
+  // The exporter reports neither a retryable status nor its `Retry-After`. The process makes no other HTTP requests.
+  let last: IncomingMessage | undefined
+  const onResponse = (event: unknown) => {
+    const message: unknown = Reflect.get(Object(event), "response")
+    if (message instanceof IncomingMessage) last = message
+  }
+  subscribe(responses, onResponse)
   const { error } = await new Promise<{ readonly error?: Error }>((resolve) =>
     exporter.export({ resource, scopeMetrics }, resolve)
-  )
-  // The exporter does not say which of the retryable statuses it has got.
-  if (error instanceof OTLPExporterError)
-    return { _tag: "Refused", status: `${error.code ?? "429, 502, 503 or 504"}`, isRetryable: error.code === undefined }
+  ).finally(() => unsubscribe(responses, onResponse))
+  const status = last?.statusCode ?? 0
+  if (error !== undefined && status >= 300)
+    return { _tag: "Refused", status, retryAfter: last?.headers["retry-after"] ?? "" }
   if (error !== undefined) throw error
   // OTLP's JSON may write the count as a string.
   const { errorMessage, rejectedDataPoints } = response?.partialSuccess ?? {}

@@ -6,10 +6,13 @@
  */
 import { randomUUID } from "node:crypto"
 import * as Clock from "effect/Clock"
+import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Metric from "effect/Metric"
 import * as Predicate from "effect/Predicate"
+import * as Result from "effect/Result"
+import * as Headers from "effect/http/Headers"
 import manifest from "../../../package.json" with { type: "json" }
 import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { quoteAfterColon } from "../../node/text/Untrusted.ts"
@@ -18,14 +21,16 @@ import type { Snapshot } from "./MetricData.ts"
 import { Renamed } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
-/** The log of a condition. It warns once for each kind of reason, even if reasons alternate or their texts vary. */
-const makeLog = (endText: string) => {
-  const [log, kinds] = [ConditionLog.make(), new Set<unknown>()]
-  return {
-    warn: (kind: unknown, text: string) => (kinds.has(kind) ? Effect.void : (kinds.add(kind), log.warn(text))),
-    end: () => (kinds.clear(), log.end(endText))
-  }
-}
+const retryableStatuses = new Set([429, 502, 503, 504])
+
+/** The pauses before the retries of an export. */
+const backoffsMs = [500, 1000, 2000]
+
+const parseRetryAfterMs = (header: string, nowMs: number): number =>
+  Result.match(Headers.parseRetryAfter(header), {
+    onSuccess: (parsed) => Duration.toMillis(Headers.retryAfterDelay(parsed, nowMs)),
+    onFailure: () => 0
+  })
 
 /** `config`, with the default attributes of the resource. */
 const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConfig => ({
@@ -41,34 +46,38 @@ const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConf
   }
 })
 
-/** Makes the function that sends one export, and logs its outcome. That returns whether its data may be sent again. */
+/**
+ * Makes the function that attempts an export, and logs the outcome. If the data may be sent again, that function
+ * returns how many ms the collector wants to be left alone.
+ */
 const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
   const { send } = yield* Effect.promise(() => import("./Exporter.ts"))
   const { origin } = new URL(config.url)
-  const outage = makeLog(`metrics are exported to ${origin} again`)
-  const rejection = makeLog(`the collector at ${origin} accepts all data again`)
+  const [outage, rejection] = [ConditionLog.make(), ConditionLog.make()]
   const warn = (kind: unknown, reason: string) =>
-    outage.warn(kind, `metrics cannot be exported to ${origin} (${reason})`)
+    outage.warn(`metrics cannot be exported to ${origin} (${reason})`, { oncePer: kind })
   return Effect.fnUntraced(
-    function* (start: Snapshot, end: Snapshot) {
+    function* (start: Snapshot, end: Snapshot, timeoutMs: number) {
       const sending = Effect.tryPromise((signal) => send(config, { start, end }, signal))
-      // The exporter's own timeout does not cover a connect that hangs, or a response that trickles in.
-      const answer = yield* Effect.timeout(sending, config.timeoutMs)
-      if (answer._tag === "Refused")
-        return yield* Effect.as(warn(answer.status, `HTTP status ${answer.status}`), answer.isRetryable)
+      const answer = yield* Effect.timeout(sending, timeoutMs)
+      if (answer._tag === "Refused") {
+        yield* warn(answer.status, `HTTP status ${answer.status}`)
+        return retryableStatuses.has(answer.status) ? parseRetryAfterMs(answer.retryAfter, end.atMs) : undefined
+      }
       const { message, rejectedCount: count } = answer
       const verdict = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
-      yield* outage.end()
-      if (count === 0 && message === "") yield* rejection.end()
-      else yield* rejection.warn(count === 0, `the collector at ${origin} ${verdict}${quoteAfterColon(message)}`)
-      return false
+      yield* outage.end(`metrics are exported to ${origin} again`)
+      yield* count === 0 && message === ""
+        ? rejection.end(`the collector at ${origin} accepts all data again`)
+        : rejection.warn(`the collector at ${origin} ${verdict}${quoteAfterColon(message)}`, { oncePer: count === 0 })
+      return undefined
     },
     Effect.catch(({ _tag, cause }) => {
       const kind = Predicate.hasProperty(cause, "code") ? cause.code : _tag
       const reason = Predicate.isError(cause)
         ? cause.message || String(kind)
         : `no answer within ${config.timeoutMs} ms`
-      return Effect.as(warn(kind, reason), true)
+      return Effect.as(warn(kind, reason), 0)
     })
   )
 })
@@ -85,13 +94,25 @@ export const start = Effect.fnUntraced(function* (
   const send = yield* makeSend(withIdentity(config, cluster))
   const snapshot = Effect.provideService(Metric.snapshot, Metric.MetricRegistry, new Renamed(metrics, ""))
   let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
-  const exportNow = Effect.gen(function* () {
+  const attempt = Effect.fnUntraced(function* (deadlineMs: number) {
     const now: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: yield* snapshot }
     const before = since
     // Deltas count as exported while they are on their way, so that the export at a shutdown does not repeat them.
     if (config.temporality === "delta") since = now
-    const isRetryable = yield* send(before, now)
-    if (isRetryable && since === now) since = before
+    const retryAfterMs = yield* send(before, now, deadlineMs - now.atMs)
+    if (retryAfterMs !== undefined && since === now) since = before
+    return retryAfterMs
+  })
+  const exportNow = Effect.gen(function* () {
+    const deadlineMs = (yield* Clock.currentTimeMillis) + config.timeoutMs
+    for (const backoffMs of [...backoffsMs, Infinity]) {
+      const retryAfterMs = yield* attempt(deadlineMs)
+      if (retryAfterMs === undefined) return
+      const pauseMs = Math.max(retryAfterMs, backoffMs)
+      // `Retry-After` also holds for the next export.
+      if ((yield* Clock.currentTimeMillis) + pauseMs >= deadlineMs) return yield* Effect.sleep(retryAfterMs)
+      yield* Effect.sleep(pauseMs)
+    }
   })
   const exporting = Effect.forkDetach(Effect.forever(Effect.delay(exportNow, config.intervalMs)))
   yield* Effect.acquireRelease(exporting, (fiber) => Effect.andThen(exportNow, Fiber.interrupt(fiber)))

@@ -14,7 +14,7 @@ import { layerLogFrom } from "../../node/runtime/Levels.ts"
 import { load } from "./OtelVariables.ts"
 
 /** The status 0 stands for no answer at all. */
-type Answer = readonly [status: number, body?: string | Buffer]
+type Answer = readonly [status: number, body?: string | Buffer, retryAfter?: string]
 
 type Points = { dataPoints: ReadonlyArray<Record<string, unknown>> }
 
@@ -39,10 +39,9 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
       [request.url, request.headers.authorization],
       ["/v1/metrics", `Basic ${btoa("user:password")}`]
     )
-    const [status, body = ""] = answers.shift() ?? [200]
-    // The exporter's backoff is in real time, but a date in the past lets it retry at once.
+    const [status, body = "", retryAfter] = answers.shift() ?? [200]
     if (status !== 0)
-      response.writeHead(status, { "content-type": type, "retry-after": new Date(0).toUTCString() }).end(body)
+      response.writeHead(status, { "content-type": type, ...(retryAfter && { "retry-after": retryAfter }) }).end(body)
     else request.socket.on("close", () => log.push("the unanswered connection is closed"))
     Queue.offerUnsafe(posts, { ...data, atMs: clock.currentTimeMillisUnsafe() })
   })
@@ -121,21 +120,36 @@ it.effect.each([400, 500])("an export that gets %i is dropped, and the next inte
 )
 
 /** The answers to all attempts of one export: a proxy's, whose collector is down. */
-const outage = (): Array<Answer> => [[502], [503], [502], [503], [502], [503]]
+const outage = (): Array<Answer> => [[502], [503], [502], [503]]
 
 it.effect("after its retries, an export that gets 503 leaves its counts to the next export", () =>
   Effect.gen(function* () {
     const { next } = yield* start(outage(), delta)
     const attempts = yield* Effect.replicateEffect(next, outage().length)
     const following = yield* next
-    const times = [...attempts, following].map((post) => pointOf(post, "requests")["timeUnixNano"])
-    assert.deepStrictEqual(
-      times.map((time) => time === times[0]),
-      [...attempts.map(() => true), false]
-    )
+    assert.isBelow((attempts.at(-1)?.atMs ?? Infinity) - (attempts[0]?.atMs ?? 0), 10_000)
+    assert.isAtLeast(following.atMs - (attempts.at(-1)?.atMs ?? 0), 10_000)
     assert.isBelow(following.atMs - (attempts.at(-1)?.atMs ?? 0), 60_000)
     assert.strictEqual(pointOf(following, "requests")["asDouble"], 3)
     assert.strictEqual(pointOf(yield* next, "requests")["asDouble"], 0)
+  })
+)
+
+it.effect("a Retry-After beyond the timeout delays the next export", () =>
+  Effect.gen(function* () {
+    const { awaitLines, next } = yield* start([[429, "", "3700"]], { OTEL_EXPORTER_OTLP_TIMEOUT: "3600000" })
+    const refused = yield* Effect.tap(next, awaitLines(1))
+    yield* TestClock.adjust("1 hour")
+    assert.isAtLeast((yield* next).atMs - refused.atMs, 3_700_000)
+  })
+)
+
+it.effect("a failed attempt is logged at once, and a shutdown during its backoff exports its deltas", () =>
+  Effect.gen(function* () {
+    const { awaitLines, last, log, next } = yield* start([[503, "", "600"]], delta)
+    yield* Effect.andThen(next, awaitLines(1))
+    assertEachMentions(log, ["cannot be exported", "503"])
+    assert.strictEqual(pointOf(yield* last, "requests")["asDouble"], 3)
   })
 )
 
@@ -144,8 +158,8 @@ it.effect("an outage is logged once for each reason, however the reasons alterna
     const answers: Array<Answer> = [...outage(), [401], ...outage(), [401], [200], [401], [200]]
     const count = answers.length
     const { awaitLines, log, next } = yield* start(answers)
-    yield* Effect.andThen(Effect.replicateEffect(next, count), awaitLines(5))
-    assertEachMentions(log, ["cannot be exported", "503"], ["401"], ["again"], ["401"], ["again"])
+    yield* Effect.andThen(Effect.replicateEffect(next, count), awaitLines(6))
+    assertEachMentions(log, ["cannot be exported", "502"], ["503"], ["401"], ["again"], ["401"], ["again"])
   })
 )
 

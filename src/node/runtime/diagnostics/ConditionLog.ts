@@ -16,8 +16,8 @@ export const logEnd = (text: string): Effect.Effect<void> =>
 export interface Repeats {
   /** The least time since the last warning, unless the condition has ended in between. Default: 0. */
   readonly intervalMs?: number
-  /** Whether the warning is dropped if its text is the text of the last warning. Default: false. */
-  readonly onlyIfChanged?: boolean
+  /** The kind of the warning, such as its reason. Each kind is logged once until the condition ends. Default: none. */
+  readonly oncePer?: unknown
 }
 
 /** The log of one condition. */
@@ -30,20 +30,22 @@ export interface ConditionLog {
 
 /** Makes the log of a condition that does not hold yet. */
 export const make = (): ConditionLog => {
-  let last: { readonly text: string; readonly atMs: number } | undefined
+  let lastMs: number | undefined
+  const kinds = new Set<unknown>()
   return {
-    warn: (text, { intervalMs = 0, onlyIfChanged = false } = {}) =>
+    warn: (text, { intervalMs = 0, oncePer } = {}) =>
       Effect.clockWith((clock) => {
-        const atMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-        if (last !== undefined && (atMs - last.atMs < intervalMs || (onlyIfChanged && text === last.text)))
-          return Effect.void
-        last = { text, atMs }
+        const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+        if (kinds.has(oncePer) || nowMs - (lastMs ?? -Infinity) < intervalMs) return Effect.void
+        if (oncePer !== undefined) kinds.add(oncePer)
+        lastMs = nowMs
         return Effect.logWarning(text)
       }),
     end: (text) =>
       Effect.suspend(() => {
-        if (last === undefined) return Effect.void
-        last = undefined
+        if (lastMs === undefined) return Effect.void
+        lastMs = undefined
+        kinds.clear()
         return logEnd(text)
       })
   }
