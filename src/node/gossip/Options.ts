@@ -5,6 +5,7 @@
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import { current as currentHeapLimit, mebibyte } from "../runtime/environment/HeapLimit.ts"
+import * as Placement from "../runtime/setup/Placement.ts"
 import * as Journal from "../runtime/persistence/Journal.ts"
 import { Transport } from "../runtime/transport/Transport.ts"
 import * as Settings from "./Settings.ts"
@@ -32,11 +33,15 @@ const defaultMaxHeapBytes = (): number => {
 /** The options of this node. */
 export const read: Effect.Effect<Options> = Effect.gen(function* () {
   const maxMemoryMb = yield* Settings.MaxMemoryMb
+  const journal = yield* Placement.bindLate(Journal.Journal)
   return {
     publishes: yield* Settings.Publish,
     isConfigurable: yield* Settings.Configurable,
     maxHeapBytes: maxMemoryMb === undefined ? defaultMaxHeapBytes() : maxMemoryMb * mebibyte,
     maxMessageBytes: Option.getOrUndefined(yield* Effect.serviceOption(Transport))?.maxBytes ?? Infinity,
-    isDurable: (yield* Journal.Journal) !== Journal.none
+    // A journal that is merged beside the parts is known only when all layers are built.
+    get isDurable() {
+      return journal() !== Journal.none
+    }
   }
 })

@@ -61,6 +61,16 @@ describe.each(["disk", "disk-old"])("with the node %s", (disk) => {
   )
 })
 
+it.effect("the last node reports a write that was handed over before the crashed disk was declared dead", () =>
+  Effect.map(lossesOf("start disk a b, wait 1, crash disk, put a, stop a, stop b"), (losses) =>
+    assert.deepStrictEqual(losses, ["b: 1"])
+  )
+)
+
+it.effect("a Journal that is merged beside the parts acknowledges writes as a disk", () =>
+  Effect.map(lossesOf("start disk-merged a, put a, wait 1, stop disk-merged, stop a"), assert.isEmpty)
+)
+
 it.effect("a write reports a loss even if a peer of 0.9.0 holds its copy, and stops at the same time", () =>
   Effect.map(lossesOf("start disk a b-old, stop disk, wait 1, put a, wait 1, stop a b-old"), (losses) =>
     assert.include(losses, "a: 1")

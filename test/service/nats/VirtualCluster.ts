@@ -61,7 +61,10 @@ const asOfRelease090 = (text: string): string | undefined => {
   return JSON.stringify(JSON.parse(text, (name, value) => (later.has(name) ? undefined : value)))
 }
 
-/** A node whose name begins with `disk` has a journal. One whose name ends with `old` sends what 0.9.0 sends. */
+/**
+ * A node whose name begins with `disk` has a journal, which is merged beside the parts if the name ends with `merged`.
+ * A node whose name ends with `old` sends what 0.9.0 sends.
+ */
 export const makeCluster = Effect.fnUntraced(function* (profile?: Profile) {
   const [server, scope] = [yield* makeServer, yield* Scope.fork(yield* Effect.scope)]
   const disks = new Map<string, Array<Journal.Entry>>()
@@ -90,9 +93,13 @@ export const makeCluster = Effect.fnUntraced(function* (profile?: Profile) {
       Layer.provide(ReplicatedMap.layerNoDeps),
       Layer.provide(configuration)
     )
-    const fiber = yield* Node.runIn(state, parts).pipe(
+    const [journal, isMerged] = [journalOf(name), name.endsWith("merged")]
+    const fiber = yield* Node.runIn(
+      state,
+      isMerged ? Layer.merge(parts, Layer.succeed(Journal.Journal, journal)) : parts
+    ).pipe(
       Effect.provide(Layer.merge(Layer.effect(Transport, makeTransport(connection, name)), Logger.layer([]))),
-      Effect.provideService(Journal.Journal, journalOf(name)),
+      Effect.provideService(Journal.Journal, isMerged ? Journal.none : journal),
       Effect.forkIn(scope)
     )
     return { fiber, link, map, state }
