@@ -16,17 +16,18 @@ import { NodeState } from "../step/State.ts"
 import type { Stepper } from "./Stepper.ts"
 
 /**
- * A node without a disk has shut down with writes that no other node has acknowledged.
+ * A node without a disk has shut down with writes that no remaining node has acknowledged.
  *
  * @category errors
  * @since 0.10.0
  */
 export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly count: number }> {
   override get message(): string {
-    const writes = this.count === 1 ? "1 write" : `${this.count} writes`
+    // Several peers may have counted the same write.
+    const writes = this.count === 1 ? "1 write" : `up to ${this.count} writes`
     return (
-      `${writes} may be lost: no other node acknowledged a copy before this one left, and it has no data folder; ` +
-      "give it a data folder, or make it standalone if it is meant to have no peers"
+      `${writes} may be lost: this node has no data folder, and no node that stays has acknowledged a copy; ` +
+      "give it a data folder, stop the nodes with a disk last, or make it standalone if it is meant to have no peers"
     )
   }
 }
