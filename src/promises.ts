@@ -21,7 +21,7 @@ import * as State from "./node/runtime/step/State.ts"
 import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
 import type { NatsError } from "./service/nats/NatsError.ts"
 import * as Committed from "./service/promises/Committed.ts"
-import * as Flags from "./service/promises/Flags.ts"
+import * as OptionNames from "./service/promises/OptionNames.ts"
 import * as Logging from "./service/promises/Logging.ts"
 import * as SharedMap from "./service/promises/Map.ts"
 import { type JoinOptions, problemOf, type StandaloneOptions, toService } from "./service/promises/Options.ts"
@@ -178,7 +178,7 @@ export const join = async (
   const started = Deferred.makeUnsafe<Effect.Success<ReturnType<typeof start>>, NatsError>()
   const starter = Layer.effectDiscard(Effect.forkScoped(Deferred.into(start(committed), started)))
   const node = Service.run(service, starter).pipe(
-    Effect.mapError(Flags.replaceInError),
+    Effect.mapError(OptionNames.replaceInError),
     Effect.provide(context),
     Effect.runFork
   )
@@ -209,7 +209,7 @@ export const join = async (
     )
   }
   const close = Effect.andThen(Fiber.interrupt(node), Effect.provide(Service.checkDelivered(service), context))
-  const joined = Effect.mapError(Deferred.await(started), Flags.replaceInError)
+  const joined = Effect.mapError(Deferred.await(started), OptionNames.replaceInError)
   const [{ add, known, learned }, local, map, readCommitted] = await run(joined, { signal }).catch(
     async (error: unknown) => {
       const reason: unknown = signal?.aborted === true ? signal.reason : error

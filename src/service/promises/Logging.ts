@@ -8,7 +8,7 @@ import * as LogLevel from "effect/LogLevel"
 import * as Predicate from "effect/Predicate"
 import * as References from "effect/References"
 import * as Result from "effect/Result"
-import * as Flags from "./Flags.ts"
+import * as OptionNames from "./OptionNames.ts"
 
 /**
  * An application's logger, such as `console` or a logger of pino. Each call has one text as its only argument.
@@ -38,7 +38,7 @@ const write = (logger: Logger, text: string, { cause, logLevel }: EffectLogger.O
 /** The context in which Effect logs to `logger`. Without a logger, warnings and errors go to standard error. */
 export const contextOf = (logger: Logger | undefined): Context.Context<never> => {
   const adapter = EffectLogger.make((entry) => {
-    const text = Flags.replaceIn([entry.message].flat().join(" "))
+    const text = OptionNames.replaceIn([entry.message].flat().join(" "))
     // A logger that throws, as one whose stream is closed does, must neither stop the node nor hide the line.
     if (logger === undefined || Result.isFailure(Result.try(() => write(logger, text, entry))))
       toStderr.log({ ...entry, message: text })

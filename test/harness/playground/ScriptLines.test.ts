@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { simulate } from "../../../src/harness/playground/Engine.ts"
-import { canHeal, fit } from "../../../src/harness/playground/Lines.ts"
+import { canHeal, fit } from "../../../src/harness/playground/ScriptLines.ts"
 import { scenes } from "../../../src/harness/playground/Scenes.ts"
 
 it("a node can be healed only between a fault of the script and its end", () => {

@@ -3,7 +3,7 @@
  */
 import { html } from "../../report/viewer/Svg.ts"
 import type { Play } from "../Address.ts"
-import { canHeal, timeOf } from "../Lines.ts"
+import { canHeal, timeOf } from "../ScriptLines.ts"
 
 /** The run and the time at which the user acts. Times in ms since clients started. */
 export interface Situation {

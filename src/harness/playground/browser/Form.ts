@@ -2,7 +2,7 @@
  * The playground's form for the settings of another cluster.
  */
 import type { Play } from "../Address.ts"
-import { fit } from "../Lines.ts"
+import { fit } from "../ScriptLines.ts"
 import { element } from "./Elements.ts"
 
 const form = element("settings", HTMLFormElement)

@@ -100,7 +100,7 @@ export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sen
     ? [VolatileCopies.onUnsaved(state, sender, ack.unsaved), [sendAck(state, sender, ack.id)]]
     : [state, []]
 
-/** Takes what an offer says about the copies that this node shares with its sender. */
+/** Records an offer's count of unsaved writes, and releases the copies of a sender that is leaving. */
 export const onOffer = (
   before: State,
   { leaving, unsaved }: typeof GossipOffer.Type,
@@ -197,8 +197,8 @@ const settle = (
 }
 
 /**
- * `gossip_ack`: the writes of that request or offer are delivered. With this node's digest, all writes are, and a drain
- * goes on only for a joiner.
+ * `gossip_ack`: the writes of that request or offer are delivered. If a disk sends a digest that equals this node's,
+ * all writes are, and a drain goes on only for a joiner.
  */
 export const onAck = (
   state: State,
@@ -373,7 +373,7 @@ export const onLink = (before: State, link: Link, env: Env): State => {
 }
 
 const undeliveredCount = (state: State): number =>
-  Math.max(unacknowledgedCount(state), LastCopy.isUndelivered(state) ? state.store.size : 0)
+  Math.max(unacknowledgedCount(state), LastCopy.mayHoldOnlyCopy(state) ? state.store.size : 0)
 
 /** How many writes wait for a peer's acknowledgement. While a node that has always been alone runs, this is 0. */
 export const pendingCount = (state: State): number =>

@@ -23,7 +23,7 @@ const hasOpenOffer = ({ delivery: { drain, unacknowledged } }: State): boolean =
 export const mustHandOver = (state: State): boolean => hasOpenOffer(state) && isNeededByJoiner(state)
 
 /** Whether all items of a leaving node count as undelivered, because no peer is known to have a complete copy. */
-export const isUndelivered = (state: State): boolean =>
+export const mayHoldOnlyCopy = (state: State): boolean =>
   mustHandOver(state) || (hasOpenOffer(state) && state.delivery.drain?.isOnlyCopy === true)
 
 /**

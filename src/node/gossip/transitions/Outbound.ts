@@ -39,7 +39,7 @@ export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random 
 export const chooseAcknowledger = (state: State, receivers: ReadonlyArray<NodeId>, env: Env): NodeId | undefined => {
   const { drain, retries } = state.delivery
   const prefersDisk = !state.options.isDurable && (drain === undefined || retries <= 1)
-  const disks = prefersDisk ? peersOf(env).filter((peer) => VolatileCopies.maySave(state, peer)) : []
+  const disks = prefersDisk ? peersOf(env).filter((peer) => VolatileCopies.isReadyAndMayHaveDisk(state, peer)) : []
   return choosePeer(state, disks.length > 0 ? disks : receivers, env)
 }
 

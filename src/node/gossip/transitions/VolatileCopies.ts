@@ -46,7 +46,7 @@ export const reliesOnDisk = ({ link, options }: State): boolean =>
   !options.isDurable && link?.clusterMayHaveDisk === true
 
 /** Whether a peer is ready, and has not said that it lacks a disk. */
-export const maySave = ({ link }: State, peer: NodeId): boolean => {
+export const isReadyAndMayHaveDisk = ({ link }: State, peer: NodeId): boolean => {
   const { current, isDurable } = link?.peers?.get(peer) ?? {}
   return current === true && isDurable !== false
 }
@@ -81,7 +81,8 @@ export const onPeerLeaving = (state: State, peer: NodeId, env: Env): State =>
  */
 export const onMembers = (state: State, link: Link, previousLink: Link | undefined, env: Env): State => {
   const { drain, volatileCopies } = state.delivery
-  const canSave = reliesOnDisk(state) && link.isConnected && env.nodes.some((peer) => maySave(state, peer))
+  const canSave =
+    reliesOnDisk(state) && link.isConnected && env.nodes.some((peer) => isReadyAndMayHaveDisk(state, peer))
   if (canSave && drain === undefined) return release(state, env.now)
   // If this node is shutting down too, and no peer was declared dead, the whole cluster is presumably being stopped on
   // purpose. Its nodes are then meant to drop their copies. `onShutdown` has already released the unsaved writes.

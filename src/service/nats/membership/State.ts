@@ -75,7 +75,7 @@ export interface State {
    */
   readonly lostJoiners: HashMap.HashMap<NodeId, Loss>
   /** The names of all peers that were declared dead, and have neither returned nor sent a leave message since. */
-  readonly vanished: HashSet.HashSet<NodeId>
+  readonly deadPeers: HashSet.HashSet<NodeId>
   /** Whether this process has heard of a peer with a disk. */
   readonly hasSeenDisk: boolean
   /** The discovery in progress. Undefined once the node may assume that it knows all its peers. */
