@@ -20,7 +20,7 @@ export const paced = Effect.fnUntraced(function* <A, E>(poll: Effect.Effect<A, E
 })
 
 /**
- * Restarts a stream whenever it ends or fails. A failure is logged, unless it repeats the last one. The stream's next
+ * Restarts a stream whenever it ends or fails. Each reason for a failure is logged once, until the stream's next
  * element logs the end of the failure.
  */
 export const forever = <A>(stream: Stream.Stream<A, { readonly message: string }>): Stream.Stream<A> => {
