@@ -33,7 +33,9 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
   // The TLS files may be rotated, so each export reads them, and has an exporter of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
   const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
-  const socketOptions = { ca, cert, key, signal }
+  const agent = await httpAgentFactoryFromOptions({ ca, cert, key })(new URL(url).protocol)
+  // The sockets do not get the signal: one that is created after the abort would throw an uncaught error.
+  signal.addEventListener("abort", () => agent.destroy())
   const [contentType, { deserializeResponse, serializeRequest }] = encodings[protocol]
   let response: Transformer.IExportMetricsServiceResponse | undefined
   const exporter = createOtlpHttpExportDelegate(
@@ -43,9 +45,13 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
       // Turns off the exporter's retries. They would hide each failure, and the counts that wait, for up to 10 s.
       timeoutMillis: 0,
       concurrencyLimit: 1,
-      headers: async () => ({ ...headers, "content-type": contentType }),
+      // This is the exporter's last await before it connects.
+      headers: async () => {
+        signal.throwIfAborted()
+        return { ...headers, "content-type": contentType }
+      },
       userAgent: Object.entries(headers).find(([name]) => name.toLowerCase() === "user-agent")?.[1] ?? "",
-      agentFactory: httpAgentFactoryFromOptions(socketOptions)
+      agentFactory: () => agent
     },
     { serializeRequest, deserializeResponse: (bytes) => (response = deserializeResponse(bytes)) },
     "otlp_http_metric_exporter",

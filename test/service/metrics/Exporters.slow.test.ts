@@ -9,6 +9,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
+import * as Exporter from "../../../src/service/metrics/Exporter.ts"
 import * as Otlp from "../../../src/service/metrics/Otlp.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { freePort } from "../../nats/Servers.ts"
@@ -97,17 +98,32 @@ describe.concurrent("the exporter", () => {
     })
   )
 
-  it.live("the timeout ends an export whose response trickles in", () =>
+  it.live("the timeout ends an export whose response trickles in, and closes its connection", () =>
     Effect.gen(function* () {
       let requests = 0
+      let isClosed = false
       const collector = createServer((_, response) => {
         if (requests++ > 0) return void response.end()
         const timer = setInterval(() => response.write(" "), 50)
-        response.on("close", () => clearInterval(timer))
+        response.on("close", () => {
+          clearInterval(timer)
+          isClosed = true
+        })
       })
       const log = yield* exportTo(collector, "http", { OTEL_EXPORTER_OTLP_TIMEOUT: "1000" })
-      yield* until(() => log.length >= 2)
+      yield* until(() => isClosed && log.length >= 2)
       assertEachMentions(log.slice(0, 2), ["no answer", "1000 ms"], ["again"])
+    })
+  )
+
+  // A timeout or a shutdown can come while the export still reads its certificates. Vitest fails on an uncaught error.
+  it.live.each(["http", "https"])("an export over %s that is aborted before it connects sends nothing", (scheme) =>
+    Effect.gen(function* () {
+      const { config } = yield* load({ OTEL_EXPORTER_OTLP_ENDPOINT: `${scheme}://127.0.0.1:${yield* freePort}` })
+      const snapshot = { atMs: 0, series: [] }
+      const signal = yield* Effect.scoped(Effect.abortSignal)
+      const sending = Exporter.send(config ?? assert.fail(), { start: snapshot, end: snapshot }, signal)
+      assert.strictEqual(yield* Effect.promise(() => sending.catch((error) => error)), signal.reason)
     })
   )
 
