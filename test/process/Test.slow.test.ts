@@ -156,7 +156,7 @@ describe("the test command", () => {
         const flags = `-w echo --nodes a,b --time-limit 1 --rate 20 --out ${folder}`
         const { exitCode, stderr } = yield* test("forks.cjs", flags)
         assert.strictEqual(exitCode, 0)
-        assert.match(stderr, /node-logs \d+ B/)
+        assert.match(stderr, /node-logs\s+\d+\s+B/)
         const fs = yield* FileSystem.FileSystem
         const names = ["index.html", "messages.jsonl", "node-logs", "operations.jsonl", "results.json", "script.json"]
         assert.sameMembers(yield* fs.readDirectory(folder), names)
