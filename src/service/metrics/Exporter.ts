@@ -27,14 +27,14 @@ const encodings = {
 
 const responses = "http.client.response.finish"
 
-/** Exports the metrics of a period. It rejects if the collector has not answered. */
+/** Exports the metrics of a period. It rejects if the collector has not answered, or if `signal` aborts first. */
 export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
   const { attributes, compression, headers, protocol, temporality, tls, url } = config
   // The TLS files may be rotated, so each export reads them, and has an exporter of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
   const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
   const agent = await httpAgentFactoryFromOptions({ ca, cert, key })(new URL(url).protocol)
-  // The sockets do not get the signal: one that is created after the abort would throw an uncaught error.
+  // An abort closes the connection. With the agent's `signal` option, a later socket would throw an uncaught error.
   signal.addEventListener("abort", () => agent.destroy())
   const [contentType, { deserializeResponse, serializeRequest }] = encodings[protocol]
   let response: Transformer.IExportMetricsServiceResponse | undefined
@@ -45,7 +45,7 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
       // Turns off the exporter's retries. They would hide each failure, and the counts that wait, for up to 10 s.
       timeoutMillis: 0,
       concurrencyLimit: 1,
-      // This is the exporter's last await before it connects.
+      // A destroyed agent can still connect. So check for an abort here, at the exporter's last await before that.
       headers: async () => {
         signal.throwIfAborted()
         return { ...headers, "content-type": contentType }
