@@ -25,7 +25,7 @@ const encodings = {
   "http/protobuf": ["application/x-protobuf", Transformer.ProtobufMetricsSerializer]
 } as const
 
-const responses = "http.client.response.finish"
+const responseChannel = "http.client.response.finish"
 
 /** Exports the metrics of a period. It rejects if the collector has not answered, or if `signal` aborts first. */
 export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
@@ -67,10 +67,10 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
     const message: unknown = Reflect.get(Object(event), "response")
     if (message instanceof IncomingMessage) last = message
   }
-  subscribe(responses, onResponse)
+  subscribe(responseChannel, onResponse)
   const { error } = await new Promise<{ readonly error?: Error }>((resolve) =>
     exporter.export({ resource, scopeMetrics }, resolve)
-  ).finally(() => unsubscribe(responses, onResponse))
+  ).finally(() => unsubscribe(responseChannel, onResponse))
   const status = last?.statusCode ?? 0
   if (error !== undefined && status >= 300)
     return { _tag: "Refused", status, retryAfter: last?.headers["retry-after"] ?? "" }

@@ -23,7 +23,7 @@ import type { OtelConfig } from "./OtelConfig.ts"
 
 const retryableStatuses = new Set([429, 502, 503, 504])
 
-/** The pauses before the retries of an export. */
+/** The backoff before each retry of an export. */
 const backoffsMs = [500, 1000, 2000]
 
 const parseRetryAfterMs = (header: string, nowMs: number): number =>
@@ -48,7 +48,7 @@ const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConf
 
 /**
  * Makes the function that attempts an export, and logs the outcome. If the data may be sent again, that function
- * returns how many ms the collector wants to be left alone.
+ * returns the collector's `Retry-After` in ms, or 0 without one.
  */
 const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
   const { send } = yield* Effect.promise(() => import("./Exporter.ts"))
@@ -65,11 +65,11 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
         return retryableStatuses.has(answer.status) ? parseRetryAfterMs(answer.retryAfter, end.atMs) : undefined
       }
       const { message, rejectedCount: count } = answer
-      const verdict = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
+      const outcome = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
       yield* outage.end(`metrics are exported to ${origin} again`)
       yield* count === 0 && message === ""
         ? rejection.end(`the collector at ${origin} accepts all data again`)
-        : rejection.warn(`the collector at ${origin} ${verdict}${quoteAfterColon(message)}`, { oncePer: count === 0 })
+        : rejection.warn(`the collector at ${origin} ${outcome}${quoteAfterColon(message)}`, { oncePer: count === 0 })
       return undefined
     },
     Effect.catch(({ _tag, cause }) => {
@@ -108,10 +108,10 @@ export const start = Effect.fnUntraced(function* (
     for (const backoffMs of [...backoffsMs, Infinity]) {
       const retryAfterMs = yield* attempt(deadlineMs)
       if (retryAfterMs === undefined) return
-      const pauseMs = Math.max(retryAfterMs, backoffMs)
+      const delayMs = Math.max(retryAfterMs, backoffMs)
       // `Retry-After` also holds for the next export.
-      if ((yield* Clock.currentTimeMillis) + pauseMs >= deadlineMs) return yield* Effect.sleep(retryAfterMs)
-      yield* Effect.sleep(pauseMs)
+      if ((yield* Clock.currentTimeMillis) + delayMs >= deadlineMs) return yield* Effect.sleep(retryAfterMs)
+      yield* Effect.sleep(delayMs)
     }
   })
   const exporting = Effect.forkDetach(Effect.forever(Effect.delay(exportNow, config.intervalMs)))
