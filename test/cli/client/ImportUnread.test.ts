@@ -30,6 +30,7 @@ describe("unread text", () => {
     ["a second address that is not imported", "@1\n@2 host.example", "host.example"],
     ["a semicolon between spaces", "IP ; Action\n@1 ; block\n@2 ; allow", "allow"],
     ["such a semicolon in a header that is a comment", "# IP ; Action\n@1 ; block\n@2 ; allow", "allow"],
+    ["such a semicolon below a comment of single words", "# IP; Action\n@1 ; block\n@2 ; allow", "allow"],
     ["such a semicolon below a comment without spaces", "#IP;Action\n@1 ; block\n@2 ; allow", "allow"],
     ["such a semicolon far below the header", `IP ; Action\n${"@1\n".repeat(1100)}@2 ; allow`, "allow"],
     ["a # in an earlier cell", "IP,Ticket,Blocked\n@1,#7,yes\n@2,#8,no", "no (1)"],

@@ -17,11 +17,17 @@ const hidesColumn = ({ raw, text }: Line, separator: string, width: number): boo
   return cells.length === width && isAddress(cells[0] ?? "")
 }
 
+/**
+ * A comment with headings between semicolons, such as `# IP ; Action`, `#IP;Action` or `# IP; Action`. Prose, such as
+ * `# A list; daily`, has a space only after its semicolon, and several words in a row.
+ */
+const commentedHeadings = /^[#/](?:.*(?:\s;|;\S)|(?:[#/]*\s+)?[^\s;]+(?:;\s+[^\s;]+)+\s*$)/
+
 /** Whether the header names several columns, and is no title or comment that happens to have a separator. */
 const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
   if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
-  // Below `IP ; Action`, the `;` begins no comment. Prose has a space after its semicolon, and none before it.
-  if (separator === ";" && (!isComment(header) || /^[#/].*(?:\s;|;\S)/.test(header.raw))) return true
+  // Below `IP ; Action`, the `;` begins no comment.
+  if (separator === ";" && (!isComment(header) || commentedHeadings.test(header.raw))) return true
   if (sample.some((line) => hidesColumn(line, separator, header.cells.length))) return true
   // A comment is prose if a space follows its separator, and hosts files indent their comments with tabs.
   if (isComment(header) && (separator === "\t" || header.raw.includes(`${separator} `))) return false
