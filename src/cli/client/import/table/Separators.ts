@@ -10,24 +10,24 @@ import type { Line } from "../line/Lines.ts"
 import { splitLine } from "./Csv.ts"
 import { isComment, type Shape } from "./Shape.ts"
 
+const commentOf = ({ raw, text }: Line): string => raw.trim().slice(text.length).trimStart()
+
 /** Whether a line is a full row, whose last column a comment would hide, as in `192.0.2.1,#7,allow`. */
-const hidesColumn = ({ raw, text }: Line, separator: string, width: number): boolean => {
-  if (width < 3 || !raw.trim().slice(text.length).trimStart().includes(separator)) return false
-  const cells = splitLine(raw, separator)
+const hidesColumn = (line: Line, separator: string, width: number): boolean => {
+  if (width < 3 || !commentOf(line).includes(separator)) return false
+  const cells = splitLine(line.raw, separator)
   return cells.length === width && isAddress(cells[0] ?? "")
 }
 
-/**
- * A comment with headings between semicolons, such as `# IP ; Action`, `#IP;Action` or `# IP; Action`. Prose, such as
- * `# A list; daily`, has a space only after its semicolon, and several words in a row.
- */
-const commentedHeadings = /^[#/](?:.*(?:\s;|;\S)|(?:[#/]*\s+)?[^\s;]+(?:;\s+[^\s;]+)+\s*$)/
+/** Whether a `;` may begin a column. It cannot within a `#` comment, or before Spamhaus's field, such as `SBL1`. */
+const mayHaveSemicolonColumn = (line: Line): boolean =>
+  line.text.includes(";") || /^;(?!\s*SBL\d+$)/.test(commentOf(line))
 
 /** Whether the header names several columns, and is no title or comment that happens to have a separator. */
 const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
   if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
   // Below `IP ; Action`, the `;` begins no comment.
-  if (separator === ";" && (!isComment(header) || commentedHeadings.test(header.raw))) return true
+  if (separator === ";" && !isComment(header)) return true
   if (sample.some((line) => hidesColumn(line, separator, header.cells.length))) return true
   // A comment is prose if a space follows its separator, and hosts files indent their comments with tabs.
   if (isComment(header) && (separator === "\t" || header.raw.includes(`${separator} `))) return false
@@ -41,6 +41,9 @@ const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>):
 export const isTable = (shape: Shape, layout: Layout, sample: ReadonlyArray<Line>, hasWhere: boolean): boolean => {
   if (layout.format !== "plain" && layout.format !== "hosts") return false
   if (layout.hasQuotedCells || hasHeadings(shape, sample)) return true
+  // Only words tell the header `# IP address; Action` from the title `# A list; daily`, so both count. A needless
+  // refusal costs a flag, but a missed header would block the address in `192.0.2.2 ; allow`.
+  if (shape.separator === ";" && shape.hasHeadingsInComment && sample.some(mayHaveSemicolonColumn)) return true
   const remarked = sample.filter((line) => Result.getOrUndefined(Forms.read(line, layout))?.remark)
   if (remarked.length === 0) return hasWhere && shape.width > 1
   // A last separator ends no column, as in nginx's `192.0.2.1 1;`.
