@@ -36,7 +36,13 @@ describe("unread text", () => {
     ["such a semicolon below a comment that begins with one", "; IP ; Action\n@1 ; deny\n@2 ; allow", "allow"],
     ["such a semicolon below a wider comment", "# IP ; Action ; Note\n@1 ; deny\n@2 ; allow", "allow"],
     ["such a semicolon in the second row only", "# IP address; Action\n@1\n@2 ; allow", "allow"],
-    ["such a semicolon far below a comment", `# IP address; Action\n${"@1;\n".repeat(1100)}@2 ; allow`, "allow"],
+    ["such a semicolon far below a comment", `# IP address; Action\n${"@1\n".repeat(1100)}@2 ; allow`, "allow"],
+    ["such a semicolon below headings with dots and digits", "# source.ip; 2FA\n@1 ; no\n@2 ; yes", "yes"],
+    ["such a semicolon below an empty heading", "IP ;\n@1 ; deny\n@2 ; allow", "allow"],
+    ["such a semicolon after a comment with a comma", "IP ; Action\n@1 # a, b\n@2 ; allow", "allow"],
+    ["such a semicolon after a #", "# IP; Action\n@1 #7 ; deny\n@2 #8 ; allow", "allow"],
+    ["such a semicolon in the P2P format", "Range ; Action\nNet:@1-@1 ; deny\nLab:@2-@2 ; allow", "allow"],
+    ["a # in rows that lack their last cell", "IP\tTicket\tBlocked\tNote\n@1\t#7\tyes\n@2\t#8\tno", "no (1)"],
     ["such a semicolon among Spamhaus's rows", "# Network; Why\n@1 ; SBL1\n@2 ; allow", "allow"],
     ["such a semicolon below a comment without spaces", "#IP;Action\n@1 ; block\n@2 ; allow", "allow"],
     ["such a semicolon far below the header", `IP ; Action\n${"@1\n".repeat(1100)}@2 ; allow`, "allow"],
@@ -76,10 +82,9 @@ describe("unread text", () => {
     ["comments with as many commas as the title", "# A list, daily, by Ann\n@1 # scanner, ssh, twice\n@2"],
     ["comments after tabs", "# IP\tSince\tWhy\n@1\t\t# scanner\n@2\t\t# spam"],
     ["comments after semicolons", "# A list, daily\n@1 ; scanner\n@2 ; spam"],
-    ["such comments below a row that is commented out", "# @3 ; lifted\n@1 ; scanner\n@2 ; spam"],
     ["such comments, and prose below the first address", "@1 ; scanner\n# From May; unchecked\n@2 ; spam"],
     ["semicolons within the title and the comments", "# Blocklist; daily\n@1 # scanner; ssh\n@2 // spam; twice"],
-    ["Spamhaus's rows below a title with a semicolon", "# DROP; daily\n@1 ; SBL1\n@2 ; SBL2"],
+    ["Spamhaus's rows below a title with a semicolon", "# DROP; daily\n@1 ; SBL1 # ssh\n@2 ; SBL2"],
     ["stray quotes in comments", '@1 # see,"the wiki\n@2 ; "a\n@3\t# b"', "@1 @2 @3"],
     ["Spamhaus's comments", "; A list; daily\n; Expires: soon\n@1 ; SBL1\n@2 ; SBL2"],
     ["a separator at the end of each line", "@1; # a\n@2; // b"],
@@ -90,6 +95,27 @@ describe("unread text", () => {
     ["Spamhaus's fields", '{"cidr":"@1","sblid":"SBL1","rir":"arin"}\n{"cidr":"@2"}\n{"type":"metadata","size":2}'],
     ["DShield's fields", 'Start\tEnd\tBits\n@0\t@3\t30\t9\t"Net #3, Inc\tUS\tNone\n@4\t@7\t30\t8', "@0/30 @4/30"]
   ])("a list with %s needs no flag", ([, input, keys]) => assertKeys(input, [], keys ?? "@1 @2"))
+
+  it.live.each<readonly [string, string, keys?: string]>([
+    ["an entry that is commented out", "@1 ; a\n;@3 ; lifted\n; @4\n@2"],
+    ["stray quotes", '@1 ; "x\n@2\n@3 # 19"', "@1 @2 @3"],
+    ["several addresses in a line", "a.example b.example ; x", "a.example b.example"],
+    ["addresses in comments", "@1 ; @7 ; @8\n@2 ; 198.51.100.0/24"]
+  ])("a title with a semicolon is named by the refusal, and changes no key of a list with %s", ([, list, keys]) =>
+    Effect.gen(function* () {
+      const input = `# Ann's\n# A list; daily; checked\n\n${list}`
+      assertMentions(yield* refusalOf(input), "Line 2")
+      yield* assertKeys(input, ["--all-rows"], keys ?? "@1 @2")
+    })
+  )
+
+  it.live("the addresses in further columns are not imported below a header that is a comment", () =>
+    Effect.gen(function* () {
+      const input = "#IP,Gateway,Reporter\n@1,@8,@9\n@2,@8,@9"
+      assertMentions(yield* refusalOf(input), "line 2", "line 3")
+      yield* assertKeys(input, ["--column=IP", "--all-rows"], "@1 @2")
+    })
+  )
 
   it.live("a table keeps the machines of a hosts file out, also if spaces follow their addresses", () =>
     assertKeys("::\ta.example\tads\n::\tb.example\tads\n10.0.0.1 nas", ["--all-rows"], "a.example b.example")
@@ -162,6 +188,8 @@ describe("--where", () => {
     ["a JSON array", '["@1 ban", "@2 ok", "@3 ban"]', "ban"],
     ["several fields before the remark", "@0 - @3 ban\n@4 - @7 ok", "ban", "@0/30"],
     ["a hosts file", ":: a.example ads\n:: b.example ours", "ads", "a.example"],
+    ["a header that is a comment", "; IP ; Action\n@0 # a, b\n@1 ; ban\n@2 ; ok\n@3 ; ban", "ban"],
+    ["a title with a semicolon", "# A list; daily\n@1 ban ; x\n@2 ok\n@3 ban", "ban"],
     ["nothing but comments after semicolons", "@1 ; ban\n@2 ; ok\n@3 ; ban", "ban"]
   ])("the remark is column 2 in a list with %s", ([, input, value, keys]) =>
     assertKeys(input, [`--where=2=${value}`], keys ?? "@1 @3")

@@ -1,5 +1,6 @@
 /**
- * Reads a list without separators, line by line. It has two columns: the addresses of a line, and its remark.
+ * Reads a list without separators, line by line. Its columns are the addresses of a line, its remark, and any cells
+ * that `Semicolons` finds in its comment.
  */
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
@@ -7,6 +8,7 @@ import type { Finding, Pass, Row } from "./Findings.ts"
 import * as Forms from "./line/Forms.ts"
 import * as Layout from "./line/Layout.ts"
 import * as Lines from "./line/Lines.ts"
+import * as Semicolons from "./line/Semicolons.ts"
 import * as Columns from "./table/Columns.ts"
 import type { Cells } from "./table/Csv.ts"
 
@@ -23,9 +25,11 @@ export const findSection = (text: string, place: string): Finding | undefined =>
 /** The row of a line, or its section heading. */
 export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): Row | Finding => {
   const outcome = Forms.read(line, layout)
+  const [own, further] = [cellsOf(line, outcome), layout.semicolonHeader === undefined ? [] : Semicolons.cellsOf(line)]
+  const unread = ["", ...own.slice(1), ...further.map((cell) => (Semicolons.isSpamhausField(cell) ? "" : cell))]
   const read: Row["read"] = () =>
-    Result.map(outcome, ({ addresses, remark, warning }) => ({ addresses, warning, remark: "", unread: ["", remark] }))
-  return findSection(line.text, place) ?? { _tag: "Row", place, cells: cellsOf(line, outcome), read }
+    Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread }))
+  return findSection(line.text, place) ?? { _tag: "Row", place, cells: own.concat(further), read }
 }
 
 /** The rows of a text. */

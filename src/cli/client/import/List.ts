@@ -12,13 +12,16 @@ import { Key } from "../../../service/map/Messages.ts"
 import * as Process from "../../Process.ts"
 import { type Finding, invalid, type Pass, type Row } from "./Findings.ts"
 import { expand } from "./line/Addresses.ts"
+import * as Forms from "./line/Forms.ts"
 import * as Layout from "./line/Layout.ts"
 import * as Lines from "./line/Lines.ts"
+import * as Semicolons from "./line/Semicolons.ts"
 import * as LineList from "./LineList.ts"
 import type { Source } from "./Source.ts"
 import * as StringArray from "./StringArray.ts"
 import * as Table from "./Table.ts"
 import * as Columns from "./table/Columns.ts"
+import type * as Csv from "./table/Csv.ts"
 import { isTable } from "./table/Separators.ts"
 import * as Shape from "./table/Shape.ts"
 import * as Where from "./table/Where.ts"
@@ -42,6 +45,8 @@ export interface List {
   readonly description: string
   /** Undefined unless the list is read as a table. */
   readonly table?: Table.Table
+  /** That of the `Layout`, if the list is read line by line. */
+  readonly semicolonHeader?: number | undefined
   readonly rows: Pass<Row | Finding>
   readonly conditions: ReadonlyArray<Where.Located>
 }
@@ -59,18 +64,28 @@ const openArray = Effect.fnUntraced(function* (source: Source, query: Query): Op
   return { format: "array", description: Layout.formats.array, rows: yield* StringArray.read(source) }
 })
 
+/** Not `Lines.parse`, because a header may be a comment. */
+const toLine = ({ cells, firstLine, raw }: Csv.Row): Lines.Line => ({
+  number: firstLine,
+  raw,
+  text: raw,
+  fields: Lines.fieldsOf(cells.join())
+})
+
 const openText = Effect.fnUntraced(function* (source: Source, query: Query): Opening {
   const [text, names] = [Lines.decode(source), [query.column ?? [], query.conditions.map(({ name }) => name)].flat()]
   const [shape, sample] = [yield* Shape.detect(text, names, query.column), yield* Lines.sample(text)]
   // `--column` says where the addresses are, so the first line is enough: it shows a page of HTML.
-  const layout = yield* Layout.detect(query.column === undefined ? Lines.read(text) : Stream.make(sample.slice(0, 1)))
-  const { format } = layout
+  const found = yield* Layout.detect(query.column === undefined ? Lines.read(text) : Stream.make(sample.slice(0, 1)))
+  const firstRow = sample.find((line) => Result.getOrUndefined(Forms.read(line, found))?.addresses.length)
+  const semicolonHeader = yield* Semicolons.findHeader(text, firstRow)
+  const [{ format }, layout] = [found, { ...found, semicolonHeader }]
   if (Layout.isMarkup(format) || !(needsTable(query) || isTable(shape, layout, sample, names.length > 0))) {
-    return { format, description: Layout.describe(layout), rows: LineList.read(text, layout) }
+    return { format, description: Layout.describe(layout), semicolonHeader, rows: LineList.read(text, layout) }
   }
   const data = Shape.readData(text, shape)
   const column = query.column === undefined ? undefined : yield* Columns.locate(shape, data, "--column", query.column)
-  const header = shape.header && Lines.parse(shape.header.cells.join(), shape.header.firstLine)
+  const header = shape.header && toLine(shape.header)
   const table = { shape, column, layout: column === undefined ? { ...layout, header } : Layout.plain }
   return { format, description: Table.describe(shape), table, rows: Table.read(text, table) }
 })

@@ -82,7 +82,10 @@ export class Unread {
       return lines.length === 0 ? [] : [title, ...lines.map(indent)]
     }
     const columns = this.#list.conditions.length === 0 ? this.#describeColumns() : []
-    return [...introduce("columns", columns), ...introduce("section headings", this.sections.lines())]
+    const { semicolonHeader } = this.#list
+    const cause = `Line ${semicolonHeader} may be a header, so ";" begins a column, and not a comment.`
+    const causes = columns.length > 0 && semicolonHeader !== undefined ? [cause] : []
+    return [...introduce("columns", columns), ...causes, ...introduce("section headings", this.sections.lines())]
   }
 
   /** The two ways to decide. It suggests no value: the most frequent value of a column `Blocked` may well be `no`. */

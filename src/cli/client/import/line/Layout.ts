@@ -30,6 +30,8 @@ export interface Layout {
   readonly header: Line | undefined
   /** Whether some address is followed by a cell in quotes, which may span lines. */
   readonly hasQuotedCells: boolean
+  /** The number of the line, such as `# IP; Action`, below which a `;` begins a column. */
+  readonly semicolonHeader?: number | undefined
 }
 
 /** The layout of a list of addresses without a header. */

@@ -49,6 +49,9 @@ export const maxLineLength = 1024 * 1024
 /** Cuts the comment off a text, and trims it. */
 export const withoutComment = (text: string): string => text.trim().replace(comment, "").trimEnd()
 
+/** The comment of a line, with its mark and the white space before it. Empty if the line has none. */
+export const commentOf = ({ raw, text }: Line): string => raw.trim().slice(text.length)
+
 /** Returns undefined for a blank line or a comment. */
 export const parse = (whole: string, number: number): Line | undefined => {
   // A line that is too long is cut, but stays too long, so that its reader refuses it.
@@ -75,20 +78,24 @@ export const decode = (source: Stream.Stream<Uint8Array, Process.UsageError>): T
     )
   })
 
-/** The lines that each chunk completes. */
-export const read = (text: Text): Stream.Stream<ReadonlyArray<Line>, Process.UsageError> =>
+/** The lines that each chunk completes, as they are written. */
+export const readRaw = (text: Text): Stream.Stream<ReadonlyArray<string>, Process.UsageError> =>
   Stream.suspend(() => {
-    let [unfinished, lineCount] = ["", 0]
+    let unfinished = ""
     const split = (chunk: string): ReadonlyArray<string> => {
       const [first = "", ...others] = chunk.split("\n")
       const lines = [unfinished.length > maxLineLength ? unfinished : unfinished + first, ...others]
       unfinished = lines.pop() ?? ""
       return lines
     }
-    return Stream.map(text, split).pipe(
-      Stream.concat(Stream.sync(() => [unfinished])),
-      Stream.map((lines) => lines.flatMap((line) => parse(line, ++lineCount) ?? []))
-    )
+    return Stream.map(text, split).pipe(Stream.concat(Stream.sync(() => [unfinished])))
+  })
+
+/** The lines that each chunk completes, except for blank lines and comments. */
+export const read = (text: Text): Stream.Stream<ReadonlyArray<Line>, Process.UsageError> =>
+  Stream.suspend(() => {
+    let lineCount = 0
+    return Stream.map(readRaw(text), (lines) => lines.flatMap((line) => parse(line, ++lineCount) ?? []))
   })
 
 /** The first lines of a list, from which its kind is judged. */

@@ -6,29 +6,25 @@ import * as Result from "effect/Result"
 import { isAddress } from "../line/Addresses.ts"
 import * as Forms from "../line/Forms.ts"
 import type { Layout } from "../line/Layout.ts"
-import type { Line } from "../line/Lines.ts"
+import { commentOf, type Line } from "../line/Lines.ts"
 import { splitLine } from "./Csv.ts"
 import { isComment, type Shape } from "./Shape.ts"
 
-const commentOf = ({ raw, text }: Line): string => raw.trim().slice(text.length).trimStart()
-
-/** Whether a line is a full row, whose last column a comment would hide, as in `192.0.2.1,#7,allow`. */
-const hidesColumn = (line: Line, separator: string, width: number): boolean => {
-  if (width < 3 || !commentOf(line).includes(separator)) return false
+/** Whether a comment would hide the last column of a row, as in `192.0.2.1,#7,allow`. */
+const hidesColumn = (line: Line, separator: string): boolean => {
+  const comment = commentOf(line).trimStart()
+  // `Semicolons` finds the columns of `192.0.2.1 ; 7 ; allow` without a table.
+  if (!comment.includes(separator) || (separator === ";" && comment.startsWith(";"))) return false
   const cells = splitLine(line.raw, separator)
-  return cells.length === width && isAddress(cells[0] ?? "")
+  return cells.length > 2 && isAddress(cells[0] ?? "")
 }
-
-/** Whether a `;` may begin a column. It cannot within a `#` comment, or before Spamhaus's field, such as `SBL1`. */
-const mayHaveSemicolonColumn = (line: Line): boolean =>
-  line.text.includes(";") || /^;(?!\s*SBL\d+$)/.test(commentOf(line))
 
 /** Whether the header names several columns, and is no title or comment that happens to have a separator. */
 const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
   if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
-  // Below `IP ; Action`, the `;` begins no comment.
+  // Below `IP ; Action`, the `;` begins no comment. A header that is a comment may be prose: see `Semicolons`.
   if (separator === ";" && !isComment(header)) return true
-  if (sample.some((line) => hidesColumn(line, separator, header.cells.length))) return true
+  if (header.cells.length > 2 && sample.some((line) => hidesColumn(line, separator))) return true
   // A comment is prose if a space follows its separator, and hosts files indent their comments with tabs.
   if (isComment(header) && (separator === "\t" || header.raw.includes(`${separator} `))) return false
   return sample.some(({ fields: [first = ""], text }) => isAddress(first) && text.includes(separator))
@@ -41,11 +37,8 @@ const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>):
 export const isTable = (shape: Shape, layout: Layout, sample: ReadonlyArray<Line>, hasWhere: boolean): boolean => {
   if (layout.format !== "plain" && layout.format !== "hosts") return false
   if (layout.hasQuotedCells || hasHeadings(shape, sample)) return true
-  // Only words tell the header `# IP address; Action` from the title `# A list; daily`, so both count. A needless
-  // refusal costs a flag, but a missed header would block the address in `192.0.2.2 ; allow`.
-  if (shape.separator === ";" && shape.hasHeadingsInComment && sample.some(mayHaveSemicolonColumn)) return true
   const remarked = sample.filter((line) => Result.getOrUndefined(Forms.read(line, layout))?.remark)
-  if (remarked.length === 0) return hasWhere && shape.width > 1
+  if (remarked.length === 0) return hasWhere && shape.width > 1 && layout.semicolonHeader === undefined
   // A last separator ends no column, as in nginx's `192.0.2.1 1;`.
   return 2 * remarked.filter(({ text }) => text.slice(0, -1).includes(shape.separator)).length > remarked.length
 }

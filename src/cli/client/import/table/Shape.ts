@@ -20,18 +20,10 @@ export interface Shape {
   readonly firstRow: Csv.Row | undefined
   /** The number of cells in the first row of data with an address, or else in the header. */
   readonly width: number
-  /** Whether a comment above the data has several cells that look like headings, even if it is not the `header`. */
-  readonly hasHeadingsInComment: boolean
 }
 
 /** The shape of a list without separators, whose columns have only numbers. */
-export const ofList: Shape = {
-  separator: ",",
-  header: undefined,
-  firstRow: undefined,
-  width: 1,
-  hasHeadingsInComment: false
-}
+export const ofList: Shape = { separator: ",", header: undefined, firstRow: undefined, width: 1 }
 
 /** Whether the name of a column is a number rather than a heading. */
 export const isNumber = (name: string): boolean => /^\s*\d+\s*$/.test(name)
@@ -277,8 +269,6 @@ export const detect = Effect.fnUntraced(function* (
       const header = findHeader(rows, data, headings, lines, findHeaderInData(rows, data, headings, column))
       const width = (data[0] ?? header ?? content[0])?.cells.length ?? 1
       const split = content.filter(({ cells }) => cells.length > 1)
-      const above = rows.filter((row) => row.firstLine < (data[0]?.firstLine ?? 0))
-      const hasHeadingsInComment = above.some((row) => isComment(row) && countHeadings(row) > 1)
       const rank = [
         countNames(header, headings),
         split.filter(({ cells }) => cells.some(isAddressCell)).length,
@@ -286,7 +276,7 @@ export const detect = Effect.fnUntraced(function* (
         width,
         header?.cells.length ?? 0
       ]
-      return { shape: { separator, header, firstRow: content[0], width, hasHeadingsInComment }, rank }
+      return { shape: { separator, header, firstRow: content[0], width }, rank }
     })
   const others = Lines.separators.filter((sep) => sep !== "," && lines.some((line) => line.includes(sep)))
   const comma = yield* tryOut(",")
