@@ -117,6 +117,14 @@ describe("unread text", () => {
     })
   )
 
+  it.live("a title with a semicolon is not named by a refusal that it has not caused", () =>
+    Effect.map(refusalOf("# A list; daily\n@1 ssh"), (stderr) => assert.notMatch(stderr, /line 1/i))
+  )
+
+  it.live("a table keeps a row of several addresses below a comment that is prose", () =>
+    assertKeys("# Updated daily, do not edit\n@1,ads\n@2 @3 @4", ["--all-rows"], "@1 @2 @3 @4")
+  )
+
   it.live("a table keeps the machines of a hosts file out, also if spaces follow their addresses", () =>
     assertKeys("::\ta.example\tads\n::\tb.example\tads\n10.0.0.1 nas", ["--all-rows"], "a.example b.example")
   )
@@ -188,7 +196,7 @@ describe("--where", () => {
     ["a JSON array", '["@1 ban", "@2 ok", "@3 ban"]', "ban"],
     ["several fields before the remark", "@0 - @3 ban\n@4 - @7 ok", "ban", "@0/30"],
     ["a hosts file", ":: a.example ads\n:: b.example ours", "ads", "a.example"],
-    ["a header that is a comment", "; IP ; Action\n@0 # a, b\n@1 ; ban\n@2 ; ok\n@3 ; ban", "ban"],
+    ["a header that is a comment", '; IP ; Action\n@0 # a, b\n@1 ; "ban"\n@2 ; ok\n@3 ; ban', "ban"],
     ["a title with a semicolon", "# A list; daily\n@1 ban ; x\n@2 ok\n@3 ban", "ban"],
     ["nothing but comments after semicolons", "@1 ; ban\n@2 ; ok\n@3 ; ban", "ban"]
   ])("the remark is column 2 in a list with %s", ([, input, value, keys]) =>

@@ -8,7 +8,7 @@ import type { Finding, Pass, Row } from "./Findings.ts"
 import * as Forms from "./line/Forms.ts"
 import * as Layout from "./line/Layout.ts"
 import * as Lines from "./line/Lines.ts"
-import * as Semicolons from "./line/Semicolons.ts"
+import * as Semicolons from "./Semicolons.ts"
 import * as Columns from "./table/Columns.ts"
 import type { Cells } from "./table/Csv.ts"
 
@@ -27,8 +27,9 @@ export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): R
   const outcome = Forms.read(line, layout)
   const [own, further] = [cellsOf(line, outcome), layout.semicolonHeader === undefined ? [] : Semicolons.cellsOf(line)]
   const unread = ["", ...own.slice(1), ...further.map((cell) => (Semicolons.isSpamhausField(cell) ? "" : cell))]
+  const semicolonHeader = further.length > 0 ? layout.semicolonHeader : undefined
   const read: Row["read"] = () =>
-    Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread }))
+    Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeader }))
   return findSection(line.text, place) ?? { _tag: "Row", place, cells: own.concat(further), read }
 }
 

@@ -15,14 +15,14 @@ import { expand } from "./line/Addresses.ts"
 import * as Forms from "./line/Forms.ts"
 import * as Layout from "./line/Layout.ts"
 import * as Lines from "./line/Lines.ts"
-import * as Semicolons from "./line/Semicolons.ts"
+import * as Semicolons from "./Semicolons.ts"
 import * as LineList from "./LineList.ts"
 import type { Source } from "./Source.ts"
 import * as StringArray from "./StringArray.ts"
 import * as Table from "./Table.ts"
 import * as Columns from "./table/Columns.ts"
 import type * as Csv from "./table/Csv.ts"
-import { isTable } from "./table/Separators.ts"
+import { isProse, isTable } from "./table/Separators.ts"
 import * as Shape from "./table/Shape.ts"
 import * as Where from "./table/Where.ts"
 
@@ -45,15 +45,13 @@ export interface List {
   readonly description: string
   /** Undefined unless the list is read as a table. */
   readonly table?: Table.Table
-  /** That of the `Layout`, if the list is read line by line. */
-  readonly semicolonHeader?: number | undefined
   readonly rows: Pass<Row | Finding>
   readonly conditions: ReadonlyArray<Where.Located>
 }
 
 type Opening = Effect.fn.Return<Omit<List, "conditions">, Process.UsageError>
 
-/** A list without separators has only the columns 1 and 2, and no headings. */
+/** The line reader serves only the columns 1 and 2, and knows no headings. */
 const needsTable = ({ column, conditions }: Query): boolean =>
   column !== undefined || conditions.some(({ name }) => !/^\s*[12]\s*$/.test(name))
 
@@ -81,11 +79,11 @@ const openText = Effect.fnUntraced(function* (source: Source, query: Query): Ope
   const semicolonHeader = yield* Semicolons.findHeader(text, firstRow)
   const [{ format }, layout] = [found, { ...found, semicolonHeader }]
   if (Layout.isMarkup(format) || !(needsTable(query) || isTable(shape, layout, sample, names.length > 0))) {
-    return { format, description: Layout.describe(layout), semicolonHeader, rows: LineList.read(text, layout) }
+    return { format, description: Layout.describe(layout), rows: LineList.read(text, layout) }
   }
   const data = Shape.readData(text, shape)
   const column = query.column === undefined ? undefined : yield* Columns.locate(shape, data, "--column", query.column)
-  const header = shape.header && toLine(shape.header)
+  const header = shape.header && !isProse(shape.header, shape.separator) ? toLine(shape.header) : undefined
   const table = { shape, column, layout: column === undefined ? { ...layout, header } : Layout.plain }
   return { format, description: Table.describe(shape), table, rows: Table.read(text, table) }
 })

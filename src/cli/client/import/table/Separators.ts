@@ -7,7 +7,7 @@ import { isAddress } from "../line/Addresses.ts"
 import * as Forms from "../line/Forms.ts"
 import type { Layout } from "../line/Layout.ts"
 import { commentOf, type Line } from "../line/Lines.ts"
-import { splitLine } from "./Csv.ts"
+import { type Row, splitLine } from "./Csv.ts"
 import { isComment, type Shape } from "./Shape.ts"
 
 /** Whether a comment would hide the last column of a row, as in `192.0.2.1,#7,allow`. */
@@ -19,14 +19,17 @@ const hidesColumn = (line: Line, separator: string): boolean => {
   return cells.length > 2 && isAddress(cells[0] ?? "")
 }
 
+/** A comment is prose if a space follows its separator, and hosts files indent their comments with tabs. */
+export const isProse = (row: Row, separator: string): boolean =>
+  isComment(row) && (separator === "\t" || row.raw.includes(`${separator} `))
+
 /** Whether the header names several columns, and is no title or comment that happens to have a separator. */
 const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
   if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
   // Below `IP ; Action`, the `;` begins no comment. A header that is a comment may be prose: see `Semicolons`.
   if (separator === ";" && !isComment(header)) return true
   if (header.cells.length > 2 && sample.some((line) => hidesColumn(line, separator))) return true
-  // A comment is prose if a space follows its separator, and hosts files indent their comments with tabs.
-  if (isComment(header) && (separator === "\t" || header.raw.includes(`${separator} `))) return false
+  if (isProse(header, separator)) return false
   return sample.some(({ fields: [first = ""], text }) => isAddress(first) && text.includes(separator))
 }
 

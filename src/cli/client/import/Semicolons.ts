@@ -3,13 +3,14 @@
  * column. Only words tell that header from the title `# A list; daily`, so both count: a needless refusal costs a flag,
  * but a missed header blocks an allowed address.
  *
- * The list is still read line by line, and not as CSV, so that a title changes no key.
+ * Such a line does not by itself make a table of the list, because a stray quote in a comment would then break it.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
-import type * as Process from "../../../Process.ts"
-import * as Lines from "./Lines.ts"
+import type * as Process from "../../Process.ts"
+import * as Lines from "./line/Lines.ts"
+import { type Cells, splitLine } from "./table/Csv.ts"
 
 /** The number of the last line above `firstRow` that has a `;` after other text. */
 export const findHeader = (
@@ -29,8 +30,8 @@ export const findHeader = (
 /** Whether a cell is the field of Spamhaus's DROP, such as `SBL1`. A known field is not unread text. */
 export const isSpamhausField = (cell: string): boolean => /^SBL\d+$/.test(Lines.withoutComment(cell))
 
-/** The cells that a line has in its comment, if it is below such a header. */
-export const cellsOf = (line: Lines.Line): ReadonlyArray<string> => {
+/** The cells in the comment of a line below such a header. The prose of `# scanner; twice` has none. */
+export const cellsOf = (line: Lines.Line): Cells => {
   const [, rest] = /\s;(.*)/s.exec(Lines.commentOf(line)) ?? []
-  return rest === undefined ? [] : rest.split(";").map((cell) => cell.trim())
+  return rest === undefined ? [] : splitLine(rest, ";")
 }
