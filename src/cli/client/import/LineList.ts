@@ -27,7 +27,7 @@ export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): R
   const outcome = Forms.read(line, layout)
   const [own, further] = [cellsOf(line, outcome), layout.semicolonHeader === undefined ? [] : Semicolons.cellsOf(line)]
   const unread = ["", ...own.slice(1), ...further.map((cell) => (Semicolons.isSpamhausField(cell) ? "" : cell))]
-  const semicolonHeader = further.length > 0 ? layout.semicolonHeader : undefined
+  const semicolonHeader = further.some(Boolean) ? layout.semicolonHeader : undefined
   const read: Row["read"] = () =>
     Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeader }))
   return findSection(line.text, place) ?? { _tag: "Row", place, cells: own.concat(further), read }

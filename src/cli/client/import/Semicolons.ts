@@ -1,7 +1,7 @@
 /**
- * The two meanings of `;` in a list. `192.0.2.2 ; allow` has a comment, but below `# IP address; Action` it has a second
- * column. Only words tell that header from the title `# A list; daily`, so both count: a needless refusal costs a flag,
- * but a missed header blocks an allowed address.
+ * The two meanings of `;` in a list. `192.0.2.2 ; allow` has a comment, but below `# IP address; Action` it has a
+ * second column. Only words tell that header from the title `# A list; daily`, so both count: a needless refusal costs
+ * a flag, but a missed header blocks an allowed address.
  *
  * Such a line does not by itself make a table of the list, because a stray quote in a comment would then break it.
  */
@@ -30,8 +30,8 @@ export const findHeader = (
 /** Whether a cell is the field of Spamhaus's DROP, such as `SBL1`. A known field is not unread text. */
 export const isSpamhausField = (cell: string): boolean => /^SBL\d+$/.test(Lines.withoutComment(cell))
 
-/** The cells in the comment of a line below such a header. The prose of `# scanner; twice` has none. */
+/** The cells that a comment would hide below such a header, as in `192.0.2.2 ; allow` or `192.0.2.2 #7; allow`. */
 export const cellsOf = (line: Lines.Line): Cells => {
-  const [, rest] = /\s;(.*)/s.exec(Lines.commentOf(line)) ?? []
-  return rest === undefined ? [] : splitLine(rest, ";")
+  const rest = (line.text.endsWith(";") ? ";" : "") + Lines.commentOf(line)
+  return rest.includes(";") ? splitLine(rest.slice(rest.indexOf(";") + 1), ";") : []
 }
