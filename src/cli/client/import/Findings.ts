@@ -23,7 +23,7 @@ export interface Reading extends Accepted {
   /** The cells of the row, with "" in place of each cell that was read. */
   readonly unread: Cells
   /** The number of the line, such as `# IP; Action`, that has made cells of the row's comment. */
-  readonly semicolonHeader?: number | undefined
+  readonly semicolonHeaderLine?: number | undefined
 }
 
 /** Each message begins with its place, except in a `Summary`. `--skip-invalid` cannot skip a fatal mistake. */

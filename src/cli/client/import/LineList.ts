@@ -25,11 +25,12 @@ export const findSection = (text: string, place: string): Finding | undefined =>
 /** The row of a line, or its section heading. */
 export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): Row | Finding => {
   const outcome = Forms.read(line, layout)
-  const [own, further] = [cellsOf(line, outcome), layout.semicolonHeader === undefined ? [] : Semicolons.cellsOf(line)]
+  const own = cellsOf(line, outcome)
+  const further = layout.semicolonHeaderLine === undefined ? [] : Semicolons.cellsOf(line)
   const unread = ["", ...own.slice(1), ...further.map((cell) => (Semicolons.isSpamhausField(cell) ? "" : cell))]
-  const semicolonHeader = further.some(Boolean) ? layout.semicolonHeader : undefined
+  const semicolonHeaderLine = further.some(Boolean) ? layout.semicolonHeaderLine : undefined
   const read: Row["read"] = () =>
-    Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeader }))
+    Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeaderLine }))
   return findSection(line.text, place) ?? { _tag: "Row", place, cells: own.concat(further), read }
 }
 

@@ -21,7 +21,6 @@ import type { Source } from "./Source.ts"
 import * as StringArray from "./StringArray.ts"
 import * as Table from "./Table.ts"
 import * as Columns from "./table/Columns.ts"
-import type * as Csv from "./table/Csv.ts"
 import { isProse, isTable } from "./table/Separators.ts"
 import * as Shape from "./table/Shape.ts"
 import * as Where from "./table/Where.ts"
@@ -62,13 +61,11 @@ const openArray = Effect.fnUntraced(function* (source: Source, query: Query): Op
   return { format: "array", description: Layout.formats.array, rows: yield* StringArray.read(source) }
 })
 
-/** Not `Lines.parse`, because a header may be a comment. */
-const toLine = ({ cells, firstLine, raw }: Csv.Row): Lines.Line => ({
-  number: firstLine,
-  raw,
-  text: raw,
-  fields: Lines.fieldsOf(cells.join())
-})
+/** The header of a table, even if it is a comment, but not if it is prose. */
+const headerOf = ({ header, separator }: Shape.Shape): Layout.Layout["header"] =>
+  header === undefined || isProse(header, separator)
+    ? undefined
+    : { number: header.firstLine, fields: Lines.fieldsOf(header.cells.join()) }
 
 const openText = Effect.fnUntraced(function* (source: Source, query: Query): Opening {
   const [text, names] = [Lines.decode(source), [query.column ?? [], query.conditions.map(({ name }) => name)].flat()]
@@ -76,15 +73,14 @@ const openText = Effect.fnUntraced(function* (source: Source, query: Query): Ope
   // `--column` says where the addresses are, so the first line is enough: it shows a page of HTML.
   const found = yield* Layout.detect(query.column === undefined ? Lines.read(text) : Stream.make(sample.slice(0, 1)))
   const firstRow = sample.find((line) => Result.getOrUndefined(Forms.read(line, found))?.addresses.length)
-  const semicolonHeader = yield* Semicolons.findHeader(text, firstRow)
-  const [{ format }, layout] = [found, { ...found, semicolonHeader }]
+  const semicolonHeaderLine = yield* Semicolons.findHeaderLine(text, firstRow)
+  const [{ format }, layout] = [found, { ...found, semicolonHeaderLine }]
   if (Layout.isMarkup(format) || !(needsTable(query) || isTable(shape, layout, sample, names.length > 0))) {
     return { format, description: Layout.describe(layout), rows: LineList.read(text, layout) }
   }
   const data = Shape.readData(text, shape)
   const column = query.column === undefined ? undefined : yield* Columns.locate(shape, data, "--column", query.column)
-  const header = shape.header && !isProse(shape.header, shape.separator) ? toLine(shape.header) : undefined
-  const table = { shape, column, layout: column === undefined ? { ...layout, header } : Layout.plain }
+  const table = { shape, column, layout: column === undefined ? { ...layout, header: headerOf(shape) } : Layout.plain }
   return { format, description: Table.describe(shape), table, rows: Table.read(text, table) }
 })
 

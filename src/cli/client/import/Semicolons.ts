@@ -13,7 +13,7 @@ import * as Lines from "./line/Lines.ts"
 import { type Cells, splitLine } from "./table/Csv.ts"
 
 /** The number of the last line above `firstRow` that has a `;` after other text. */
-export const findHeader = (
+export const findHeaderLine = (
   text: Lines.Text,
   firstRow: Lines.Line | undefined
 ): Effect.Effect<number | undefined, Process.UsageError> =>

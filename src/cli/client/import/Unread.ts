@@ -64,14 +64,14 @@ export class Unread {
   #remarks: Tally | undefined
   #hasUnlistedColumns = false
   #rowCount = 0
-  #semicolonHeader: number | undefined
+  #semicolonHeaderLine: number | undefined
 
   constructor(list: List) {
     this.#list = list
   }
 
-  add({ remark, semicolonHeader, unread }: Reading): void {
-    this.#semicolonHeader ??= semicolonHeader
+  add({ remark, semicolonHeaderLine, unread }: Reading): void {
+    this.#semicolonHeaderLine ??= semicolonHeaderLine
     this.#rowCount++
     if (remark !== "") (this.#remarks ??= new Tally()).add(remark)
     unread.forEach((cell, index) => cell !== "" && this.#tallyOf(index)?.add(cell))
@@ -84,8 +84,8 @@ export class Unread {
       return lines.length === 0 ? [] : [title, ...lines.map(indent)]
     }
     const columns = this.#list.conditions.length === 0 ? this.#describeColumns() : []
-    const cause = `Line ${this.#semicolonHeader} may be a header, so ";" begins a column, and not a comment.`
-    const causes = columns.length > 0 && this.#semicolonHeader !== undefined ? [cause] : []
+    const cause = `Line ${this.#semicolonHeaderLine} may be a header, so ";" begins a column, and not a comment.`
+    const causes = columns.length > 0 && this.#semicolonHeaderLine !== undefined ? [cause] : []
     return [...introduce("columns", columns), ...causes, ...introduce("section headings", this.sections.lines())]
   }
 

@@ -27,11 +27,11 @@ export type Format = keyof typeof formats
 /** What holds for all lines of a list. */
 export interface Layout {
   readonly format: Format
-  readonly header: Line | undefined
+  readonly header: Pick<Line, "number" | "fields"> | undefined
   /** Whether some address is followed by a cell in quotes, which may span lines. */
   readonly hasQuotedCells: boolean
   /** The number of the line, such as `# IP; Action`, below which a `;` begins a column. */
-  readonly semicolonHeader?: number | undefined
+  readonly semicolonHeaderLine?: number | undefined
 }
 
 /** The layout of a list of addresses without a header. */
