@@ -23,6 +23,12 @@ const hidesColumn = (line: Line, separator: string): boolean => {
 export const isProse = (row: Row, separator: string): boolean =>
   isComment(row) && (separator === "\t" || row.raw.includes(`${separator} `))
 
+/** Whether a comment has a separator, as `#7,allow` does, and is not spaced like the prose `# scanner, twice`. */
+const hasCellsInComment = (line: Line, separator: string): boolean => {
+  const comment = commentOf(line).trimStart()
+  return comment.includes(separator) && !(/^[#/;]+\s/.test(comment) && comment.includes(`${separator} `))
+}
+
 /** Whether the header names several columns, and is no title or comment that happens to have a separator. */
 const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>): boolean => {
   if (header === undefined || header.cells.filter((cell) => cell !== "").length < 2) return false
@@ -30,7 +36,9 @@ const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>):
   if (separator === ";" && !isComment(header)) return true
   if (header.cells.length > 2 && sample.some((line) => hidesColumn(line, separator))) return true
   if (isProse(header, separator)) return false
-  return sample.some(({ fields: [first = ""], text }) => isAddress(first) && text.includes(separator))
+  const hasCells = (line: Line): boolean =>
+    line.text.includes(separator) || (separator !== ";" && hasCellsInComment(line, separator))
+  return sample.some((line) => isAddress(line.fields[0] ?? "") && hasCells(line))
 }
 
 /**
