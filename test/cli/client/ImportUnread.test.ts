@@ -208,6 +208,14 @@ describe("--where", () => {
     assertKeys(input, [`--where=2=${value}`], keys ?? "@1 @3")
   )
 
+  it.live("the ; that makes a comment of a header shifts no heading", () =>
+    assertKeys("; IP ; Blocked ; Reviewed\n@1 ; yes ; no\n@2 ; no ; yes", ["--where=Blocked=yes"], "@1")
+  )
+
+  it.live("a header may begin with an empty heading", () =>
+    assertKeys(";IP;Blocked;Note\n0;@1;yes\n1;@2;no;x", ["--column=IP", "--where=Blocked=yes"], "@1")
+  )
+
   it.live("a list without any remark has no column 2", () =>
     Effect.map(refusalOf("@1\n@2", "--where=2=x"), (stderr) => assertMentions(stderr, "no column", "2", "remark"))
   )

@@ -253,6 +253,12 @@ const splitSample = Effect.fnUntraced(function* (lines: ReadonlyArray<string>, s
   return [...rows, ...rest].filter((row) => !isEmpty(row))
 })
 
+/** In `; IP ; Action`, the first `;` marks a comment. Its empty cell would shift each heading to the next column. */
+const dropCommentMark = (header: Csv.Row, width: number): Csv.Row =>
+  header.cells[0] === "" && header.cells.length > width && header.raw.trimStart().startsWith("; ")
+    ? { ...header, cells: header.cells.slice(1) }
+    : header
+
 const isAddressCell = (cell: string): boolean => beginsWithAddress(cell) && !Lines.columnSeparator.test(cell)
 
 /** Reads the first lines of a table. `names` are the columns that the user has named, including `column`. */
@@ -276,7 +282,8 @@ export const detect = Effect.fnUntraced(function* (
         width,
         header?.cells.length ?? 0
       ]
-      return { shape: { separator, header, firstRow: content[0], width }, rank }
+      const shape = { separator, header: header && dropCommentMark(header, width), firstRow: content[0], width }
+      return { shape, rank }
     })
   const others = Lines.separators.filter((sep) => sep !== "," && lines.some((line) => line.includes(sep)))
   const comma = yield* tryOut(",")
