@@ -212,6 +212,10 @@ describe("--where", () => {
     assertKeys("; IP ; Blocked ; Reviewed\n@1 ; yes ; no\n@2 ; no ; yes", ["--where=Blocked=yes"], "@1")
   )
 
+  it.live("the ; that makes a comment of a header without spaces shifts no heading", () =>
+    assertKeys(";IP;Blocked;Reviewed\n@1;yes;no\n@2;no;yes", ["--where=Blocked=yes"], "@1")
+  )
+
   it.live("a header may begin with an empty heading", () =>
     assertKeys(";IP;Blocked;Note\n0;@1;yes\n1;@2;no;x", ["--column=IP", "--where=Blocked=yes"], "@1")
   )

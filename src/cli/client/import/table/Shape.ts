@@ -253,11 +253,15 @@ const splitSample = Effect.fnUntraced(function* (lines: ReadonlyArray<string>, s
   return [...rows, ...rest].filter((row) => !isEmpty(row))
 })
 
-/** In `; IP ; Action`, the first `;` marks a comment. Its empty cell would shift each heading to the next column. */
-const dropCommentMark = (header: Csv.Row, width: number): Csv.Row =>
-  header.cells[0] === "" && header.cells.length > width && header.raw.trimStart().startsWith("; ")
-    ? { ...header, cells: header.cells.slice(1) }
-    : header
+/**
+ * In `; IP ; Action`, the first `;` marks a comment, and its empty cell would shift each heading to the next column.
+ * Unlike an empty first heading, that mark makes the header wider than most rows.
+ */
+const dropCommentMark = (header: Csv.Row, data: ReadonlyArray<Csv.Row>): Csv.Row => {
+  const narrower = data.filter(({ cells }) => cells.length < header.cells.length)
+  const hasMark = header.cells[0] === "" && header.raw.trimStart().startsWith(";") && 2 * narrower.length > data.length
+  return hasMark ? { ...header, cells: header.cells.slice(1) } : header
+}
 
 const isAddressCell = (cell: string): boolean => beginsWithAddress(cell) && !Lines.columnSeparator.test(cell)
 
@@ -282,7 +286,7 @@ export const detect = Effect.fnUntraced(function* (
         width,
         header?.cells.length ?? 0
       ]
-      const shape = { separator, header: header && dropCommentMark(header, width), firstRow: content[0], width }
+      const shape = { separator, header: header && dropCommentMark(header, data), firstRow: content[0], width }
       return { shape, rank }
     })
   const others = Lines.separators.filter((sep) => sep !== "," && lines.some((line) => line.includes(sep)))
