@@ -100,14 +100,18 @@ export const outOfMemory = (state: State): Readiness => ({
   reason: `no room for its peers' values: ${adviceFor(state)}`
 })
 
-/** Why a client's item, which would add `addedBytes` to the replica, is refused; undefined if it is accepted. */
-export const refusalOf = (state: State, packed: Packed, addedBytes: number): Refusal | undefined => {
+/**
+ * Why a client's item, which would add `addedBytes` to the replica, is refused; undefined if it is accepted.
+ * `admittedBytes` is the growth by earlier items of the same write, which the replica has yet to merge.
+ */
+export const refusalOf = (state: State, packed: Packed, addedBytes: number, admittedBytes = 0): Refusal | undefined => {
   const { delivery, options, store } = state
   if (delivery.drain !== undefined) return refusal("shutting-down", "this node is shutting down: ask another one")
   const tooLarge = checkSize(state, packed, Batches.roomBytes({ message_bytes: maxSharedBytes(state) }))
   if (tooLarge !== undefined) return tooLarge
-  if (addedBytes <= 0 || store.heapBytes + addedBytes <= options.maxHeapBytes) return undefined
-  const [held, limit] = [store.heapBytes, options.maxHeapBytes].map(formatMb)
+  const heldBytes = store.heapBytes + admittedBytes
+  if (addedBytes <= 0 || heldBytes + addedBytes <= options.maxHeapBytes) return undefined
+  const [held, limit] = [heldBytes, options.maxHeapBytes].map(formatMb)
   const text = `no room for this value: the node holds ${held}, and its limit is ${limit}; ${adviceFor(state)}`
   return refusal("no-room", text)
 }

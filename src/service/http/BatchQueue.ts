@@ -13,7 +13,7 @@ import type * as Scope from "effect/Scope"
 import type { Exchange } from "./Connections.ts"
 import { Unavailable } from "./Problems.ts"
 
-/** The limit of concurrent batches. A few keep the node busy, and each needs a fiber for every put in flight. */
+/** The limit of concurrent batches. A few keep the node busy, and more would keep other clients waiting. */
 export const maxRunning = 4
 
 /**

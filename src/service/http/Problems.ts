@@ -52,8 +52,11 @@ export type WriteProblem = BadRequest | TooLarge | Unavailable | NoRoom
 
 const problems = { invalid: BadRequest, "too-large": TooLarge, "no-room": NoRoom, "shutting-down": Unavailable }
 
+/** The problem for a refusal by the node. */
+export const ofRefusal = (kind: RefusalKind, detail: string): WriteProblem => new problems[kind]({ detail })
+
 /** Turns the node's refusal of a call into a problem. */
 export const mapRefusal = <A, R>(
   call: Effect.Effect<A, { readonly kind?: RefusalKind; readonly message: string }, R>
 ): Effect.Effect<A, WriteProblem, R> =>
-  Effect.mapError(call, ({ kind = "invalid", message }) => new problems[kind]({ detail: message }))
+  Effect.mapError(call, ({ kind = "invalid", message }) => ofRefusal(kind, message))

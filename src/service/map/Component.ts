@@ -17,7 +17,7 @@ import type { Health } from "../../node/runtime/transport/Link.ts"
 import * as OfPeers from "./announcements/OfPeers.ts"
 import * as Own from "./announcements/Own.ts"
 import { emptyTable, batchSize, type Table } from "./data/Table.ts"
-import { reply, Request, Sent } from "./Messages.ts"
+import { type PutAll, reply, Request, Sent } from "./Messages.ts"
 import { readinessOf } from "./Readiness.ts"
 import * as Reads from "./Reads.ts"
 import * as Records from "./Records.ts"
@@ -45,8 +45,8 @@ const onConfigure = (state: State, message: typeof Configure.Type, env: Env): St
   ]
 }
 
-const onRequest = (state: State, received: Component.Received<Request>, env: Env): Step =>
-  Request.match(received.message, {
+const onRequest = (state: State, request: Request, received: Component.Received<unknown>, env: Env): Step =>
+  Request.match(request, {
     map_put: (put) => Writes.onPut(state, put, env),
     map_remove: (remove) => Writes.onRemove(state, remove, env),
     map_remove_prefix: (remove) => Writes.onRemovePrefix(state, remove, env),
@@ -80,10 +80,12 @@ const onTick = (state: State, env: Env): Step =>
 /** What a process does last, whether it is shut down or its input ends. A key that has just expired is no loss. */
 const leave = (state: State, env: Env): Step => Own.withdrawAll(Upkeep.checkpoint(Upkeep.hideExpired(state)), env)
 
-const handle = (state: State, input: Component.Input<Request>, env: Env): Step => {
+const handle = (state: State, input: Component.Input<Request | PutAll>, env: Env): Step => {
   switch (input._tag) {
     case "Received":
-      return onRequest(state, input, env)
+      return input.message.type === "map_put_all"
+        ? Writes.onPutAll(state, input.message, env)
+        : onRequest(state, input.message, input, env)
     case "Tick":
       return onTick(state, env)
     case "Ended":

@@ -80,6 +80,20 @@ export const Put = Message.body("map_put", {
 /** The node has stored the write (on disk, if it has a journal). */
 export const PutOk = Message.body("map_put_ok", { version: Schema.String })
 
+/**
+ * Sets distinct keys in one step. It is a local request and no part of {@link Request}, so no client or peer can send
+ * it.
+ */
+export interface PutAll {
+  readonly type: "map_put_all"
+  readonly puts: ReadonlyArray<Pick<typeof Put.Type, "key" | "value" | "ttl_ms">>
+}
+/** The node has stored the puts, except for those that it has refused. */
+export const PutAllOk = Message.body("map_put_all_ok", {
+  /** For each put, its refusal if it has one. */
+  refusals: Schema.Array(Schema.UndefinedOr(Schema.Struct({ kind: RefusalKind, text: Schema.String })))
+})
+
 /** Removes the versions of a key that the node holds or the request names. */
 export const Remove = Message.body("map_remove", { key: Key, replaces })
 /** The node has stored the removal (on disk, if it has a journal). */
@@ -226,6 +240,7 @@ export const Refused = Schema.Struct({ ...Message.ErrorReply.fields, kind: Refus
 /** Every body that the map sends. */
 export const Sent = Message.union(
   PutOk,
+  PutAllOk,
   RemoveOk,
   RemovePrefixOk,
   AnnounceOk,

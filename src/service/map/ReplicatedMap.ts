@@ -36,6 +36,7 @@ import * as Issue from "../../node/protocol/Issue.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Announcer from "./Announcer.ts"
+import * as BatchWriter from "./BatchWriter.ts"
 import { component } from "./Component.ts"
 import type * as ChangeLog from "./data/ChangeLog.ts"
 import * as Copies from "./data/Copies.ts"
@@ -351,7 +352,7 @@ const make = Effect.gen(function* () {
       )
     })
 
-  return ReplicatedMap.of({
+  const map = ReplicatedMap.of({
     put: (key, value, options = {}) => {
       const problem = WriteOptions.problemOf(options)
       if (problem !== undefined) return Effect.fail(invalid(problem))
@@ -374,6 +375,7 @@ const make = Effect.gen(function* () {
     watch: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => changesIn(advance, prefix)),
     mirror: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => eventsIn(advance, prefix))
   })
+  return Context.add(Context.make(ReplicatedMap, map), BatchWriter.BatchWriter, BatchWriter.make({ ask }))
 })
 
 /**
@@ -423,10 +425,7 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
     ReplicatedMap,
     never,
     NodeState | Registry | Self | Peers | Settings.Settings
-  > = Layer.effect(
-    ReplicatedMap,
-    Effect.suspend(() => make)
-  ).pipe(Configuration.refuseIgnored("ReplicatedMap"))
+  > = Layer.effectContext(Effect.suspend(() => make)).pipe(Configuration.refuseIgnored("ReplicatedMap"))
 
   /**
    * Adds the map to a node. It uses the `Settings` and `Peers` that you provide. Default: the default settings, and all

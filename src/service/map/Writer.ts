@@ -42,11 +42,10 @@ export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
 export const drawId = ({ random, entropy = random }: Env): string => drawWriter(entropy)
 
 /**
- * The dot (id) of the next write. If a client has already listed that dot in `replaces`, the write would count as
- * removed from the start. So in that case the process picks a new writer id.
+ * The dot (id) of the next write, which is normally `nextDot`. If a client has already listed that dot in `replaces`,
+ * the write would count as removed from the start. So in that case the process picks a new writer id.
  */
-export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, env: Env): Dot => {
-  const { nextDot } = state
+export const takeDot = (state: State, nextDot: Dot | undefined, replaced: ReadonlyArray<Dot>, env: Env): Dot => {
   const isFree =
     nextDot !== undefined &&
     tableOf(state).dots.find(nextDot) === undefined &&

@@ -3,6 +3,7 @@
  * same delta that adds the new version. Apart from expiry, only a write that knows a version can remove it, so a put
  * survives a concurrent remove.
  */
+import * as Arr from "effect/Array"
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
@@ -14,9 +15,10 @@ import type { Env } from "../../node/runtime/parts/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
 import { heapBytesOf, visible } from "./data/Keys.ts"
 import { rangeBytes } from "./data/Draft.ts"
+import type { Table } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { heldVersions, slotsWith } from "./data/Views.ts"
-import { limits, type Put, type Remove, type RemovePrefix, reply, type Sent } from "./Messages.ts"
+import { limits, type Put, type PutAll, type Remove, type RemovePrefix, reply } from "./Messages.ts"
 import { andThen, lift, type State, type Step, tableOf, update } from "./State.ts"
 import { takeDot } from "./Writer.ts"
 
@@ -35,50 +37,42 @@ export const nextStamp = (state: State, key: string): number => {
   return Math.max(state.gossip.clock.timeMs, (slot?.versions[0]?.at ?? 0) + 1, (slot?.mask?.at ?? 0) + 1)
 }
 
-/** The dots that a write replaces. If an element of `named` is not a version of this key, returns that element. */
-const replacedDots = (state: State, key: string, named: ReadonlyArray<string>): ReadonlyArray<Version.Dot> | string => {
-  const dots: Array<Version.Dot> = [...heldVersions(tableOf(state), key)]
-  for (const text of named) {
-    const parsed = Version.parse(text, key)
-    if (parsed === undefined) return text
-    dots.push(...parsed)
-  }
-  return dots
+/** What a write of a key removes. */
+interface Replaced {
+  readonly dots: ReadonlyArray<Version.Dot>
+  /** Whether it removes a version that only other nodes have. Such a write matters even if the map is empty. */
+  readonly hasUnknown: boolean
+  /** The net growth of the heap: each unknown dot adds a removed range, and the key's present versions are freed. */
+  readonly addedBytes: number
 }
 
-const refuseVersion = (state: State, text: string): Step =>
-  refuse(
-    state,
-    Admission.refusal("invalid", `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`)
-  )
+/** The versions of a key that the node holds, and those that the client has named. */
+const findReplaced = (table: Table, key: string, named: ReadonlyArray<string>): Replaced | Admission.Refusal => {
+  const held = heldVersions(table, key)
+  const dots: Array<Version.Dot> = [...held]
+  let unknownCount = 0
+  for (const text of named) {
+    const parsed = Version.parse(text, key)
+    if (parsed === undefined)
+      return Admission.refusal("invalid", `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`)
+    dots.push(...parsed)
+    unknownCount += parsed.filter((dot) => table.dots.find(dot) === undefined).length
+  }
+  const freedBytes = held.reduce((sum, version) => sum + heapBytesOf(version), 0)
+  return { dots, hasUnknown: unknownCount > 0, addedBytes: rangeBytes.heap * unknownCount - freedBytes }
+}
 
 const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone"> =>
   dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Deltas.encodeRange) }
 
-const countUnknown = (state: State, dots: ReadonlyArray<Version.Dot>): number =>
-  dots.filter((dot) => tableOf(state).dots.find(dot) === undefined).length
-
-/** Records if a write removes a version that only other nodes have. That write matters even if the map is empty. */
-const noteRemoval = (state: State, replaced: ReadonlyArray<Version.Dot>): State =>
-  countUnknown(state, replaced) === 0
-    ? state
-    : update(state, { gossip: updateDelivery(state.gossip, { hasRemovedUnknown: true }) })
-
-/**
- * The net growth of the heap when these dots are replaced. Each dot that this node does not know adds a removed range,
- * and the key's present versions are freed.
- */
-const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
-  const freedBytes = heldVersions(tableOf(state), key).reduce((sum, version) => sum + heapBytesOf(version), 0)
-  return rangeBytes.heap * countUnknown(state, replaced) - freedBytes
+/** Stores and spreads deltas that have been admitted. */
+const commit = (state: State, deltas: ReadonlyArray<Deltas.Delta>, hasRemovedUnknown: boolean, env: Env): Step => {
+  if (deltas.length === 0) return [state, []]
+  const gossip = hasRemovedUnknown ? updateDelivery(state.gossip, { hasRemovedUnknown }) : state.gossip
+  return lift(state, Protocol.write(gossip, deltas, env))
 }
 
-/** Stores and spreads a delta, if it is admitted. */
-const commit = (before: State, after: State, delta: Deltas.Delta, addedBytes: number, ok: Sent, env: Env): Step => {
-  const refusal = Admission.refusalOf(before.gossip, Packed.pack(delta), addedBytes)
-  if (refusal !== undefined) return refuse(before, refusal)
-  return andThen(lift(after, Protocol.write(after.gossip, [delta], env)), (next) => [next, [reply(ok)]])
-}
+const withOutputs = (step: Step, outputs: Step[1]): Step => andThen(step, (state) => [state, outputs])
 
 /** The bytes that are reserved in a message for everything but the key and the value. */
 const reservedBytes = 1024
@@ -90,31 +84,57 @@ const reservedBytes = 1024
 export const checkValueSize = ({ gossip }: State, key: string, packed: Packed.Packed): Admission.Refusal | undefined =>
   Admission.checkSize(gossip, packed, maxSharedBytes(gossip) - reservedBytes - 2 * byteLength(JSON.stringify(key)))
 
+/**
+ * Sets distinct keys by one merge, which forks the table's trees only once. Each put is admitted or refused on its own,
+ * so the second result has a dot or a refusal for each.
+ */
+const putAll = (
+  state: State,
+  puts: ReadonlyArray<Omit<typeof Put.Type, "type">>,
+  env: Env
+): readonly [Step, ReadonlyArray<Version.Dot | Admission.Refusal>] => {
+  const table = tableOf(state)
+  const deltas: Array<Deltas.Delta> = []
+  let [nextDot, admittedBytes, hasRemovedUnknown] = [state.nextDot, 0, false]
+  const results = puts.map(({ key, replaces = [], ttl_ms, value }) => {
+    const packed = Packed.pack(value)
+    const replaced = checkValueSize(state, key, packed) ?? findReplaced(table, key, replaces)
+    if ("kind" in replaced) return replaced
+    const dot = takeDot(state, nextDot, replaced.dots, env)
+    const delta: Deltas.Delta = {
+      put: [dot.writer, dot.seq, nextStamp(state, key), key],
+      value,
+      // Add 1 ms, because the uptime is rounded down and a key must never expire early.
+      ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
+      ...removalOf(replaced.dots)
+    }
+    const addedBytes = heapBytesOf({ key, packed }) + replaced.addedBytes
+    const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), addedBytes, admittedBytes)
+    if (refusal !== undefined) return refusal
+    deltas.push(delta)
+    nextDot = { writer: dot.writer, seq: dot.seq + 1 }
+    admittedBytes += addedBytes
+    hasRemovedUnknown ||= replaced.hasUnknown
+    return dot
+  })
+  return [commit(deltas.length === 0 ? state : update(state, { nextDot }), deltas, hasRemovedUnknown, env), results]
+}
+
 /** `map_put`. */
-export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeof Put.Type, env: Env): Step => {
-  const packed = Packed.pack(value)
-  const tooLarge = checkValueSize(state, key, packed)
-  if (tooLarge !== undefined) return refuse(state, tooLarge)
-  const replaced = replacedDots(state, key, replaces)
-  if (typeof replaced === "string") return refuseVersion(state, replaced)
-  const { seq, writer } = takeDot(state, replaced, env)
-  const delta: Deltas.Delta = {
-    put: [writer, seq, nextStamp(state, key), key],
-    value,
-    // Add 1 ms, because the uptime is rounded down and a key must never expire early.
-    ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
-    ...removalOf(replaced)
-  }
-  const addedBytes = heapBytesOf({ key, packed }) + growthByReplacing(state, key, replaced)
-  const version = Version.format({ writer, seq, key, owner: undefined })
-  return commit(
-    state,
-    update(noteRemoval(state, replaced), { nextDot: { writer, seq: seq + 1 } }),
-    delta,
-    addedBytes,
-    { type: "map_put_ok", version },
-    env
-  )
+export const onPut = (state: State, put: typeof Put.Type, env: Env): Step => {
+  const [step, results] = putAll(state, [put], env)
+  const result = Arr.getUnsafe(results, 0)
+  if ("kind" in result) return refuse(state, result)
+  const version = Version.format({ writer: result.writer, seq: result.seq, key: put.key, owner: undefined })
+  return withOutputs(step, [reply({ type: "map_put_ok", version })])
+}
+
+/** `map_put_all`. */
+export const onPutAll = (state: State, { puts }: PutAll, env: Env): Step => {
+  const [step, results] = putAll(state, puts, env)
+  const refusals = results.map((result) => ("kind" in result ? result : undefined))
+  const notes = refusals.flatMap((refusal) => (refusal === undefined ? [] : Admission.notesOn("map", refusal)))
+  return withOutputs(step, [reply({ type: "map_put_all_ok", refusals }), ...notes])
 }
 
 /**
@@ -122,12 +142,14 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
  * removal is refused, because the key may be about to arrive.
  */
 export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Type, env: Env): Step => {
-  const replaced = replacedDots(state, key, replaces)
-  if (typeof replaced === "string") return refuseVersion(state, replaced)
-  if (replaced.length === 0 && !state.gossip.initialSync.isDone)
+  const replaced = findReplaced(tableOf(state), key, replaces)
+  if ("kind" in replaced) return refuse(state, replaced)
+  if (replaced.dots.length === 0 && !state.gossip.initialSync.isDone)
     return [state, [reply(refuseDuringInitialSync(state.gossip))]]
-  const addedBytes = growthByReplacing(state, key, replaced)
-  return commit(state, noteRemoval(state, replaced), removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
+  const delta = removalOf(replaced.dots)
+  const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), replaced.addedBytes)
+  if (refusal !== undefined) return refuse(state, refusal)
+  return withOutputs(commit(state, [delta], replaced.hasUnknown, env), [reply({ type: "map_remove_ok" })])
 }
 
 /** Handles `map_remove_prefix`. A page ends after `limits.pageSize` keys, or when the reply is full. */
@@ -153,7 +175,5 @@ export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePre
     deltas.push(delta)
   }
   const ok = reply({ type: "map_remove_prefix_ok", keys, ...(next === undefined ? {} : { next }) })
-  return deltas.length === 0
-    ? [state, [ok]]
-    : andThen(lift(state, Protocol.write(state.gossip, deltas, env)), (written) => [written, [ok]])
+  return withOutputs(commit(state, deltas, false, env), [ok])
 }

@@ -21,6 +21,7 @@ import * as MapHandlers from "../../../src/service/http/handlers/Map.ts"
 import { limits } from "../../../src/service/http/Limits.ts"
 import { problem } from "../../../src/service/http/Responses.ts"
 import { send } from "../../../src/service/http/Send.ts"
+import { BatchWriter } from "../../../src/service/map/BatchWriter.ts"
 import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { freePort } from "../../nats/Servers.ts"
@@ -33,9 +34,10 @@ const start = Effect.gen(function* () {
   const log = yield* Queue.unbounded<string>()
   let onReceived = constVoid
   const keys: Array<string> = []
-  const map = Layer.mock(ReplicatedMap, {
-    put: (key) => Effect.map(key === "flag" ? Effect.void : canWrite.await, () => `version ${keys.push(key)}`)
-  })
+  const map = Layer.merge(
+    Layer.mock(ReplicatedMap, { put: (key) => Effect.sync(() => `version ${keys.push(key)}`) }),
+    Layer.succeed(BatchWriter, (puts) => Effect.map(canWrite.await, () => puts.map(({ key }) => void keys.push(key))))
+  )
   const logger = Logger.layer([Logger.make(({ message }) => Queue.offerUnsafe(log, String(message)))])
   const node = yield* Layer.build(
     Layer.mergeAll(map, logger, Self.layer, Layer.effect(State.NodeState, Ref.make(State.initial)))

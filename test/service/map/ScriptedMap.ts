@@ -13,7 +13,7 @@ import type { Link, Peer } from "../../../src/node/runtime/transport/Link.ts"
 import { component } from "../../../src/service/map/Component.ts"
 import type { Delta } from "../../../src/service/map/data/Deltas.ts"
 import * as Views from "../../../src/service/map/data/Views.ts"
-import type { Request } from "../../../src/service/map/Messages.ts"
+import type { PutAll, Request } from "../../../src/service/map/Messages.ts"
 import { type State, type Step, tableOf } from "../../../src/service/map/State.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import { connected } from "../../node/gossip/transitions/ScriptedNode.ts"
@@ -104,6 +104,13 @@ export class ScriptedMap {
     fields: { ttl_ms?: number; replaces?: ReadonlyArray<string> } = {}
   ): Message {
     return this.ask({ type: "map_put", key, value, ...fields })
+  }
+
+  /** A batch, as the HTTP server hands it over. Returns the kind of each put's refusal, or null if it was stored. */
+  putAll(puts: PutAll["puts"]): ReadonlyArray<string | null> {
+    const request: { readonly type: string } = { type: "map_put_all", puts } as PutAll
+    const refusals: ReadonlyArray<{ kind: string } | null> = this.ask(request as Request)["refusals"]
+    return refusals.map((refusal) => refusal?.kind ?? null)
   }
 
   /** A peer publishes deltas. */

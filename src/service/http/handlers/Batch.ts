@@ -1,11 +1,14 @@
 /**
  * `POST /v1/keys`: sets many keys, each by a write of its own.
  */
+import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
+import * as Compiled from "../../../node/protocol/Compiled.ts"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
-import type { Api } from "../../map/ReplicatedMap.ts"
+import type { BatchWriter } from "../../map/BatchWriter.ts"
+import { Put } from "../../map/Messages.ts"
 import { PutAllBody } from "../Api.ts"
 import * as Pages from "../Pages.ts"
 import * as Problems from "../Problems.ts"
@@ -17,8 +20,10 @@ type Entry = (typeof PutAllBody.Type)["entries"][number]
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
 const decodeStrictly = Schema.decodeUnknownEffect(PutAllBody, { onExcessProperty: "error" })
 
-/** Concurrent puts share their fsync. More than these would keep other clients waiting for too long. */
-const maxPutsInFlight = 256
+const decodePut = Compiled.decode(Put)
+
+/** The entries of a chunk share one step and its fsync. A larger chunk would keep other clients waiting. */
+const chunkSize = 256
 
 const announced = new Problems.Conflict({
   detail: "node: the entry is announced, and so only there while a process lives; without this field it is written"
@@ -46,28 +51,38 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
   return printed(Texts.measure(Pages.partsOf("refused", indexes, print, { written: texts.length - indexes.length })))
 }
 
-/**
- * Writes an entry, and returns its refusal, if any. A shutdown fails the whole request instead, because the node would
- * refuse all further entries too.
- */
-const put = (
-  map: Api<Value>,
-  { key, node, ttl_ms, value }: Entry
-): Effect.Effect<Problems.Problem | undefined, Problems.Unavailable> => {
-  if (node !== undefined) return Effect.succeed(announced)
-  if (ttl_ms === 0) return Effect.succeed(expired)
-  // The cast is safe: the schema leaves `value` unchecked, but the body was parsed as JSON.
-  return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl: ttl_ms })), {
-    onSuccess: () => Effect.undefined,
-    onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))
-  })
+/** The put for an entry, or the reason why it is not written. */
+const putOf = ({ key, node, ttl_ms, value }: Entry): typeof Put.Type | Problems.Problem => {
+  if (node !== undefined) return announced
+  if (ttl_ms === 0) return expired
+  const put = decodePut(
+    ttl_ms === undefined ? { type: "map_put", key, value } : { type: "map_put", key, value, ttl_ms }
+  )
+  return put instanceof Compiled.DecodeFailure ? Problems.ofRefusal("invalid", Issue.format(put.issue)) : put
 }
 
+/**
+ * Writes entries, and returns the refusal of each, if it has one. A shutdown fails the whole request instead, because
+ * the node would refuse all further entries too.
+ */
+const writeChunk = Effect.fnUntraced(function* (write: BatchWriter, entries: ReadonlyArray<Entry>) {
+  const checked = entries.map(putOf)
+  const refusals = (yield* write(checked.filter((one) => "key" in one))).values()
+  const problems = checked.map((one) => {
+    if (!("key" in one)) return one
+    const refusal = refusals.next().value
+    return refusal && Problems.ofRefusal(refusal.kind, refusal.text)
+  })
+  const shutdown = problems.find((problem) => problem?._tag === "Unavailable")
+  return shutdown === undefined ? problems : yield* shutdown
+})
+
 /** Carries out the body of a request. */
-export const putAll = Effect.fnUntraced(function* (map: Api<Value>, body: Value) {
+export const putAll = Effect.fnUntraced(function* (write: BatchWriter, body: Value) {
   const { entries } = yield* Effect.mapError(
     decodeStrictly(body),
     ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
   )
-  return respond(yield* Effect.forEach(entries, (entry) => put(map, entry), { concurrency: maxPutsInFlight }))
+  const refusals = yield* Effect.forEach(Arr.chunksOf(entries, chunkSize), (chunk) => writeChunk(write, chunk))
+  return respond(refusals.flat())
 })

@@ -11,6 +11,7 @@ import * as Packed from "../../../node/gossip/data/Packed.ts"
 import { tooLargeAdvice, tooLargeLabels } from "../../../node/gossip/transitions/Currency.ts"
 import * as Chunked from "../../../node/runtime/parts/Chunked.ts"
 import { NodeState } from "../../../node/runtime/step/State.ts"
+import { BatchWriter } from "../../map/BatchWriter.ts"
 import * as ChangeLog from "../../map/data/ChangeLog.ts"
 import { visible } from "../../map/data/Keys.ts"
 import * as Version from "../../map/data/Version.ts"
@@ -102,7 +103,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       const detail = `the key's value is too large to reach this node: ${tooLargeAdvice}`
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
-  const batches = yield* BatchQueue.make
+  const [writeBatch, batches] = [yield* BatchWriter, yield* BatchQueue.make]
   const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
@@ -119,7 +120,7 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       withValue(
         exchange,
         limits.bodyBytes,
-        (body) => Batch.putAll(map, body),
+        (body) => Batch.putAll(writeBatch, body),
         (batch) => batches.run(exchange, batch)
       ),
 
