@@ -21,6 +21,13 @@ it.each<readonly [string, boolean, Message]>([
   assert.deepStrictEqual([member.summary.clusterMayHaveDisk, "disk_seen" in member.lastSent], [expected, expected])
 })
 
+it("a dead peer whose heartbeats said that it has no disk does not count as a disk", () => {
+  const member = among("a", [])
+  member.meet("b", { durable: false })
+  member.wait(10_000)
+  assert.include(member.summary, { hasLostPeers: true, clusterMayHaveDisk: false })
+})
+
 it.each(["returns", "says that it has none"])("a peer that was declared dead may have a disk until it %s", (end) => {
   const member = among("a", ["b", "c"])
   member.wait(70_000, ["c"])

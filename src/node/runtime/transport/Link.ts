@@ -28,8 +28,8 @@ export interface Link {
   readonly hasLostPeers: boolean
   /**
    * Whether another node of the cluster may have a disk, whether or not that node is running. A peer that was declared
-   * dead, and has not returned, counts as such a node. The last node without a disk then counts the writes that no disk
-   * has acknowledged as undelivered when it shuts down. Default: false.
+   * dead, and has not returned, counts as such a node, unless it has said that it has no disk. The last node without a
+   * disk then counts the writes that no disk has acknowledged as undelivered when it shuts down. Default: false.
    *
    * @since 0.10.0
    */

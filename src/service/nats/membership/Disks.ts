@@ -25,9 +25,11 @@ const showsDisk = (message: Message | undefined): boolean => {
 
 /** Records what a peer's message says about disks. */
 export const onMessage = (before: State, from: NodeId, message: Message): State => {
-  const state = message.type === "gone" ? { ...before, deadPeers: HashSet.remove(before.deadPeers, from) } : before
+  const state =
+    message.type === "gone" ? { ...before, lostPossibleDisks: HashSet.remove(before.lostPossibleDisks, from) } : before
   return !state.hasSeenDisk && showsDisk(message) ? { ...state, hasSeenDisk: true } : state
 }
 
 /** See `Link.clusterMayHaveDisk`. */
-export const mayExist = ({ hasSeenDisk, deadPeers }: State): boolean => hasSeenDisk || !HashSet.isEmpty(deadPeers)
+export const mayExist = ({ hasSeenDisk, lostPossibleDisks }: State): boolean =>
+  hasSeenDisk || !HashSet.isEmpty(lostPossibleDisks)

@@ -141,7 +141,7 @@ const declareDead = (state: State, name: NodeId, nowMs: number): State => {
   return {
     ...drop(state, name),
     lost: HashMap.set(lost, name, loss),
-    deadPeers: HashSet.add(state.deadPeers, name),
+    lostPossibleDisks: peer?.durable === false ? state.lostPossibleDisks : HashSet.add(state.lostPossibleDisks, name),
     lostJoiners: peer?.initial_sync_done === false ? HashMap.set(lostJoiners, name, loss) : lostJoiners
   }
 }

@@ -81,7 +81,7 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
     suspects: HashMap.remove(state.suspects, peer),
     lost: HashMap.remove(state.lost, peer),
     lostJoiners: HashMap.remove(state.lostJoiners, peer),
-    deadPeers: HashSet.remove(state.deadPeers, peer),
+    lostPossibleDisks: HashSet.remove(state.lostPossibleDisks, peer),
     epoch: state.epoch + Number(isNews),
     heardMs: nowMs,
     returnedMs: state.heardMs > -Infinity && isCutOff(state, nowMs) ? nowMs : state.returnedMs

@@ -74,8 +74,11 @@ export interface State {
    * last member leaves: this node may then have the only complete copy of the data that these peers need.
    */
   readonly lostJoiners: HashMap.HashMap<NodeId, Loss>
-  /** The names of all peers that were declared dead, and have neither returned nor sent a leave message since. */
-  readonly deadPeers: HashSet.HashSet<NodeId>
+  /**
+   * The peers that were declared dead without having said that they lack a disk, and have neither returned nor sent a
+   * leave message since.
+   */
+  readonly lostPossibleDisks: HashSet.HashSet<NodeId>
   /** Whether this process has heard of a peer with a disk. */
   readonly hasSeenDisk: boolean
   /** The discovery in progress. Undefined once the node may assume that it knows all its peers. */
