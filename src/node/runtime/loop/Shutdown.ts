@@ -12,7 +12,7 @@ import type { Dispatcher } from "./Dispatcher.ts"
 import * as EndOfInput from "./EndOfInput.ts"
 import * as Journal from "../persistence/Journal.ts"
 import * as Lifecycle from "../setup/Lifecycle.ts"
-import { NodeState } from "../step/State.ts"
+import { NodeState, type State } from "../step/State.ts"
 import type { Stepper } from "./Stepper.ts"
 
 /**
@@ -35,6 +35,16 @@ export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly coun
 const pollInterval = "2 millis"
 
 /**
+ * A node with a disk drains for at least this long if a peer may have no disk. That peer may have got the same SIGTERM,
+ * and its last writes survive only if this node still stores them. The transport's grace period also limits this wait,
+ * so the longest shutdown is no longer for it.
+ */
+const lingerMs = 400
+
+const mayHavePeerInMemory = ({ identity }: State): boolean =>
+  [...(identity?.link?.peers?.values() ?? [])].some(({ isDurable }) => isDurable !== true)
+
+/**
  * Runs an effect until it completes or `limit` completes. The effect runs in a detached fiber, so that the caller's
  * pending interruption does not stop it.
  */
@@ -50,16 +60,18 @@ const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknow
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
-  { hasFailed, supervise, untilFailure }: Stepper,
+  { hasFailed, nowMs, supervise, untilFailure }: Stepper,
   dispatcher: Dispatcher,
   grace: Duration.Input
 ) {
   const state = yield* NodeState
   const isDurable = (yield* Journal.Journal) !== Journal.none
   const drain = Effect.gen(function* () {
+    const lingersUntilMs = isDurable && mayHavePeerInMemory(yield* Ref.get(state)) ? nowMs() + lingerMs : -Infinity
     yield* Lifecycle.beginStop
     yield* dispatcher.dispatch({ _tag: "Drain", isDurable })
     while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
+    if (nowMs() < lingersUntilMs) yield* Effect.sleep(lingersUntilMs - nowMs())
   })
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
     yield* runDetached(untilFailure(supervise(drain)), isDurable ? Effect.sleep(grace) : Fiber.await(reader))
