@@ -3,41 +3,75 @@
  *
  * While no permit is free, the node normally stops reading its input (backpressure). But in its initial sync, it must
  * go on reading, because its peers' messages end the sync, and the running handlers may be waiting for that. So the
- * handlers that cannot start yet wait in a backlog. After the sync, the node reads on only when that backlog is empty.
+ * handlers that cannot start yet wait in a backlog, and a request that finds the backlog full is refused. After the
+ * sync, the node reads on only when that backlog is empty.
  */
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
 import * as MutableList from "effect/MutableList"
+import * as HeapSize from "../../protocol/HeapSize.ts"
+import { ErrorCode } from "../../protocol/Message.ts"
+import { RequestError } from "../contract/RequestError.ts"
+import * as ConditionLog from "../diagnostics/ConditionLog.ts"
+import * as HeapLimit from "../environment/HeapLimit.ts"
+import type { Task } from "../step/Turn.ts"
 import type { Permits } from "./Permits.ts"
 
-/** Starts a handler, which must release its permit. Returns when the node may read on. */
-export type Start = (handler: Effect.Effect<void>) => Effect.Effect<unknown>
+/** The limits of the backlog. */
+const capacity = { requests: 50_000, shareOfHeap: 1 / 8 }
+
+/** About what a waiting handler takes of the heap besides its message. */
+const overheadBytes = 1024
+
+const fullReason = "this node is in its initial sync, and too many requests wait for its handlers"
+
+/** What the backlog does with a task. */
+export interface Handlers {
+  /** Runs the task's handler, and then releases its permit. */
+  readonly handle: (task: Task) => Effect.Effect<void>
+  /** Answers the task's request with an error. */
+  readonly refuse: (task: Task, error: RequestError) => Effect.Effect<void>
+}
+
+/** Starts a handler. Returns when the node may read on. */
+export type Start = (task: Task) => Effect.Effect<unknown>
 
 /** Makes the function with which the node's loop starts handlers. `fork` runs an effect in a new fiber. */
 export const make = (
   permits: Permits,
   isSyncing: () => boolean,
-  fork: (effect: Effect.Effect<void>) => Effect.Effect<unknown>
+  fork: (effect: Effect.Effect<void>) => Effect.Effect<unknown>,
+  { handle, refuse }: Handlers
 ): Start => {
-  const start: Start = (handler) => Effect.andThen(permits.take, fork(handler))
+  const start: Start = (task) => Effect.andThen(permits.take, fork(handle(task)))
 
-  const backlog = MutableList.make<Effect.Effect<void>>()
+  const backlog = MutableList.make<{ readonly task: Task; readonly bytes: number }>()
+  let backlogBytes = 0
+  const isFull = (): boolean =>
+    backlog.length >= capacity.requests || backlogBytes >= HeapLimit.current().oldBytes * capacity.shareOfHeap
+  const fullLog = ConditionLog.make()
   /** Open while no handler waits in the backlog. */
   const drained = Latch.makeUnsafe(true)
   const drain = Effect.gen(function* () {
     for (let next = MutableList.take(backlog); next !== MutableList.Empty; next = MutableList.take(backlog)) {
-      yield* start(next)
+      backlogBytes -= next.bytes
+      yield* start(next.task)
     }
     drained.openUnsafe()
+    yield* fullLog.end("no request waits for a handler any more")
   })
-  const enqueue: Start = Effect.fnUntraced(function* (handler) {
-    MutableList.append(backlog, handler)
+  const enqueue: Start = Effect.fnUntraced(function* (task) {
+    if (isSyncing() && isFull()) {
+      yield* fullLog.warn(`${fullReason}: it refuses further requests`, { oncePer: "full" })
+      return yield* refuse(task, new RequestError({ code: ErrorCode.temporarilyUnavailable, text: fullReason }))
+    }
+    const bytes = overheadBytes + HeapSize.of(task.received.message)
+    backlogBytes += bytes
+    MutableList.append(backlog, { task, bytes })
     if (drained.closeUnsafe()) yield* fork(drain)
     if (!isSyncing()) yield* drained.await
   })
 
-  return (handler) =>
-    Effect.suspend(() =>
-      !drained.isOpen() || (permits.areExhausted() && isSyncing()) ? enqueue(handler) : start(handler)
-    )
+  return (task) =>
+    Effect.suspend(() => (!drained.isOpen() || (permits.areExhausted() && isSyncing()) ? enqueue(task) : start(task)))
 }

@@ -108,15 +108,16 @@ export const make = Effect.fnUntraced(function* (
       })
     )
 
-  const startWithPermit = Backlog.make(permits, isSyncing, forkHandler)
-  const start = (task: Task) => {
+  const handle = (task: Task) => {
     const { replyBy } = task.received
-    const handled = (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
+    return (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
       Effect.flatMap((result) => report({ _tag: "Done", task, result })),
-      Effect.ensuring(permits.release)
+      Effect.ensuring(permits.release),
+      supervise
     )
-    return startWithPermit(supervise(handled))
   }
+  const refuse = (task: Task, error: RequestError) => report({ _tag: "Done", task, result: Result.fail(error) })
+  const start = Backlog.make(permits, isSyncing, forkHandler, { handle, refuse })
 
   return { fork, start, awaitHandlers: FiberSet.awaitEmpty(handlers), awaitEmpty: FiberSet.awaitEmpty(fibers) }
 })

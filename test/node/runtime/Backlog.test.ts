@@ -1,0 +1,53 @@
+/** The limits of the requests that wait for a handler during the initial sync. */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as HeapLimit from "../../../src/node/runtime/environment/HeapLimit.ts"
+import * as Backlog from "../../../src/node/runtime/loop/Backlog.ts"
+import * as Permits from "../../../src/node/runtime/loop/Permits.ts"
+import type { Task } from "../../../src/node/runtime/step/Turn.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { layerLog } from "./Cluster.ts"
+import { yieldToOthers } from "./SlowDisk.ts"
+
+const taskWith = (text: string): Task => {
+  const message = { type: "work", text }
+  const received = { _tag: "Received", from: "c1", to: "n1", id: 1, isReply: false, message } as const
+  return { _tag: "Task", received, effect: Effect.succeed([]) }
+}
+
+it.effect.each([
+  { limit: "50,000 requests", length: 1, capacity: 50_000 },
+  { limit: "an eighth of the heap", length: Math.ceil(HeapLimit.current().oldBytes / 8 / 100), capacity: 100 }
+])(
+  "beyond $limit, a joiner refuses requests with error 11, warns once, and runs the others",
+  ({ capacity, length }) => {
+    const log: Array<string> = []
+    return Effect.gen(function* () {
+      const permits = Permits.make(() => true)
+      yield* Effect.replicateEffect(permits.take, 1024)
+      const codes: Array<number> = []
+      let handled = 0
+      const start = Backlog.make(
+        permits,
+        () => true,
+        (effect) => Effect.forkDetach(effect, { startImmediately: true }),
+        {
+          handle: () =>
+            Effect.andThen(
+              Effect.sync(() => handled++),
+              Effect.asVoid(permits.release)
+            ),
+          refuse: (_, { code }) => Effect.sync(() => void codes.push(code))
+        }
+      )
+      const request = start(taskWith("x".repeat(length)))
+      // The first request waits for its permit outside the backlog.
+      yield* Effect.replicateEffect(request, 1 + capacity + 2, { discard: true })
+      assert.deepStrictEqual(codes, [11, 11])
+      yield* permits.release
+      yield* Effect.repeat(yieldToOthers, { until: () => log.length === 2 })
+      assert.strictEqual(handled, 1 + capacity)
+      assertEachMentions(log, ["initial sync", "refuses"], ["no request waits"])
+    }).pipe(Effect.provide(layerLog(log)))
+  }
+)
