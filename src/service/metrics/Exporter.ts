@@ -8,6 +8,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel"
 import { readFile } from "node:fs/promises"
 import { IncomingMessage } from "node:http"
+import { globalAgent } from "node:https"
 import { createOtlpHttpExportDelegate, httpAgentFactoryFromOptions } from "@opentelemetry/otlp-exporter-base/node-http"
 import * as Transformer from "@opentelemetry/otlp-transformer"
 import { defaultResource, resourceFromAttributes } from "@opentelemetry/resources"
@@ -33,7 +34,9 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
   // The TLS files may be rotated, so each export reads them, and has an exporter of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
   const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
-  const agent = await httpAgentFactoryFromOptions({ ca, cert, key })(new URL(url).protocol)
+  // Under NODE_USE_ENV_PROXY or --use-env-proxy, Node.js gives the proxy's variables only to its global agents.
+  const options = { ca, cert, key, proxyEnv: Reflect.get(globalAgent.options, "proxyEnv") }
+  const agent = await httpAgentFactoryFromOptions(options)(new URL(url).protocol)
   // An abort closes the connection. With the agent's `signal` option, a later socket would throw an uncaught error.
   signal.addEventListener("abort", () => agent.destroy())
   const [contentType, { deserializeResponse, serializeRequest }] = encodings[protocol]

@@ -17,7 +17,7 @@ import manifest from "../../../package.json" with { type: "json" }
 import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { quoteAfterColon } from "../../node/text/Untrusted.ts"
 import { plural } from "../../node/text/Words.ts"
-import type { Snapshot } from "./MetricData.ts"
+import type { Period, Snapshot } from "./MetricData.ts"
 import { Renamed } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
@@ -57,12 +57,13 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
   const warn = (kind: unknown, reason: string) =>
     outage.warn(`metrics cannot be exported to ${origin} (${reason})`, { oncePer: kind })
   return Effect.fnUntraced(
-    function* (start: Snapshot, end: Snapshot, timeoutMs: number) {
-      const sending = Effect.tryPromise((signal) => send(config, { start, end }, signal))
+    function* (period: Period, timeoutMs: number) {
+      const sending = Effect.tryPromise((signal) => send(config, period, signal))
       const answer = yield* Effect.timeout(sending, timeoutMs)
       if (answer._tag === "Refused") {
         yield* warn(answer.status, `HTTP status ${answer.status}`)
-        return retryableStatuses.has(answer.status) ? parseRetryAfterMs(answer.retryAfter, end.atMs) : undefined
+        if (!retryableStatuses.has(answer.status)) return undefined
+        return parseRetryAfterMs(answer.retryAfter, yield* Clock.currentTimeMillis)
       }
       const { message, rejectedCount: count } = answer
       const outcome = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
@@ -94,25 +95,36 @@ export const start = Effect.fnUntraced(function* (
   const send = yield* makeSend(withIdentity(config, cluster))
   const snapshot = Effect.provideService(Metric.snapshot, Metric.MetricRegistry, new Renamed(metrics, ""))
   let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
-  const attempt = Effect.fnUntraced(function* (deadlineMs: number) {
-    const now: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: yield* snapshot }
-    const before = since
-    // Deltas count as exported while they are on their way, so that the export at a shutdown does not repeat them.
-    if (config.temporality === "delta") since = now
-    const retryAfterMs = yield* send(before, now, deadlineMs - now.atMs)
-    if (retryAfterMs !== undefined && since === now) since = before
-    return retryAfterMs
-  })
-  const exportNow = Effect.gen(function* () {
+  const isDelta = config.temporality === "delta"
+  /**
+   * The periods that wait for an attempt. A collector may have stored an export that seemed to fail, and can drop its
+   * repetition only if the timestamps are the same. So a period of deltas is sent again as it is, and never extended. A
+   * period is not in this list during an attempt, so that the export at a shutdown does not repeat it.
+   */
+  const unsent: Array<Period> = []
+  const sendUnsent = Effect.gen(function* () {
     const deadlineMs = (yield* Clock.currentTimeMillis) + config.timeoutMs
     for (const backoffMs of [...backoffsMs, Infinity]) {
-      const retryAfterMs = yield* attempt(deadlineMs)
+      const period = unsent.pop()
+      if (period === undefined) return
+      const retryAfterMs = yield* send(period, deadlineMs - (yield* Clock.currentTimeMillis))
       if (retryAfterMs === undefined) return
+      unsent.push(period)
       const delayMs = Math.max(retryAfterMs, backoffMs)
       // `Retry-After` also holds for the next export.
       if ((yield* Clock.currentTimeMillis) + delayMs >= deadlineMs) return yield* Effect.sleep(retryAfterMs)
       yield* Effect.sleep(delayMs)
     }
+  })
+  const exportNow = Effect.gen(function* () {
+    // New cumulative values replace the earlier ones. New deltas wait until the earlier ones are exported.
+    if (isDelta) yield* sendUnsent
+    else unsent.length = 0
+    if (unsent.length > 0) return
+    const end: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: yield* snapshot }
+    unsent.push({ start: since, end })
+    if (isDelta) since = end
+    yield* sendUnsent
   })
   const exporting = Effect.forkDetach(Effect.forever(Effect.delay(exportNow, config.intervalMs)))
   yield* Effect.acquireRelease(exporting, (fiber) => Effect.andThen(exportNow, Fiber.interrupt(fiber)))

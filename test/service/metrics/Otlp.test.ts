@@ -122,7 +122,7 @@ it.effect.each([400, 500])("an export that gets %i is dropped, and the next inte
 /** The answers to all attempts of one export: a proxy's, whose collector is down. */
 const outage = (): Array<Answer> => [[502], [503], [502], [503]]
 
-it.effect("after its retries, an export that gets 503 leaves its counts to the next export", () =>
+it.effect("deltas that get 503 are sent again unchanged, in the retries and before the next export", () =>
   Effect.gen(function* () {
     const { next } = yield* start(outage(), delta)
     const attempts = yield* Effect.replicateEffect(next, outage().length)
@@ -130,8 +130,10 @@ it.effect("after its retries, an export that gets 503 leaves its counts to the n
     assert.isBelow((attempts.at(-1)?.atMs ?? Infinity) - (attempts[0]?.atMs ?? 0), 10_000)
     assert.isAtLeast(following.atMs - (attempts.at(-1)?.atMs ?? 0), 10_000)
     assert.isBelow(following.atMs - (attempts.at(-1)?.atMs ?? 0), 60_000)
-    assert.strictEqual(pointOf(following, "requests")["asDouble"], 3)
-    assert.strictEqual(pointOf(yield* next, "requests")["asDouble"], 0)
+    const point = pointOf(following, "requests")
+    assert.strictEqual(point["asDouble"], 3)
+    for (const attempt of attempts) assert.deepStrictEqual(pointOf(attempt, "requests"), point)
+    assert.include(pointOf(yield* next, "requests"), { asDouble: 0, startTimeUnixNano: point["timeUnixNano"] })
   })
 )
 
@@ -163,15 +165,14 @@ it.effect("an outage is logged once for each reason, however the reasons alterna
   })
 )
 
-it.effect("at the timeout, an export is given up and its connection closed, and the next export has its counts", () =>
+it.effect("at the timeout, an export is given up and its connection closed, and the next export repeats it", () =>
   Effect.gen(function* () {
     const { awaitLines, log, next } = yield* start([[0]], { ...delta, OTEL_EXPORTER_OTLP_TIMEOUT: "3600000" })
     const unanswered = pointOf(yield* next, "requests")
     yield* Effect.andThen(TestClock.adjust("1 hour"), awaitLines(2))
     assertEachMentions(log.slice(0, 2), ["no answer", "3600000 ms"], ["closed"])
-    const following = pointOf(yield* next, "requests")
-    assert.notStrictEqual(following["timeUnixNano"], unanswered["timeUnixNano"])
-    assert.strictEqual(following["asDouble"], 3)
+    assert.strictEqual(unanswered["asDouble"], 3)
+    assert.deepStrictEqual(pointOf(yield* next, "requests"), unanswered)
   })
 )
 
