@@ -23,10 +23,12 @@ import type { NatsError } from "./service/nats/NatsError.ts"
 import * as Committed from "./service/promises/Committed.ts"
 import * as OptionNames from "./service/promises/OptionNames.ts"
 import * as Logging from "./service/promises/Logging.ts"
+import * as Loops from "./service/promises/Loops.ts"
 import * as SharedMap from "./service/promises/Map.ts"
 import { type JoinOptions, problemOf, type StandaloneOptions, toService } from "./service/promises/Options.ts"
 import * as Service from "./service/Service.ts"
 import * as Startup from "./service/promises/Startup.ts"
+import * as Timers from "./service/promises/Timers.ts"
 
 export type {
   InMemory,
@@ -41,6 +43,7 @@ export type { Status } from "./node/api/Gossip.ts"
 export type { Change, Entry, RemoveOptions, RemovePrefixOptions, Synced } from "./service/map/ReplicatedMap.ts"
 export type { Announcement, NodeMap, PutOptions, SharedMap } from "./service/promises/Map.ts"
 export type { Logger } from "./service/promises/Logging.ts"
+export { AbortError, type LoopOptions } from "./service/promises/Loops.ts"
 export { InvalidValue } from "./node/api/Gossip.ts"
 export { Undelivered } from "./node/runtime/loop/Shutdown.ts"
 export { JournalError } from "./service/journal/JournalError.ts"
@@ -67,7 +70,7 @@ export interface Gossip {
    * Yields copies of all values in the set, and then each new value as it arrives. No value is yielded twice. The
    * iteration ends when the node leaves the cluster, and throws if the node has failed.
    */
-  readonly learned: () => AsyncIterable<Value>
+  readonly learned: (options?: Loops.LoopOptions) => AsyncIterable<Value>
   /**
    * Shuts down gracefully: hands the writes that no other node has yet to a peer, and leaves the cluster.
    *
@@ -105,6 +108,19 @@ export interface Member extends Gossip {
    * has lost contact with all its peers, although `status` then reports `current: false`.
    */
   readonly ready: () => Promise<void>
+}
+
+/** The type of `Symbol.asyncDispose`, or `never` in a project whose `lib` lacks that symbol. */
+type AsyncDisposeKey = SymbolConstructor extends { readonly asyncDispose: infer Key extends symbol } ? Key : never
+
+/**
+ * The result of {@link join}. `await using node = await join(…)` closes the node at the end of the block.
+ *
+ * @category models
+ * @since 0.11.0
+ */
+export interface JoinedNode extends Member, Readonly<Record<AsyncDisposeKey, () => Promise<void>>> {
+  readonly map: SharedMap.NodeMap
 }
 
 /**
@@ -155,12 +171,11 @@ const logFailure = (exit: Exit.Exit<void, Error>): Effect.Effect<void> => {
  * @category constructors
  * @since 0.2.0
  */
-export const join = async (
-  options: JoinOptions | StandaloneOptions
-): Promise<Member & { readonly map: SharedMap.NodeMap }> => {
+export const join = async (options: JoinOptions | StandaloneOptions): Promise<JoinedNode> => {
   const problem = problemOf(options)
   if (problem !== undefined) throw new TypeError(problem)
   const { logger, signal } = options
+  await Timers.check(options.standalone === true)
   signal?.throwIfAborted()
   const logging = Logging.contextOf(logger)
   const state = Ref.makeUnsafe(State.initial)
@@ -197,14 +212,17 @@ export const join = async (
     const working = Effect.catchCauseIf(effect, Cause.hasInterruptsOnly, () => ended)
     return Effect.runPromiseWith(logging)(Effect.raceFirst(ended, working), runOptions)
   }
-  const iterate = <A, E>(stream: Stream.Stream<A, E>): AsyncIterable<A> => {
+  const iterate = <A, E>(stream: Stream.Stream<A, E>, loopOptions: Loops.LoopOptions | undefined): AsyncIterable<A> => {
     const end = Stream.fromEffectDrain(closed)
     const working = Stream.interruptWhen(
       Stream.catchCauseIf(stream, Cause.hasInterruptsOnly, () => end),
       closed
     )
     return Stream.toAsyncIterableWith(
-      Stream.suspend(() => (hasEnded() ? end : working)),
+      Loops.untilAborted(
+        Stream.suspend(() => (hasEnded() ? end : working)),
+        loopOptions
+      ),
       logging
     )
   }
@@ -223,13 +241,14 @@ export const join = async (
   return {
     add: (value) => run(isValue(value) ? add(value) : Effect.fail(new GossipNode.InvalidValue({ value }))),
     known: () => run(known),
-    learned: () => iterate(learned),
+    learned: (loopOptions) => iterate(learned, loopOptions),
     map: SharedMap.make(map, { getCommitted, iterate, run }),
     has: (value) => run(isValue(value) ? local.has(value) : Effect.succeed(false)),
     members: () => run(Effect.map(local.status, ({ members }) => members)),
     status: () => run(local.status),
     ready: () => run(local.ready),
     close: () => Effect.runPromise(close),
+    [Symbol.asyncDispose]: () => Effect.runPromise(close),
     closed: () => Effect.runPromise(closed)
   }
 }

@@ -23,6 +23,7 @@ import * as WriteOptions from "../map/WriteOptions.ts"
 import { isJson } from "../../node/protocol/JsonCheck.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import { areValues, type Value } from "../../node/protocol/Value.ts"
+import type { LoopOptions } from "./Loops.ts"
 import * as UnknownOption from "./UnknownOption.ts"
 
 /**
@@ -85,7 +86,7 @@ export interface SharedMap {
    * Yields a `put` for each existing key with a prefix, and then a `put`, `remove` or `expire` for each change of such
    * a key. The iteration ends when the node leaves the cluster.
    */
-  readonly watch: (prefix?: string) => AsyncIterable<Change>
+  readonly watch: (prefix?: string, options?: LoopOptions) => AsyncIterable<Change>
   /**
    * Sets a key for as long as this process is in the cluster. To change the value, announce the key again with the new
    * value, and then withdraw the old announcement.
@@ -104,7 +105,8 @@ export interface NodeMap extends SharedMap {
   /**
    * Returns a copy of the value of a key, or undefined if this node has no such key. Unlike `get`, it never waits for
    * the journal, but reads the map as of the latest commit. That includes every write of this node whose promise has
-   * resolved. It throws if the node has left its cluster or has failed.
+   * resolved. While the disk is stalled, which `status` reports, a key that a peer has renewed since can be missing. It
+   * throws if the node has left its cluster or has failed.
    *
    * @since 0.10.0
    */
@@ -122,7 +124,7 @@ export interface NodeMap extends SharedMap {
    *
    * @since 0.4.0
    */
-  readonly mirror: (prefix?: string) => AsyncIterable<Change | Synced>
+  readonly mirror: (prefix?: string, options?: LoopOptions) => AsyncIterable<Change | Synced>
 }
 
 /** How effects are run against a node that may end at any time. */
@@ -130,7 +132,7 @@ export interface Runner {
   /** Rejects if the node has ended. */
   readonly run: <A, E>(effect: Effect.Effect<A, E>) => Promise<A>
   /** Ends when the node has left, and throws if it has failed. */
-  readonly iterate: <A, E>(stream: Stream.Stream<A, E>) => AsyncIterable<A>
+  readonly iterate: <A, E>(stream: Stream.Stream<A, E>, options: LoopOptions | undefined) => AsyncIterable<A>
   /** Returns the map as of the latest commit, and throws if the node has ended. */
   readonly getCommitted: () => Views.Snapshot
 }
@@ -195,8 +197,9 @@ export const make = (map: Api<Value>, { getCommitted, iterate, run }: Runner): N
       })
     ),
   list: (prefix = "") => run(Effect.flatMap(checkText("prefix", prefix), (text) => Stream.runCollect(map.list(text)))),
-  watch: (prefix = "") => iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.watch))),
-  mirror: (prefix = "") => iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.mirror))),
+  watch: (prefix = "", options) => iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.watch)), options),
+  mirror: (prefix = "", options) =>
+    iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.mirror)), options),
   announce: async (key, value) => {
     const scope = Scope.makeUnsafe()
     const version = await run(

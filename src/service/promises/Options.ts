@@ -136,7 +136,7 @@ const text = Schema.optional(Schema.String)
 const toggle = Schema.optional(Schema.Boolean)
 
 /** Not by `instanceof`: a test environment such as jsdom has a class `AbortSignal` of its own. */
-const isSignal = (value: unknown): value is AbortSignal =>
+export const isSignal = (value: unknown): value is AbortSignal =>
   Predicate.hasProperty(value, "aborted") && Predicate.hasProperty(value, "addEventListener")
 
 const tlsFields = { ca: text, certificate: text, key: text }

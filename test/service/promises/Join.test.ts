@@ -1,10 +1,20 @@
 /** `join` inside an application: its logger, its signal, its errors and its synchronous reads. */
+import { getEventListeners } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { setTimeout } from "node:timers/promises"
 import { assert, describe, expect, it, onTestFinished, vi } from "@effect/vitest"
 import * as Arr from "effect/Array"
-import { HasLeft, join, JournalError, MapError, type StandaloneOptions } from "../../../src/promises.ts"
+import {
+  AbortError,
+  HasLeft,
+  join,
+  type JoinedNode,
+  JournalError,
+  type LoopOptions,
+  MapError,
+  type StandaloneOptions
+} from "../../../src/promises.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const emptyFolder = () => {
@@ -82,6 +92,58 @@ describe("the signal", () => {
     await setTimeout(20)
     assert.isString(await map.put("k", 1))
   })
+})
+
+describe.each<readonly [string, (node: JoinedNode, options: LoopOptions) => AsyncIterable<unknown>]>([
+  ["watch", ({ map }, options) => map.watch("", options)],
+  ["mirror", ({ map }, options) => map.mirror("", options)],
+  ["learned", ({ learned }, options) => learned(options)]
+])("the signal of %s", (name, loopOf) => {
+  /** A loop with two elements to yield, and for `mirror` a `synced` event. */
+  const startLoop = async (options: unknown) => {
+    const node = await start()
+    await Promise.all([node.map.put("a", 1), node.map.put("b", 1), node.add(1), node.add(2)])
+    return loopOf(node, options as LoopOptions)[Symbol.asyncIterator]()
+  }
+
+  it.each([0, 1])(`after %i elements, an abort makes ${name} throw an AbortError, and not yield`, async (count) => {
+    const controller = new AbortController()
+    const loop = await startLoop({ signal: controller.signal })
+    if (count === 1) await loop.next()
+    controller.abort("enough")
+    await expect(loop.next()).rejects.toMatchObject({ name: "AbortError", cause: "enough" })
+  })
+
+  it(`an abort ends a ${name} that waits for a change`, async () => {
+    const controller = new AbortController()
+    const loop = await startLoop({ signal: controller.signal })
+    for await (const _ of Arr.range(1, name === "mirror" ? 3 : 2)) await loop.next()
+    const waiting = loop.next()
+    await setTimeout(5)
+    controller.abort()
+    await expect(waiting).rejects.toThrow(AbortError)
+  })
+
+  it(`${name} leaves no listener on its signal after a break`, async () => {
+    const { signal } = new AbortController()
+    const loop = await startLoop({ signal })
+    await loop.next()
+    await loop.return?.()
+    assert.isEmpty(getEventListeners(signal, "abort"))
+  })
+
+  it.each([[AbortSignal.abort()], [{ signal: new AbortController() }], [{ singal: undefined }], [null]])(
+    `${name} refuses options that would not end it (%#)`,
+    async (options) => expect((await startLoop(options)).next()).rejects.toThrow(TypeError)
+  )
+})
+
+it("await using closes the node at the end of the block", async () => {
+  const { map } = await (async () => {
+    await using node = await join({ standalone: true, inMemory: true })
+    return node
+  })()
+  assert.throws(() => map.getSync("k"), HasLeft)
 })
 
 it("after close(), every read and write fails with HasLeft, and every loop ends", async () => {
