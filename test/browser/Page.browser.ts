@@ -121,10 +121,10 @@ browse("the page of a run", (it) => {
         "Stable latency, median": `${set.stable_latencies["0.5"].toLocaleString("en-US")} ms`,
         Availability: percent(results.availability),
         Coverage: percent(spread.coverage),
-        RMR: spread.rmr.toFixed(2),
-        LDH: spread.ldh.toFixed(2),
-        "Messages when quiet": String(quiet.server_messages)
+        Redundancy: spread.rmr.toFixed(2),
+        Hops: spread.ldh.toFixed(2)
       })
+      assert.deepInclude(yield* rowsOf(page, "Figures"), ["messages when quiet", String(quiet.server_messages)])
 
       const counts = (yield* rowsOf(page, "Messages")).map(([type = "", ...numbers]) => [
         type,

@@ -174,7 +174,7 @@ const formatReport = (
 ): ReadonlyArray<string> => {
   const shown = ProblemText.selectEvidence(history, verdict)
   return [
-    ...Figures.formatLines(verdict),
+    ...Figures.formatLines(Figures.checkerEntries(verdict)),
     ...ProblemText.formatNotChecked(verdict),
     ...ErrorSummary.format(history, errors),
     ...ProblemText.format(ProblemText.select(ProblemText.withoutAnomalies(verdict), history, verdict, shown)),

@@ -19,7 +19,7 @@ import { page } from "../../harness/report/RunPage.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as NodeLogs from "./NodeLogs.ts"
 import type { Report } from "../../harness/checker/Report.ts"
-import { type Outline, outline } from "../../harness/report/Summary.ts"
+import { outline } from "../../harness/report/Summary.ts"
 import type { Told } from "../../harness/drivers/Scenario.ts"
 
 /** Lines are serialized in chunks, because all lines of a long run would exceed the maximum string length. */
@@ -114,13 +114,14 @@ export const discardUnfinished = Effect.fnUntraced(function* (folder: string, is
 /** Writes the overview page of several runs into their parent folder. `command` reproduces all of them. */
 export const writeOverview = Effect.fnUntraced(function* (
   folder: string,
-  outlines: ReadonlyArray<Outline>,
+  runs: ReadonlyArray<RunTable.Run>,
   scenario: Told,
   command: string
 ) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const columns = RunTable.columnData(outlines)
+  const outlines = runs.map((run) => run.outline)
+  const columns = RunTable.columnData(runs)
   const html = overview({
     scenario: describeScenario(scenario),
     command,

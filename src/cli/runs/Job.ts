@@ -11,7 +11,7 @@ import type * as Scope from "effect/Scope"
 import * as TextReport from "../../harness/report/TextReport.ts"
 import { explain } from "../../harness/report/Explain.ts"
 import * as Report from "../../harness/checker/Report.ts"
-import { type Outline, outline } from "../../harness/report/Summary.ts"
+import * as RunTable from "../../harness/report/RunTable.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import { type Outcome, outcomeOf } from "../../harness/search/Trial.ts"
 import type { Value } from "../../node/protocol/Value.ts"
@@ -47,8 +47,7 @@ export interface Job extends Spec {
 }
 
 /** The result of a run. */
-export interface Result {
-  readonly outline: Outline
+export interface Result extends RunTable.Run {
   /** The lines of the text report. */
   readonly report: ReadonlyArray<string>
   /** What follows the report: the traces of the values given to `--explain`, or a warning. */
@@ -76,7 +75,7 @@ export const finish = Effect.fnUntraced(function* (
         )
   const traces = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
   const done: Result = {
-    outline: outline(result),
+    ...RunTable.runOf(result),
     report: TextReport.account(result, { ...options, settingNames: "flags" }),
     explanation: traces.flatMap((sentence) => Terminal.paragraph(sentence)),
     files

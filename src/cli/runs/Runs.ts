@@ -33,8 +33,7 @@ class NotRun extends Data.TaggedError("NotRun")<{ readonly message: string }> {
 }
 
 /** A run that was printed. */
-interface PrintedRun {
-  readonly outline: Outline
+interface PrintedRun extends RunTable.Run {
   /** The command that reproduces it. */
   readonly command: string
   readonly files: ReadonlyArray<Folder.Written>
@@ -105,11 +104,11 @@ const printer = (
   const json = (value: unknown) => print([JSON.stringify(value)])
   return {
     /** Prints one run. The first one also gets the note and the table header. */
-    run: ({ report, outline }: Result, isFirst: boolean) => {
+    run: ({ figures, outline, report }: Result, isFirst: boolean) => {
       if (isJson) return json(outline)
       if (runs === 1) return print([...note, ...report])
       const header = isFirst ? [...note, ...scenario, "", ...RunTable.header(outline)] : []
-      return Effect.andThen(print([...header, RunTable.row(outline)]), warnOfStorm(outline))
+      return Effect.andThen(print([...header, RunTable.row({ outline, figures })]), warnOfStorm(outline))
     },
     explanation: (lines: ReadonlyArray<string>) => {
       if (lines.length === 0) return Effect.void
@@ -122,8 +121,8 @@ const printer = (
       if (runs === 1 || printed.length === 0) return Effect.void
       if (isJson) return json({ summary: summarise(outlines) })
       const failed = printed.find(isFailed)
-      if (failed?.report === undefined) return print(RunTable.footer(outlines, runs))
-      return print([...RunTable.footer(outlines, runs, failed.outline), "", ...failed.report])
+      if (failed?.report === undefined) return print(RunTable.footer(printed, runs))
+      return print([...RunTable.footer(printed, runs, failed.outline), "", ...failed.report])
     },
     /** Prints which files were written. */
     files: (printed: ReadonlyArray<PrintedRun>) => {
@@ -149,8 +148,7 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
   const overview = Effect.fnUntraced(function* (printed: ReadonlyArray<PrintedRun>) {
     const { command, folder } = options
     if (folder === undefined || runs === 1 || printed.length === 0) return
-    const outlines = printed.map(({ outline }) => outline)
-    yield* RunFiles.writeOverview(folder, outlines, jobOf(0).scenario, command).pipe(
+    yield* RunFiles.writeOverview(folder, printed, jobOf(0).scenario, command).pipe(
       Effect.mapError((error) => Folder.notWritten(folder, error))
     )
   })
@@ -160,9 +158,9 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
   const printRun = Effect.fnUntraced(function* (done: Result, command: string) {
     yield* print.run(done, (yield* Ref.get(printedSoFar)).length === 0)
     yield* print.explanation(done.explanation)
-    const { files, hasDiverged = false, outline } = done
+    const { figures, files, hasDiverged = false, outline } = done
     const report = options.showsFirstFailure === true ? done.report : undefined
-    const one: PrintedRun = { outline, command, files, hasDiverged, report }
+    const one: PrintedRun = { outline, figures, command, files, hasDiverged, report }
     yield* Ref.update(printedSoFar, (printed) => [...printed, one])
   })
   const startedCount = yield* Ref.make(0)

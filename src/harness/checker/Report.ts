@@ -7,7 +7,7 @@
  * @since 0.1.0
  */
 import * as Predicate from "effect/Predicate"
-import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../node/protocol/Broadcast.ts"
+import type { BroadcastOperation } from "./propagation/LastReads.ts"
 import * as Propagation from "./propagation/Propagation.ts"
 import * as Forgotten from "./set/Forgotten.ts"
 import type { History, Operation } from "../history/History.ts"
@@ -17,7 +17,10 @@ import * as IneffectiveFaults from "./IneffectiveFaults.ts"
 import type * as SetFull from "./set/SetFull.ts"
 import * as Spread from "./propagation/Spread.ts"
 import * as StatusTexts from "./propagation/StatusTexts.ts"
+import * as Traceability from "./propagation/Traceability.ts"
 import * as Verdict from "./Verdict.ts"
+
+export type { BroadcastOperation } from "./propagation/LastReads.ts"
 
 /**
  * Run parameters: the subset of a scenario's fields that a report shows.
@@ -77,23 +80,13 @@ export interface Report<
 }
 
 /**
- * An operation of the broadcast workload.
- *
- * @category models
- * @since 0.1.0
- */
-export type BroadcastOperation =
-  | Operation<typeof Broadcast.Type, typeof BroadcastOk.Type>
-  | Operation<typeof Read.Type, typeof ReadOk.Type>
-
-/**
  * The report of a broadcast run, which adds how each value propagated through the cluster.
  *
  * The added fields rest on a trace of the messages. They are right only if nodes send one value in the field `message`,
  * or a list of values in `messages`. The values **cannot be traced** if a node's last read shows a value that no such
  * message has delivered to it, or if these fields hold a value that no client broadcast and no read shows, other than a
- * status text such as `"ok"` in a reply. The added fields are then still present, but misleading, and `account` and
- * `page` leave them out. The verdict, with its stable latencies, needs only the reads.
+ * status text such as `"ok"` in a reply. The report then has no `spread` and no `healing`, and `whyUntraceable` says
+ * what to change. The verdict, with its stable latencies, needs only the reads.
  *
  * @category models
  * @since 0.1.0
@@ -105,16 +98,22 @@ export interface BroadcastReport<Scenario extends Circumstances = Circumstances>
 > {
   /** The propagation of each value, as far as the fields `message` and `messages` show it. */
   readonly courses: Propagation.Courses
-  /** The propagation metrics over all values. Right only if values travel in `message` or `messages`. */
-  readonly spread: Spread.Spread
   /**
-   * The recovery from every partition, in the order in which the partitions ended. Right only if values travel in
-   * `message` or `messages`.
+   * Why the values cannot be traced, and what the nodes must send instead. Undefined if the values can be traced.
+   *
+   * @since 0.11.0
    */
-  readonly healing: ReadonlyArray<Spread.Healing>
+  readonly whyUntraceable: string | undefined
+  /** The propagation metrics over all values. Undefined if the values cannot be traced. */
+  readonly spread: Spread.Spread | undefined
   /**
-   * The values lost to amnesia: every node that had them lost its state. Right only if values travel in `message` or
-   * `messages`.
+   * The recovery from every partition, in the order in which the partitions ended. Undefined if the values cannot be
+   * traced.
+   */
+  readonly healing: ReadonlyArray<Spread.Healing> | undefined
+  /**
+   * The values that the trace shows to be lost to amnesia: every node that had them lost its state. Empty if the values
+   * cannot be traced.
    */
   readonly forgotten: ReadonlyArray<Forgotten.Forgotten>
 }
@@ -152,9 +151,9 @@ export const assess = <Scenario extends Circumstances, Op extends Operation, Jud
 }
 
 /** Memoizes a computation, which runs on the first call. */
-const lazy = <A extends object>(compute: () => A): (() => A) => {
-  let result: A | undefined
-  return () => (result ??= compute())
+const lazy = <A>(compute: () => A): (() => A) => {
+  let result: { readonly value: A } | undefined
+  return () => (result ??= { value: compute() }).value
 }
 
 /**
@@ -174,13 +173,18 @@ export const assessBroadcast = <Scenario extends Circumstances>(
     const broadcast = history.operations.flatMap((one) => (one.f === "broadcast" ? [one.request.message] : []))
     return Propagation.fromCarriages(StatusTexts.strip(history, [...broadcast, ...report.verdict.set.unexpected]))
   })
-  const spread = lazy(() => Spread.measure(courses(), history))
-  const healing = lazy(() => Spread.healings(courses(), history))
-  const forgotten = lazy(() => Forgotten.find(history, report.verdict.set.incomplete))
+  const whyUntraceable = lazy(() => Traceability.whyUntraceable({ ...report, courses: courses() }))
+  const ifTraced = <A>(compute: () => A) => lazy(() => (whyUntraceable() === undefined ? compute() : undefined))
+  const spread = ifTraced(() => Spread.measure(courses(), history))
+  const healing = ifTraced(() => Spread.healings(courses(), history))
+  const forgotten = ifTraced(() => Forgotten.find(history, report.verdict.set.incomplete))
   return {
     ...report,
     get courses() {
       return courses()
+    },
+    get whyUntraceable() {
+      return whyUntraceable()
     },
     get spread() {
       return spread()
@@ -189,7 +193,7 @@ export const assessBroadcast = <Scenario extends Circumstances>(
       return healing()
     },
     get forgotten() {
-      return forgotten()
+      return forgotten() ?? []
     }
   }
 }

@@ -9,7 +9,7 @@ import { key, type Value } from "../../node/protocol/Value.ts"
 import { record } from "./recording/Recorder.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
 import { formatTrace } from "./recording/ValueTrace.ts"
-import * as Traceability from "./Traceability.ts"
+import * as Traceability from "../checker/propagation/Traceability.ts"
 
 /**
  * Traces a value through the cluster, in sentences: first the nodes that learned it, in the order in which they did;

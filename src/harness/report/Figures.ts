@@ -1,101 +1,112 @@
 /**
- * Which figures of a run are shown to people, with their labels, explanations and number formats.
+ * The one list of a run's figures. The text report, the page and the table of several runs all render this list, so
+ * only this module decides which figures a run has. A figure that would mislead is absent.
  */
+import * as Arr from "effect/Array"
+import { memoize } from "effect/Function"
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
-import { Broadcast } from "../../node/protocol/Broadcast.ts"
-import { key, type Value } from "../../node/protocol/Value.ts"
-import { number, plural, shortList } from "../../node/text/Words.ts"
+import { number, percent, plural, seconds, size } from "../../node/text/Words.ts"
 import { finalReadFailed, isRequest } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
-import type { BroadcastReport } from "../checker/Report.ts"
-import type { Judgement, Verdict } from "../checker/Verdict.ts"
-import type { History } from "../history/History.ts"
-import { shortenSentence } from "./PlainText.ts"
+import { quietTimeOf } from "../checker/QuietTime.ts"
+import * as Report from "../checker/Report.ts"
+import type { Judgement } from "../checker/Verdict.ts"
+import { type Figure, format, formatLatency, type Unit } from "./Figure.ts"
+import * as LastReads from "./LastReads.ts"
 import * as Terminal from "./Terminal.ts"
+import * as Traced from "./Traced.ts"
+import { untilAbort } from "./ValueText.ts"
 
-/**
- * The figures to show. `lost` is left out if values count as lost only because the final reads did not succeed. If the
- * run was aborted before them, `never_read` is left out too, because those values may have been on their way.
- */
-export const proven = ({ convergence_checked, figures, findings = [] }: Judgement): Judgement["figures"] => {
-  if (convergence_checked === false)
-    return Record.filter(figures, (_, name) => name !== "lost" && name !== "never_read")
-  const names = new Set(findings.map(nameOf))
-  return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
+/** Figures that belong together, with their wording: a line in the terminal, and a tile on the page. */
+export interface Entry {
+  readonly heading: string
+  /** The main figure comes first. An entry without figures says why the run lacks them. */
+  readonly figures: ReadonlyArray<Figure>
+  /** The figures in words. */
+  readonly text: string
+  /** What the page writes below the main figure. Default: `text`. */
+  readonly caption?: string
+  /** Whether the figures only show how far the values got before an abort. Default: false. */
+  readonly isPartial?: boolean
 }
 
-/** Whether a run has any figures. It has none if a node failed before the first request was answered. */
-export const hasBegun = ({ failures, ops }: Verdict): boolean => ops > 0 || failures === undefined
-
-const StableValues = Schema.Struct({
-  stable_count: Schema.Finite,
-  stable_latencies: Schema.NullOr(Schema.Struct({ "0.5": Schema.Finite, "0.95": Schema.Finite, "1": Schema.Finite }))
+/** A figure whose key is its label in snake case. */
+const figure = (label: string, unit: Unit, value: number): Figure => ({
+  key: label.replaceAll(/\W+/g, "_"),
+  label,
+  unit,
+  value
 })
 
-/** How many values the set checker found stable, and their stable latencies in ms. */
-export type StableValues = typeof StableValues.Type
+/** An entry whose text is its main figure, followed by a caption. */
+const captioned = (heading: string, figures: Arr.NonEmptyReadonlyArray<Figure>, caption: string): Entry => ({
+  heading,
+  figures,
+  text: `${format(figures[0])} ${caption}`,
+  caption
+})
 
-// The name of the field is not enough, because a user's checker may return anything as `set`.
-const hasStableValues = Schema.is(Schema.Struct({ set: StableValues }))
+type Times = Pick<Quantiles, "0.5" | "0.95" | "1">
 
-/** The stable values in a judgement of the set checker, as for `broadcast` and `g-set`. Otherwise undefined. */
-export const stableValuesOf = (judgement: Judgement): StableValues | undefined =>
-  hasStableValues(judgement) ? judgement.set : undefined
+const timeFigures = (label: string, times: Times): ReadonlyArray<Figure> => [
+  figure(`${label}, median`, "ms", times["0.5"]),
+  figure(`${label}, p95`, "ms", times["0.95"]),
+  figure(`${label}, at most`, "ms", times["1"])
+]
 
-/** Formats the median and the maximum of times in ms. */
-export const formatQuantiles = ({ "0.5": median, "1": longest }: Pick<Quantiles, "0.5" | "1">): string =>
-  `${number(median)} ms (median), ${number(longest)} ms (at most)`
+const formatTimes = (times: Times): string => `${number(times["0.5"])} ms (median), ${number(times["1"])} ms (at most)`
 
-/** Formats the number of stable values, and their stable latency. */
-export const formatStable = ({ stable_count, stable_latencies }: StableValues): string =>
-  stable_latencies === null
-    ? "no value"
-    : `${plural(stable_count, "value", "values")}; stable latency ${formatQuantiles(stable_latencies)}: ` +
-      "the time from the acknowledgement to the last read without the value"
-
-/** How many requests clients sent, and the share that succeeded. */
-export interface RequestCounts {
-  readonly count: number
-  readonly successRate: number
+/** How many requests of each type clients made. */
+const formatTypes = (report: Report.Report): string => {
+  const { history, verdict } = report
+  if (Report.isBroadcast(report)) {
+    const count = Arr.countBy(history.operations, ({ f }) => f === "broadcast")
+    return `${plural(count, "broadcast", "broadcasts")}, ${plural(verdict.ops - count, "read", "reads")}`
+  }
+  const byType = Record.toEntries(Arr.groupBy(history.operations.filter(isRequest), ({ f }) => f))
+  return byType.map(([f, same]) => `${number(same.length)} ${f}`).join(", ")
 }
 
-/**
- * Counts the requests of a run. The verdict's `ops` and `availability` follow Maelstrom, which counts a client that
- * crashes on purpose as a failed request. This function does not count such crashes.
- */
-export const countRequests = ({ operations }: History): RequestCounts => {
-  const count = operations.filter(isRequest).length
-  return { count, successRate: count === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / count }
+/** Unlike the verdict's `availability`, which follows Maelstrom, this does not count clients that crash on purpose. */
+const requests = (report: Report.Report): Entry => {
+  const { operations } = report.history
+  const count = Arr.countBy(operations, isRequest)
+  const share = Arr.countBy(operations, ({ ending }) => ending === "ok") / count
+  const leftCount = operations.length - count
+  return {
+    heading: "requests",
+    figures: count === 0 ? [] : [figure("availability", "share", share), figure("requests", "count", count)],
+    text:
+      (count === 0 ? "none" : `${formatTypes(report)}, ${percent(share)} succeeded`) +
+      (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`) +
+      (report.verdict.failures === undefined ? "" : "; requests that were open at the abort are not counted"),
+    caption: `of ${plural(count, "request", "requests")} succeeded`
+  }
 }
 
-const isBroadcast = Schema.is(Broadcast)
-
-/** The values that were neither acknowledged nor read. Those whose broadcast was open at an abort do not count. */
-export const unansweredValues = ({ history: { pending = [] }, verdict }: BroadcastReport): ReadonlyArray<Value> => {
-  const open = new Set(pending.flatMap(({ request }) => (isBroadcast(request) ? [key(request.message)] : [])))
-  return verdict.set.unacknowledged.filter((value) => !open.has(key(value)))
+const requestLatency = (times: Times): Entry => {
+  const figures = timeFigures("request latency", times)
+  const [median, p95, max] = figures.map(({ value }) => formatLatency(value))
+  return { heading: "latency", figures, text: `of requests: ${median} (median), ${p95} (95 %), ${max} (at most)` }
 }
 
-/** Formats the first values of a list. */
-export const formatValues = (values: ReadonlyArray<Value>): string => shortenSentence(shortList(values.map(key)))
-
-/** Describes some {@link unansweredValues}. */
-export const formatUnanswered = (values: ReadonlyArray<Value>): string =>
-  `${plural(values.length, "value was", "values were")} never acknowledged, ` +
-  `and no read shows ${values.length === 1 ? "it" : "them"}: ${formatValues(values)}`
-
-/** The clause that limits a figure on the spread of values to the time before an abort; empty for a whole run. */
-export const untilAbort = ({ convergence_checked }: Judgement): string =>
-  convergence_checked === false ? " before the abort" : ""
-
-/** The predicate for the values that did not reach every node. In an aborted run, they still might have. */
-export const describeUnreached = ({ convergence_checked }: Judgement): string =>
-  convergence_checked === false ? "did not reach every node before the abort" : "never reached every node"
-
-/** The label of a figure: `in_doubt` becomes "in doubt". */
-export const label = (name: string): string => name.replaceAll("_", " ")
+const traffic = ({ history, verdict: { net, quiet } }: Report.Report): Entry => {
+  const { bytes, msg_count, msgs_per_op } = net.servers
+  const hasQuietTime = quietTimeOf(history) !== undefined
+  return captioned(
+    "between nodes",
+    [
+      figure("messages per request", "ratio", msgs_per_op),
+      figure("messages between nodes", "count", msg_count),
+      figure("bytes between nodes", "bytes", bytes),
+      ...(hasQuietTime ? [figure("messages when quiet", "count", quiet.server_messages)] : [])
+    ],
+    `messages per request (${number(msg_count)} in all, ${size(bytes)})` +
+      (hasQuietTime ? `, ${number(quiet.server_messages)} of them in the quiet time at the end` : "")
+  )
+}
 
 const meanings = new Map([
   ["stable", "shown by the newest reads"],
@@ -106,21 +117,149 @@ const meanings = new Map([
   ["expiry_lag_ms", "the most by which a countdown was behind its time to live"]
 ])
 
-/** The explanation of a figure whose label is not self-explanatory. */
+/** The explanation of a checker's figure whose name is not self-explanatory. */
 export const meaning = (name: string): string | undefined => meanings.get(name)
 
-/** Formats a figure: an integer without decimals, anything else with two. */
-export const format = (value: number): string => number(value, Number.isInteger(value) ? 0 : 2)
+/** The key, the label and the unit of the checker's figure with this name. */
+export const ofChecker = (name: string): Omit<Figure, "value"> => ({
+  key: `checker.${name}`,
+  label: name.replaceAll("_", " "),
+  unit: "count"
+})
 
-/** Formats a latency in ms, with a decimal below 10 ms. */
-export const formatLatency = (ms: number): string => `${number(ms, ms > 0 && ms < 10 ? 1 : 0)} ms`
-
-/** The lines of a checker's figures in a text report. The figure `stable` comes with the stable latency. */
-export const formatLines = (judgement: Judgement, { withMeanings = false } = {}): ReadonlyArray<string> => {
-  const stable = stableValuesOf(judgement)
-  return Object.entries(proven(judgement)).flatMap(([name, figure]) => {
-    const heading = label(name).padEnd(14)
-    if (name === "stable" && stable !== undefined) return Terminal.entry(heading, formatStable(stable))
-    return Terminal.entry(heading, format(figure) + (withMeanings && meanings.has(name) ? ` (${meaning(name)})` : ""))
-  })
+/**
+ * The checker's figures that the run proves. `lost` is left out if values count as lost only because the final reads
+ * did not succeed. If the run was aborted before them, `never_read` is left out too, because those values may have been
+ * on their way.
+ */
+const proven = ({ convergence_checked, figures, findings = [] }: Judgement): Judgement["figures"] => {
+  if (convergence_checked === false)
+    return Record.filter(figures, (_, name) => name !== "lost" && name !== "never_read")
+  const names = new Set(findings.map(nameOf))
+  return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
 }
+
+const StableValues = Schema.Struct({
+  stable_count: Schema.Finite,
+  stable_latencies: Schema.NullOr(Schema.Struct({ "0.5": Schema.Finite, "0.95": Schema.Finite, "1": Schema.Finite }))
+})
+
+/** Whether a judgement is one of the set checker. A field `set` is not enough: a user's checker may have one too. */
+export const hasStableValues = Schema.is(Schema.Struct({ set: StableValues }))
+
+const stable = ({ stable_count, stable_latencies: times }: typeof StableValues.Type): Entry => ({
+  heading: "stable",
+  figures: [
+    ...(times === null ? [] : timeFigures("stable latency", times)),
+    { ...ofChecker("stable"), value: stable_count }
+  ],
+  text:
+    times === null
+      ? "no value"
+      : `${plural(stable_count, "value", "values")}; stable latency ${formatTimes(times)}: ` +
+        "the time from the acknowledgement to the last read without the value"
+})
+
+/** The entries for the figures of a workload's checker. The figure `stable` comes with the stable latency. */
+export const checkerEntries = (judgement: Judgement): ReadonlyArray<Entry> =>
+  Object.entries(proven(judgement)).map(([name, value]) => {
+    if (name === "stable" && hasStableValues(judgement)) return stable(judgement.set)
+    const one = { ...ofChecker(name), value }
+    return {
+      heading: one.label,
+      figures: [one],
+      text: format(one) + (meanings.has(name) ? ` (${meaning(name)})` : ""),
+      caption: meaning(name) ?? "as the checker counts them"
+    }
+  })
+
+/** How long values took to reach every node, and how many never did. */
+const spreadTime = ({ spread: { partial_count, times }, verdict }: Traced.TracedReport): ReadonlyArray<Entry> => {
+  const heading = "spread time"
+  const none = { heading, figures: [], text: `none: no value reached every node${untilAbort(verdict)}` }
+  if (times === null) return partial_count === 0 ? [] : [none]
+  const unreached =
+    verdict.convergence_checked === false ? "did not reach every node before the abort" : "never reached every node"
+  const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} ${unreached}`
+  const text = `${formatTimes(times)} from first node to last${others}`
+  return [{ heading, figures: timeFigures(heading, times), text }]
+}
+
+/** The longest time that the cluster took to converge after a partition. */
+const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): ReadonlyArray<Entry> => {
+  const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
+  if (slowest === undefined) return []
+  const { after, at, fault, undisturbed } = slowest
+  const unhealed =
+    verdict.convergence_checked === false
+      ? "some node still lacked a value at the abort"
+      : "some node never got every value"
+  const outcome = after === null ? unhealed : `every node ${had} every value at most ${number(after)} ms later`
+  const text =
+    `${plural(healing.length, "partition", "partitions")} ended; ${outcome} ` +
+    `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
+  return [{ heading: "healing", figures: after === null ? [] : [figure("healing time, at most", "ms", after)], text }]
+}
+
+/** How far, how fast and at what cost values spread. A delivered value counts as learned, unless a read lacks it. */
+const tracedEntries = (report: Traced.TracedReport, stableValues: Entry): ReadonlyArray<Entry> => {
+  const { spread, verdict } = report
+  const isContradicted = LastReads.contradictCoverage(report)
+  const reach = isContradicted
+    ? `received a value${untilAbort(verdict)}; the trace and these figures count messages, not what nodes kept`
+    : `learned a value${untilAbort(verdict)}`
+  const unreached = verdict.set.unacknowledged_count === 0 ? "" : "; values that reached no node do not count"
+  const partial = (entry: Entry): Entry => ({ ...entry, isPartial: verdict.convergence_checked === false })
+  return [
+    ...[
+      captioned("coverage", [figure("coverage", "share", spread.coverage)], `of the nodes ${reach}${unreached}`),
+      ...spreadTime(report),
+      captioned(
+        "redundancy",
+        [figure("redundancy", "ratio", spread.rmr)],
+        "copies of a value sent to a node beyond the first"
+      ),
+      captioned("hops", [figure("hops", "ratio", spread.ldh)], "from a value's first node to its last")
+    ].map(partial),
+    stableValues,
+    ...healingTime(report, isContradicted ? "received" : "had").map(partial)
+  ]
+}
+
+const broadcastEntries = (report: Report.BroadcastReport): ReadonlyArray<Entry> => {
+  const { verdict, whyUntraceable = "" } = report
+  const { lost } = proven(verdict)
+  const entry = stable(verdict.set)
+  // The reports list the lost values themselves, so the text need not count them.
+  const figures = lost === undefined ? entry.figures : [...entry.figures, { ...ofChecker("lost"), value: lost }]
+  const traced = Traced.ifTraceable(report)
+  return traced === undefined
+    ? [
+        { heading: "not traced", figures: [], text: whyUntraceable },
+        { ...entry, figures }
+      ]
+    : tracedEntries(traced, { ...entry, figures })
+}
+
+const afterStorm: Entry = {
+  heading: "left out",
+  figures: [],
+  text: "the figures on the workload: after a message storm, they only show how far the nodes happened to get"
+}
+
+/** The figures of a run, with their wording. It has none if a node failed before the first request was answered. */
+export const entries = memoize((report: Report.Report): ReadonlyArray<Entry> => {
+  const { history, verdict } = report
+  if (verdict.ops === 0 && verdict.failures !== undefined) return []
+  const general = [requests(report), ...Arr.fromNullishOr(verdict.latencies?.all).map(requestLatency), traffic(report)]
+  if (history.storm !== undefined) return [...general, afterStorm]
+  return [...general, ...(Report.isBroadcast(report) ? broadcastEntries(report) : checkerEntries(verdict))]
+})
+
+/** The figures by which a run can be compared with other runs: those of its entries that are not partial. */
+export const of = (report: Report.Report): ReadonlyArray<Figure> =>
+  entries(report).flatMap(({ figures, isPartial = false }) => (isPartial ? [] : figures))
+
+/** Formats entries for the terminal. */
+export const formatLines = (all: ReadonlyArray<Entry>): ReadonlyArray<string> =>
+  all.flatMap(({ heading, text }) => Terminal.entry(`${heading} `.padEnd(14), text))

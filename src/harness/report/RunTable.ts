@@ -5,52 +5,54 @@
 import * as Arr from "effect/Array"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Finding from "../checker/Finding.ts"
+import { advice } from "../checker/propagation/Traceability.ts"
+import type { Report } from "../checker/Report.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import * as Kinds from "./Kinds.ts"
 import { shortenSentence } from "./PlainText.ts"
 import * as TextReport from "./TextReport.ts"
-import { type Figure, type FigurePath, type Outline, type Summary, summarise, withoutEarlyCoverage } from "./Summary.ts"
+import { type Outline, outline as outlineOf, type Statistics, statistics } from "./Summary.ts"
+import { type Figure, format } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
-import * as Traceability from "./Traceability.ts"
 
-interface Column {
-  readonly name: string
+/** What the table needs of a run. It is plain data, so a worker thread can send it. */
+export interface Run {
+  readonly outline: Outline
+  readonly figures: ReadonlyArray<Figure>
+}
+
+/** Reduces the report of a run to what the table needs. */
+export const runOf = (report: Report): Run => ({ outline: outlineOf(report), figures: Figures.of(report) })
+
+/** The column of one figure. */
+interface Column extends Omit<Figure, "value"> {
   /** The two lines of its header. */
   readonly head: readonly [string, string]
-  readonly path: string
-  readonly text: (value: number) => string
   /** Wide enough for most figures. A longer one still has a space before it. */
   readonly width: number
 }
 
-const ms = (value: number): string => `${Words.number(value)} ms`
-
-/** Formats a checker's figure. The mean of large figures needs no decimals. */
-const formatFigure = (value: number): string => (Math.abs(value) < 100 ? Figures.format(value) : Words.number(value))
+/** Formats a number of a column. The mean of large counts needs no decimals. */
+const formatCell = ({ unit }: Column, value: number): string =>
+  format({ unit, value: unit === "count" && Math.abs(value) >= 100 ? Math.round(value) : value })
 
 const messages: Column = {
-  name: "messages per request",
+  key: "messages_per_request",
+  label: "messages per request",
+  unit: "ratio",
   head: ["messages", "per request"],
-  path: "net.servers.msgs_per_op" satisfies FigurePath,
-  text: (value) => Words.number(value, 2),
   width: 11
 }
 
 const stableLatencyColumns: ReadonlyArray<Column> = [
+  { key: "stable_latency_median", label: "stable latency, median", unit: "ms", head: ["stable,", "median"], width: 11 },
   {
-    name: "stable latency, median",
-    head: ["stable,", "median"],
-    path: "set.stable_latencies.0.5" satisfies FigurePath,
-    text: ms,
-    width: 11
-  },
-  {
-    name: "stable latency, at most",
+    key: "stable_latency_at_most",
+    label: "stable latency, at most",
+    unit: "ms",
     head: ["stable,", "at most"],
-    path: "set.stable_latencies.1" satisfies FigurePath,
-    text: ms,
     width: 11
   }
 ]
@@ -58,38 +60,25 @@ const stableLatencyColumns: ReadonlyArray<Column> = [
 const broadcastColumns: ReadonlyArray<Column> = [
   messages,
   ...stableLatencyColumns,
-  {
-    name: "coverage",
-    head: ["", "coverage"],
-    path: "spread.coverage" satisfies FigurePath,
-    text: Words.percent,
-    width: 8
-  }
+  { key: "coverage", label: "coverage", unit: "share", head: ["", "coverage"], width: 8 }
 ]
 
 /** For workloads other than broadcast, the columns are the checker's figures. */
 const checkerColumns = ({ figures }: Outline): ReadonlyArray<Column> => [
   messages,
   ...Object.keys(figures).map((name): Column => {
-    const words = Figures.label(name).split(" ")
+    const figure = Figures.ofChecker(name)
+    const words = figure.label.split(" ")
     const last = words.pop() ?? ""
-    return {
-      name: Figures.label(name),
-      head: [words.join(" "), last],
-      path: `figures.${name}`,
-      text: formatFigure,
-      width: 6
-    }
+    return { ...figure, head: [words.join(" "), last], width: 6 }
   })
 ]
-
-const hasStableLatency = (outline: Outline): boolean => Figures.stableValuesOf(outline) !== undefined
 
 /** The columns depend only on the workload, because the header is printed before the later runs have ended. */
 const columnsOf = (outline: Outline): ReadonlyArray<Column> =>
   outline.workload === "broadcast"
     ? broadcastColumns
-    : [...checkerColumns(outline), ...(hasStableLatency(outline) ? stableLatencyColumns : [])]
+    : [...checkerColumns(outline), ...(Figures.hasStableValues(outline) ? stableLatencyColumns : [])]
 
 const seedWidth = 4
 const verdictWidth = "NOT VALID, NOT COMPLETE".length
@@ -111,15 +100,18 @@ const formatCells = (
     " "
   )
 
-const summariseProven = (outlines: ReadonlyArray<Outline>): Summary =>
-  summarise(outlines.map((outline) => ({ ...withoutEarlyCoverage(outline), figures: Figures.proven(outline) })))
+const valueOf = ({ figures }: Run, column: Column): number | undefined =>
+  figures.find(({ key }) => key === column.key)?.value
 
-const figureOf = (summary: Summary, path: string): Figure | undefined => new Map(Object.entries(summary)).get(path)
-
-const cellsOf = (summary: Summary, columns: ReadonlyArray<Column>, of: keyof Figure): ReadonlyArray<string> =>
-  columns.map(({ path, text }) => {
-    const figure = figureOf(summary, path)
-    return figure === undefined ? "—" : text(figure[of])
+/** For each column, one statistic over the runs that have its figure. */
+const cellsOf = (
+  runs: ReadonlyArray<Run>,
+  columns: ReadonlyArray<Column>,
+  of: keyof Statistics
+): ReadonlyArray<string> =>
+  columns.map((column) => {
+    const values = runs.flatMap((run) => valueOf(run, column) ?? [])
+    return values.length === 0 ? "—" : formatCell(column, statistics(values)[of])
   })
 
 /** The header of a table whose first row is this run. */
@@ -142,13 +134,12 @@ export const header = (outline: Outline): ReadonlyArray<string> => {
 }
 
 /** The columns as data, for the overview page: each with its name, its formatter, and its number for each run. */
-export const columnData = (outlines: ReadonlyArray<Outline>) => {
-  const [first] = outlines
-  const summaries = outlines.map((outline) => summariseProven([outline]))
-  return (first === undefined ? [] : columnsOf(first)).map(({ name, path, text }) => ({
-    name,
-    text,
-    numbers: summaries.map((summary) => figureOf(summary, path)?.mean)
+export const columnData = (runs: ReadonlyArray<Run>) => {
+  const [first] = runs
+  return (first === undefined ? [] : columnsOf(first.outline)).map((column) => ({
+    name: column.label,
+    text: (value: number) => formatCell(column, value),
+    numbers: runs.map((run) => valueOf(run, column))
   }))
 }
 
@@ -164,10 +155,11 @@ const broadcastLegend = (outlines: ReadonlyArray<Outline>): string =>
       : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.",
     ...(outlines.every((outline) => "spread" in outline)
       ? []
-      : [`It is a dash if the run's values cannot be traced; ${Traceability.advice}.`]),
+      : [`It is a dash if the run's values cannot be traced; ${advice}.`]),
     ...(outlines.some(({ convergence_checked }) => convergence_checked === false)
       ? ["A run that was aborted before its final reads completed has a dash as its coverage."]
-      : [])
+      : []),
+    ...(outlines.some(({ storm }) => storm !== undefined) ? ["After a message storm, these figures are dashes."] : [])
   ].join(" ")
 
 /** Explains the columns whose names are not self-explanatory. */
@@ -178,21 +170,22 @@ export const legend = (outlines: ReadonlyArray<Outline>): string => {
   const meanings = Object.keys(first.figures)
     .flatMap((name) => {
       const meaning = Figures.meaning(name)
-      return meaning === undefined ? [] : [`${Figures.label(name)}: ${meaning}`]
+      return meaning === undefined ? [] : [`${Figures.ofChecker(name).label}: ${meaning}`]
     })
     .join("; ")
-  return hasStableLatency(first) ? `${meanings}. ${stableLatencyLegend}` : meanings
+  return Figures.hasStableValues(first) ? `${meanings}. ${stableLatencyLegend}` : meanings
 }
 
 /** The row of a run. */
-export const row = (outline: Outline): string => {
+export const row = (run: Run): string => {
+  const { outline } = run
   const columns = columnsOf(outline)
   return formatCells(
     String(outline.seed),
     // The longest verdict would take a third of the terminal.
     TextReport.verdictOf(outline.valid, outline.complete).replace("validity unknown", "unknown"),
     columns,
-    cellsOf(summariseProven([outline]), columns, "mean")
+    cellsOf([run], columns, "mean")
   )
 }
 
@@ -228,14 +221,14 @@ export const notes = (outlines: ReadonlyArray<Outline>, shown?: Outline): Readon
 }
 
 /**
- * The lines below the rows. `runs` is the number requested; if there are fewer outlines, the runs were interrupted.
+ * The lines below the rows. `runs` is the number requested; if fewer are `done`, the runs were interrupted.
  * `shown` is a run whose whole report follows.
  */
-export const footer = (outlines: ReadonlyArray<Outline>, runs: number, shown?: Outline): ReadonlyArray<string> => {
+export const footer = (done: ReadonlyArray<Run>, runs: number, shown?: Outline): ReadonlyArray<string> => {
+  const outlines = done.map(({ outline }) => outline)
   const [first] = outlines
   if (first === undefined) return []
   const columns = columnsOf(first)
-  const summary = summariseProven(outlines)
   const meanings = legend(outlines)
   const count = (isGood: (outline: Outline) => boolean) =>
     `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`
@@ -245,9 +238,9 @@ export const footer = (outlines: ReadonlyArray<Outline>, runs: number, shown?: O
       : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
   return [
     "",
-    formatCells("mean", "", columns, cellsOf(summary, columns, "mean")),
-    formatCells("min", "", columns, cellsOf(summary, columns, "min")),
-    formatCells("max", "", columns, cellsOf(summary, columns, "max")),
+    formatCells("mean", "", columns, cellsOf(done, columns, "mean")),
+    formatCells("min", "", columns, cellsOf(done, columns, "min")),
+    formatCells("max", "", columns, cellsOf(done, columns, "max")),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
     ...notes(outlines, shown).flatMap((note) => Terminal.entry("warning: ", note)),

@@ -4,7 +4,7 @@
 import * as Predicate from "effect/Predicate"
 import type * as Report from "../checker/Report.ts"
 import { mean } from "../checker/propagation/Spread.ts"
-import * as Traceability from "./Traceability.ts"
+import * as Traced from "./Traced.ts"
 
 const generalOutline = ({
   history: { crashes = {}, overload, storm },
@@ -20,7 +20,7 @@ const generalOutline = ({
   ...(storm === undefined ? {} : { storm })
 })
 
-const broadcastOutline = (report: Report.BroadcastReport) => {
+const broadcastOutline = (report: Traced.TracedReport) => {
   const { forgotten, healing, spread, verdict } = report
   return {
     ...generalOutline(report),
@@ -35,7 +35,7 @@ export type Outline = ReturnType<typeof generalOutline>
 
 /** The JSON output of a run: its report without the history, and without the figures of a trace that failed. */
 export const outline = (report: Report.Report): Outline => {
-  const tracedReport = Traceability.ifTraceable(report)
+  const tracedReport = Traced.ifTraceable(report)
   return tracedReport === undefined ? generalOutline(report) : broadcastOutline(tracedReport)
 }
 
@@ -52,7 +52,7 @@ type PathIn<A> = {
 export type FigurePath = PathIn<Omit<ReturnType<typeof broadcastOutline>, "seed" | "workload">>
 
 /** One figure over several runs. */
-export interface Figure {
+export interface Statistics {
   readonly mean: number
   readonly min: number
   readonly max: number
@@ -62,7 +62,7 @@ export interface Figure {
  * All figures over several runs. A figure is missing if no run has it, such as the latency of stable values when there
  * were none.
  */
-export type Summary = { readonly [Path in FigurePath]?: Figure }
+export type Summary = { readonly [Path in FigurePath]?: Statistics }
 
 const numbersIn = (value: unknown, path: ReadonlyArray<string> = []): ReadonlyArray<readonly [string, number]> => {
   if (typeof value === "number") return [[path.join("."), value]]
@@ -71,15 +71,15 @@ const numbersIn = (value: unknown, path: ReadonlyArray<string> = []): ReadonlyAr
   return Object.entries(value).flatMap(([name, member]) => numbersIn(member, [...path, name]))
 }
 
-// `reduce`, because there may be more runs than `Math.min` accepts arguments.
-const figureOf = (numbers: ReadonlyArray<number>): Figure => ({
+/** Sums up the numbers of some runs. With `reduce`, because there may be more than `Math.min` accepts arguments. */
+export const statistics = (numbers: ReadonlyArray<number>): Statistics => ({
   mean: mean(numbers),
   min: numbers.reduce((least, number) => Math.min(least, number), Infinity),
   max: numbers.reduce((most, number) => Math.max(most, number), -Infinity)
 })
 
 /** Removes the coverage of a run that was aborted early. It only shows how far the values happened to get. */
-export const withoutEarlyCoverage = (run: Outline): Outline => {
+const withoutEarlyCoverage = (run: Outline): Outline => {
   if (run.convergence_checked !== false || !("spread" in run) || !Predicate.isObject(run.spread)) return run
   const changed = { ...run, spread: { ...run.spread, coverage: undefined } }
   return changed
@@ -100,5 +100,5 @@ export const summarise = (outlines: ReadonlyArray<Outline>): Summary => {
       else column.push(number)
     }
   }
-  return Object.fromEntries([...columns].map(([path, numbers]) => [path, figureOf(numbers)]))
+  return Object.fromEntries([...columns].map(([path, numbers]) => [path, statistics(numbers)]))
 }

@@ -4,18 +4,13 @@
  * @module
  * @since 0.2.0
  */
-import * as Arr from "effect/Array"
-import * as Record from "effect/Record"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Range from "../../node/text/Range.ts"
-import { key, type Value } from "../../node/protocol/Value.ts"
+import { key } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
 import * as Failures from "../checker/Failures.ts"
-import * as Forgotten from "../checker/set/Forgotten.ts"
-import * as SetFindings from "../checker/set/SetFindings.ts"
 import * as Report from "../checker/Report.ts"
 import { isAbortedByStorm } from "../checker/NodeFailures.ts"
-import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
@@ -29,11 +24,11 @@ import { descriptorOf } from "../faults/Fault.ts"
 import { formatLocation } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
-import * as Traceability from "./Traceability.ts"
+import * as Traced from "./Traced.ts"
+import * as ValueText from "./ValueText.ts"
 
-const { formatValues } = Figures
 const { entry } = Terminal
-const { number, percent, plural, seconds } = Words
+const { number, plural, seconds } = Words
 
 /**
  * Options of the text report.
@@ -71,33 +66,13 @@ const maxNodes = Terminal.terminalWidth / columnWidth - 2
 
 const row = (cells: ReadonlyArray<string>): string => Columns.formatRow([Columns.right(columnWidth)], cells)
 
-/** The words for a delivery of a value to a node. */
-interface Wording {
-  readonly had: string
-  readonly learned: string
-  /** Follows the coverage. */
-  readonly caveat: string
-}
-
-/** A delivered value counts as learned, unless the final reads contradict that. */
-const chooseWording = (tracedReport: Report.BroadcastReport | undefined): Wording =>
-  tracedReport !== undefined && LastReads.contradictCoverage(tracedReport)
-    ? {
-        had: "received",
-        learned: "received",
-        caveat: "; the table and these figures count messages, not what nodes kept"
-      }
-    : { had: "had", learned: "learned", caveat: "" }
-
 /**
  * The propagation table: when each node learned each of the first values, in ms after the first node did.
  * Values that reached every node at once, as most do without latency, are only counted.
  */
-const propagationTable = (
-  { courses, history, scenario, verdict }: Report.BroadcastReport,
-  { flags = false }: Options,
-  { had }: Wording
-): ReadonlyArray<string> => {
+const propagationTable = (report: Report.BroadcastReport, { flags = false }: Options): ReadonlyArray<string> => {
+  const { courses, history, scenario, verdict } = report
+  const had = LastReads.contradictCoverage(report) ? "received" : "had"
   const nodes = history.nodes.slice(0, maxNodes)
   const all = started(courses)
   const values = all.filter(
@@ -129,61 +104,6 @@ const propagationTable = (
     ...(atOnce === 0 ? [] : [`  ${plural(atOnce, "other value was", "other values were")} everywhere at once${hint}`]),
     ""
   ]
-}
-
-const missing = (report: Report.BroadcastReport, suggestsExplain: boolean): ReadonlyArray<string> => {
-  const all = LastReads.missing(report)
-  const [first] = all
-  if (first === undefined) return []
-  return entry(
-    "missing       ",
-    `${plural(all.length, "value is", "values are")} missing at some nodes; the first is ` +
-      `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
-      (suggestsExplain ? ` (--explain ${key(first.value)} shows why)` : "")
-  )
-}
-
-/** A line that counts some wrong values, says `what` is wrong with them, and lists the first. */
-const wrongValues = (heading: string, values: ReadonlyArray<Value>, what: string): ReadonlyArray<string> =>
-  values.length === 0
-    ? []
-    : entry(heading, `${plural(values.length, "value was", "values were")} ${what}: ${formatValues(values)}`)
-
-/** The values that were never acknowledged: no node has promised to keep them. */
-const unacknowledged = (report: Report.BroadcastReport): ReadonlyArray<string> => {
-  const values = Figures.unansweredValues(report)
-  return values.length === 0 ? [] : entry("unanswered    ", Figures.formatUnanswered(values))
-}
-
-/** Separates the missing values that amnesia explains from those that it does not. */
-const forgottenLines = (report: Report.BroadcastReport): ReadonlyArray<string> => {
-  const { forgotten } = report
-  if (forgotten.length === 0) return []
-  const others = Forgotten.inexcusable(LastReads.missing(report), forgotten)
-  return [
-    `${number(forgotten.length)} of them forgotten by every node that had them:`,
-    ...forgotten
-      .slice(0, maxRows)
-      .flatMap((one) => Terminal.paragraph(`${key(one.value)}: ${Forgotten.reason(one)}`, "  ")),
-    ...(others.length === 0 ? [] : entry("", `${number(others.length)} of them not forgotten: ${formatValues(others)}`))
-  ]
-}
-
-/** The longest time that the cluster took to converge after a partition. */
-const healingLines = ({ healing, verdict }: Report.BroadcastReport, { had }: Wording): ReadonlyArray<string> => {
-  const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
-  if (slowest === undefined) return []
-  const { after, at, fault, undisturbed } = slowest
-  const unhealed =
-    verdict.convergence_checked === false
-      ? "some node still lacked a value at the abort"
-      : "some node never got every value"
-  const outcome = after === null ? unhealed : `every node ${had} every value at most ${number(after)} ms later`
-  return entry(
-    "healing       ",
-    `${plural(healing.length, "partition", "partitions")} ended; ${outcome} ` +
-      `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
-  )
 }
 
 const shortenLines = (lines: ReadonlyArray<string>): ReadonlyArray<string> =>
@@ -220,61 +140,6 @@ const selectEvidence = ({ history, verdict }: Report.Report, options: Options): 
   return ProblemText.selectEvidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }
 
-/** How long the requests that succeeded took. */
-const latencyLines = ({ latencies }: Verdict.Verdict): ReadonlyArray<string> => {
-  const all = latencies?.all
-  if (all === undefined || all === null) return []
-  const [median, p95, max] = [all["0.5"], all["0.95"], all["1"]].map(Figures.formatLatency)
-  return entry("latency       ", `of requests: ${median} (median), ${p95} (95 %), ${max} (at most)`)
-}
-
-/** How long values took to reach every node, and how many never did. */
-const spreadTime = ({ spread: { partial_count, times }, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
-  const none = `spread time   none: no value reached every node${Figures.untilAbort(verdict)}`
-  if (times === null) return partial_count === 0 ? [] : [none]
-  const others =
-    partial_count === 0
-      ? ""
-      : `; ${plural(partial_count, "other value", "other values")} ${Figures.describeUnreached(verdict)}`
-  return entry("spread time   ", `${Figures.formatQuantiles(times)} from first node to last${others}`)
-}
-
-/** How far, how fast and at what cost values spread. These figures rest on the trace. */
-const spreadLines = (report: Report.BroadcastReport, wording: Wording): ReadonlyArray<string> => {
-  const { spread, verdict } = report
-  const coverage = `${percent(spread.coverage)} of the nodes ${wording.learned} a value`
-  return [
-    ...entry("coverage      ", `${coverage}${Figures.untilAbort(verdict)}${wording.caveat}`),
-    ...spreadTime(report),
-    `redundancy    ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
-    `hops          ${number(spread.ldh, 2)} from a value's first node to its last`
-  ]
-}
-
-/** The lines that only a run of the broadcast workload has. */
-const broadcastLines = (report: Report.BroadcastReport, options: Options, wording: Wording): ReadonlyArray<string> => {
-  const { verdict } = report
-  const { set } = verdict
-  const lost = SetFindings.provenLost(report.history, set.lost)
-  const whyUntraceable = Traceability.whyUntraceable(report)
-  const isTraced = whyUntraceable === undefined
-  return [
-    ...(isTraced ? spreadLines(report, wording) : entry("not traced    ", whyUntraceable)),
-    ...entry("stable        ", Figures.formatStable(set)),
-    ...(isTraced ? healingLines(report, wording) : []),
-    ...missing(report, isTraced && options.flags === true),
-    ...(isTraced ? forgottenLines(report) : []),
-    ...wrongValues(
-      "lost          ",
-      lost,
-      `known, but the newest reads no longer show ${lost.length === 1 ? "it" : "them"}`
-    ),
-    ...wrongValues("duplicated    ", set.duplicated, "listed more than once by a read"),
-    ...wrongValues("unexpected    ", set.unexpected, "read that no client broadcast"),
-    ...unacknowledged(report)
-  ]
-}
-
 /** The problems of a broadcast run that its own lines do not cover. */
 const broadcastProblems = ({ history, scenario, verdict }: Report.BroadcastReport): ReadonlyArray<string> => [
   ...(verdict.failures === undefined
@@ -283,43 +148,18 @@ const broadcastProblems = ({ history, scenario, verdict }: Report.BroadcastRepor
   ...Verdict.troubles(history, scenario.availability)
 ]
 
-/** The figures of the workload, and the problems to list below them. Anomalies are shown with their evidence. */
+/** The lines that follow the figures, and the problems to list below them. Anomalies are shown with their evidence. */
 const outcomeOf = (
   report: Report.Report,
-  options: Options,
-  wording: Wording
-): readonly [figures: ReadonlyArray<string>, problems: ReadonlyArray<string>] => {
+  { flags = false }: Options
+): readonly [lines: ReadonlyArray<string>, problems: ReadonlyArray<string>] => {
   const { history, verdict } = report
   // If a storm has aborted the run, what the checker found in half a run says nothing.
   if (isAbortedByStorm(history)) return [["aborted       by the message storm"], []]
-  const [errors, problems] = [ErrorSummary.format(history), ProblemText.withoutAnomalies(verdict)]
-  if (history.storm !== undefined) return [errors, problems]
-  return Report.isBroadcast(report)
-    ? [[...errors, ...broadcastLines(report, options, wording)], broadcastProblems(report)]
-    : [[...errors, ...Figures.formatLines(verdict, { withMeanings: true })], problems]
-}
-
-/** How many requests of each kind clients made. */
-const requests = (report: Report.Report): string => {
-  const { history, verdict } = report
-  if (Report.isBroadcast(report)) {
-    const count = Arr.countBy(history.operations, ({ f }) => f === "broadcast")
-    return `${plural(count, "broadcast", "broadcasts")}, ${plural(verdict.ops - count, "read", "reads")}`
-  }
-  const byType = Record.toEntries(Arr.groupBy(history.operations.filter(Failures.isRequest), ({ f }) => f))
-  return byType.map(([f, same]) => `${number(same.length)} ${f}`).join(", ")
-}
-
-const requestLines = (report: Report.Report): ReadonlyArray<string> => {
-  const { count, successRate } = Figures.countRequests(report.history)
-  const isAborted = report.verdict.failures !== undefined
-  const leftCount = report.history.operations.length - count
-  return entry(
-    "requests      ",
-    (count === 0 ? "none" : `${requests(report)}, ${percent(successRate)} succeeded`) +
-      (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`) +
-      (isAborted ? "; requests that were open at the abort are not counted" : "")
-  )
+  const errors = ErrorSummary.format(history)
+  return Report.isBroadcast(report) && history.storm === undefined
+    ? [[...ValueText.formatWrong(report, flags), ...errors], broadcastProblems(report)]
+    : [errors, ProblemText.withoutAnomalies(verdict)]
 }
 
 const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
@@ -373,34 +213,20 @@ const heading = ({ history, scenario }: Report.Report): string =>
  */
 export const account = (report: Report.Report, options: Options = {}): ReadonlyArray<string> => {
   const { history, verdict, workload } = report
-  const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
   const { storm } = history
-  const tracedReport = Traceability.ifMeasurable(report)
-  const wording = chooseWording(tracedReport)
+  const tracedReport = Traced.ifMeasurable(report)
   const shown = selectEvidence(report, options)
-  const [outcome, problems] = outcomeOf(report, options, wording)
-  const figures = [
-    ...requestLines(report),
-    ...latencyLines(verdict),
-    ...entry(
-      "between nodes ",
-      `${number(net.servers.msgs_per_op, 2)} messages per request ` +
-        `(${number(net.servers.msg_count)} in all, ${Words.size(net.servers.bytes)})` +
-        (quietTimeOf(history) === undefined
-          ? ""
-          : `, ${number(verdict.quiet.server_messages)} of them in the quiet time at the end`)
-    ),
-    ...outcome
-  ]
-  const hasBegun = Figures.hasBegun(verdict)
+  const [outcome, problems] = outcomeOf(report, options)
+  const figures = Figures.entries(report)
+  const hasBegun = figures.length > 0
   const lines = [
     ...entry(isBroadcast ? "" : `${workload}: `, heading(report)),
     "",
     ...(storm === undefined ? [] : [...entry("message storm ", storm), ""]),
-    ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options, wording)),
+    ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options)),
     ...faults(report),
-    ...(hasBegun ? figures : []),
+    ...(hasBegun ? [...Figures.formatLines(figures), ...outcome] : []),
     ...ProblemText.format(ProblemText.select(hasBegun ? problems : verdict.problems, history, verdict, shown)),
     ...(hasBegun || (history.pending ?? []).length > 0 ? ProblemText.formatNotChecked(verdict) : []),
     ...defects(report, options),

@@ -186,7 +186,7 @@ describe("a run that exceeds max_messages", () => {
         assertMentions(textOf(aborted), "not yet")
         assert.notInclude(textOf(aborted), "never")
         assert.notMatch(page(aborted), /never (read|did)|Values never/)
-        assert.notInclude(RunTable.row(outline(aborted)), "%")
+        assert.notInclude(RunTable.row(RunTable.runOf(aborted)), "%")
         assert.strictEqual(summarise([aborted, whole].map(outline))["spread.coverage"]?.min, 1)
         assert.isBelow(summarise([outline(aborted)])["spread.coverage"]?.max ?? 1, 1)
       })

@@ -7,8 +7,7 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import type { History } from "../../../src/harness/history/History.ts"
 import { page } from "../../../src/harness/report/page/Page.ts"
 import { pageData } from "../../../src/harness/report/page/PageData.ts"
-import { columnData } from "../../../src/harness/report/RunTable.ts"
-import { outline } from "../../../src/harness/report/Summary.ts"
+import { columnData, runOf } from "../../../src/harness/report/RunTable.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
@@ -61,7 +60,7 @@ it.each([
   assert.strictEqual(report.verdict.figures["lost"], 1)
   assert.strictEqual(/^lost +1/m.test(textOf(report)), count !== undefined)
   assert.strictEqual(page(pageData(report, "")).includes("<dt>Lost"), count !== undefined)
-  assert.deepStrictEqual(columnData([outline(report)]).find(({ name }) => name === "lost")?.numbers, [count])
+  assert.deepStrictEqual(columnData([runOf(report)]).find(({ name }) => name === "lost")?.numbers, [count])
 })
 
 const poll = (offset: number) => ({ type: "poll", offsets: { k: offset } })

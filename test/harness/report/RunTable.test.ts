@@ -4,9 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
-import { outline } from "../../../src/harness/report/Summary.ts"
-import type { Operation } from "../../../src/harness/history/History.ts"
-import type { Checker, Judgement } from "../../../src/harness/checker/Verdict.ts"
+import type { Judgement } from "../../../src/harness/checker/Verdict.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
 import { inOneLine } from "../../cli/CommandLine.ts"
@@ -16,7 +14,7 @@ const nodes = ["n0", "n1"]
 
 /** A run in which a value takes `latency` ms to reach every node, and nodes exchange `messages` messages. */
 const run = (seed: number, latency: number, messages: number) =>
-  outline(
+  RunTable.runOf(
     assess(
       history(
         [
@@ -36,7 +34,7 @@ const run = (seed: number, latency: number, messages: number) =>
     )
   )
 
-const lost = outline(
+const lost = RunTable.runOf(
   assess(history([broadcast(1, [0, 0]), ...nodes.map((node) => read([], 9, { node, final: true }))], { nodes }), {
     ...Scenario.defaults,
     seed: 1234
@@ -49,7 +47,7 @@ describe("the table of several runs", () => {
 
   it("the table of several runs has a header, and a row for each run with figures as in its text report", () => {
     assert.deepStrictEqual(
-      [...RunTable.header(first), ...[first, second, lost].map(RunTable.row)],
+      [...RunTable.header(first.outline), ...[first, second, lost].map(RunTable.row)],
       [
         "                                 messages     stable,     stable,",
         "seed  verdict                 per request      median     at most coverage",
@@ -62,7 +60,7 @@ describe("the table of several runs", () => {
 
   it("the table of several runs keeps its columns in line, however long a verdict is", () => {
     const verdicts = ([true, false, "unknown"] as const).flatMap((valid) =>
-      [true, false].map((complete) => RunTable.row({ ...first, valid, complete }))
+      [true, false].map((complete) => RunTable.row({ ...first, outline: { ...first.outline, valid, complete } }))
     )
     assert.strictEqual(new Set(verdicts.map(({ length }) => length)).size, 1)
   })
@@ -80,16 +78,16 @@ describe("the table of several runs", () => {
   })
 
   it("the table of several runs says why verdicts are unknown, unless the report that follows says so", () => {
-    const idle = (seed: number) => outline(assess(history([], { nodes }), { ...Scenario.defaults, seed }))
+    const idle = (seed: number) => RunTable.runOf(assess(history([], { nodes }), { ...Scenario.defaults, seed }))
     const runs = [first, idle(8), idle(9)]
     assertMentions(inOneLine(RunTable.footer(runs, 3).join("\n")), "in 2 runs", "no value was added", "seed 8")
-    assert.notInclude(RunTable.footer(runs, 3, runs[1]).join("\n"), "warning")
+    assert.notInclude(RunTable.footer(runs, 3, runs[1]?.outline).join("\n"), "warning")
   })
 
   it("the table of several runs names the warnings of the runs that passed", () => {
     const madeUp = (seed: number) => {
       const operations = [broadcast(1, [0, 0]), ...nodes.map((node) => read([1, 77, 78], 9, { node, final: true }))]
-      return outline(assess(history(operations, { nodes }), { ...Scenario.defaults, seed }))
+      return RunTable.runOf(assess(history(operations, { nodes }), { ...Scenario.defaults, seed }))
     }
     const footer = inOneLine(RunTable.footer([first, madeUp(8), madeUp(9)], 3).join("\n"))
     assertMentions(footer, "warning: in 2 runs, unexpected", "no client added", "seed 8", "valid 3 of 3")
@@ -100,22 +98,22 @@ describe("the table of several runs", () => {
   })
 
   it("the table of several runs has the checker's figures of a workload other than broadcast", () => {
-    const checker: Checker<Operation, Judgement> = {
-      name: "reading",
-      check: () => ({ valid: true, complete: true, problems: [], figures: { reads: 3, mean_time: 2.5 } })
+    const runWith = (figures: Judgement["figures"]) => {
+      const check = () => ({ valid: true, complete: true, problems: [], figures })
+      return RunTable.runOf(Report.assess(Scenario.defaults, { name: "reading", check }, history([])))
     }
-    const reading = outline(Report.assess(Scenario.defaults, checker, history([])))
+    const reading = runWith({ reads: 3, mean_time: 2.5 })
     assert.deepStrictEqual(
-      [...RunTable.header(reading), RunTable.row(reading)],
+      [...RunTable.header(reading.outline), RunTable.row(reading)],
       [
         "                                 messages          mean",
         "seed  verdict                 per request  reads   time",
         "   1  valid, complete                0.00      3   2.50"
       ]
     )
-    const doubtful = { ...reading, figures: { reads: 3, in_doubt: 1 } }
+    const doubtful = runWith({ reads: 3, in_doubt: 1 })
     assertMentions(RunTable.footer([doubtful], 1).join(" "), "in doubt", "acknowledged")
-    const busy = { ...reading, figures: { reads: 12_346, mean_time: 2.5 } }
+    const busy = runWith({ reads: 12_346, mean_time: 2.5 })
     assert.strictEqual(
       RunTable.footer([reading, busy], 2)[1],
       "mean                                 0.00  6,175   2.50"

@@ -11,7 +11,6 @@ import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { outline } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
-import { whyUntraceable } from "../../../src/harness/report/Traceability.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
@@ -53,6 +52,7 @@ const assertTraced = (report: ReturnType<typeof reportOf>, isTraced: boolean) =>
   for (const one of [text, html]) assert.strictEqual(/not traced/i.test(one), !isTraced)
   assert.strictEqual(pageData(report, "").diagrams?.columns.isReadable, isTraced)
   assert.strictEqual("spread" in outline(report), isTraced)
+  for (const field of [report.spread, report.healing]) assert.strictEqual(field !== undefined, isTraced)
 }
 
 const assertStableLatency = (report: Parameters<typeof page>[0]) => {
@@ -94,7 +94,7 @@ it.each([0, 13, 1000])("a node that keeps a value and answers with the indefinit
     play: (script) => script.ask("n0", eight, { type: "error", code }, [20, 21])
   })
   assertTraced(report, true)
-  assert.deepStrictEqual([report.spread.coverage, report.courses.byKey.get("8")?.start], [1, 20])
+  assert.deepStrictEqual([report.spread?.coverage, report.courses.byKey.get("8")?.start], [1, 20])
 })
 
 it("a node that answers with error 13, and never shows the value, has not learned it", () => {
@@ -103,7 +103,7 @@ it("a node that answers with error 13, and never shows the value, has not learne
     play: (script) => script.ask("n0", eight, { type: "error", code: 13 }, [20, 21])
   })
   assertTraced(report, true)
-  assert.deepStrictEqual([report.spread.coverage, report.courses.byKey.get("8")?.lessons.size], [1, 0])
+  assert.deepStrictEqual([report.spread?.coverage, report.courses.byKey.get("8")?.lessons.size], [1, 0])
 })
 
 it.each<[string, Run, Array<string>]>([
@@ -131,7 +131,7 @@ it.each<[string, Run, Array<string>]>([
   ]
 ])("a run is not traced, but has its stable latency, if nodes %s", (_, run, facts) => {
   const report = reportOf(run)
-  assertMentions(whyUntraceable(report), ...facts)
+  assertMentions(report.whyUntraceable, ...facts)
   assertTraced(report, false)
   assertStableLatency(report)
   assert.isTrue(report.verdict.valid === true && report.verdict.complete)
@@ -211,17 +211,17 @@ it("a run that is not traced still lists its missing, lost and unanswered values
   const text = account(report, { flags: true }).join("\n")
   assertMentions(text, "missing", "7", "lost", "7", "unanswered", "8")
   assert.notInclude(text, "--explain")
-  assertMentions(page(report), "<dt>Lost", "Values with problems", "7", "Values never acknowledged", "8")
-  assertMentions(page(report), "<dt>Broadcasts</dt><dd>2", "<dt>Stable</dt><dd>0", "<dt>Unanswered</dt><dd>1")
+  assertMentions(page(report), "Values with problems", "7", "Values never acknowledged", "8")
+  assertMentions(page(report), "2 broadcasts", "<dt>Stable</dt><dd>0")
 })
 
 it("traced and untraced runs have the same columns, with a dash for the coverage that a run lacks", () => {
-  const traced = outline(reportOf({ fields: { message: 7 } }))
-  const untraced = outline(reportOf({ fields: { value: 7 } }))
-  assert.deepStrictEqual(RunTable.header(untraced), RunTable.header(traced))
+  const traced = RunTable.runOf(reportOf({ fields: { message: 7 } }))
+  const untraced = RunTable.runOf(reportOf({ fields: { value: 7 } }))
+  assert.deepStrictEqual(RunTable.header(untraced.outline), RunTable.header(traced.outline))
   assert.strictEqual(RunTable.row(untraced), RunTable.row(traced).replace("100.0 %", "      —"))
   assertMentions(RunTable.footer([untraced, traced], 2).join("\n"), "min", "100.0 %", "max", "dash", "messages")
-  assert.notInclude(RunTable.legend([traced]), "dash")
+  assert.notInclude(RunTable.legend([traced.outline]), "dash")
 })
 
 const gSetRun = new Script()
@@ -232,10 +232,22 @@ const gSetRun = new Script()
 it("a g-set run has its stable latency in the text, on the page and in the table of runs", () => {
   const report = gSetRun.report(gSet)
   assertStableLatency(report)
-  assertMentions(RunTable.row(outline(report)), "675 ms", "675 ms")
+  assertMentions(RunTable.row(RunTable.runOf(report)), "675 ms", "675 ms")
 })
 
 it("a user's checker may have a field `set` and a figure `stable` of its own", () => {
   const check = () => ({ valid: true, complete: true, problems: [], figures: { stable: 3 }, set: [7] })
   assert.match(account(gSetRun.report({ name: "own", check })).join("\n"), /^stable +3 /m)
+})
+
+it("no value counts as forgotten if the nodes have passed it on in a field of their own", () => {
+  const script = new Script()
+    .ask("n0", { type: "broadcast", message: 7 }, { type: "broadcast_ok" }, [9, 10])
+    .send("n0", "n1", { type: "share", value: 7 }, 20)
+    .ask("n0", { type: "read" }, { type: "read_ok", messages: [] }, [900, 901])
+    .ask("n1", { type: "read" }, { type: "read_ok", messages: [7] }, [900, 901])
+  const faults = [{ from: 100, to: 200, fault: Fault.Amnesia({ nodes: ["n0"] }) }]
+  const history = script.history({ faults, nodes: ["n0", "n1"] }) as History<Report.BroadcastOperation>
+  const { forgotten, verdict } = Report.assessBroadcast(Scenario.defaults, broadcast, history)
+  assert.deepStrictEqual([verdict.set.incomplete_count, forgotten], [1, []])
 })

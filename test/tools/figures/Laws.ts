@@ -33,7 +33,7 @@ export const coverage = Effect.fnUntraced(function* (folder: string) {
         yield* Console.error(`coverage, ${node_count} nodes, K ${fanout}`)
         const scenario = { node_count, rate: 20, time_limit, quiet: 5000 }
         const plan = { settings: { ...alone, fanout }, scenario, seeds: 1 }
-        return { x: fanout, y: mean(yield* Sample.measure(plan, ({ spread }) => spread.coverage)) }
+        return { x: fanout, y: mean(yield* Sample.measure(plan, ({ spread }) => spread?.coverage ?? NaN)) }
       })
     )
   const [small, large] = [yield* measure(25, 60_000), yield* measure(1000, 5000)]

@@ -86,7 +86,7 @@ export const run = ({ verdict }: Simulation.Result): Run => ({
 /** The figures of one run, with its redundancy. */
 const runWithCopies = (result: Simulation.Result) => ({
   ...run(result),
-  rmr: result.spread.rmr,
+  rmr: result.spread?.rmr ?? NaN,
   overhead: result.verdict.net.servers.bytes / leastBytes(result)
 })
 

@@ -37,15 +37,16 @@ const maxLimitMultiple = 3
 /** The limit on messages in the quiet period of a run without faults. */
 const maxQuietMessages = 100
 
-const undisturbedHealings = ({ healing }: Simulation.Result): ReadonlyArray<number> =>
+const undisturbedHealings = ({ healing = [] }: Simulation.Result): ReadonlyArray<number> =>
   healing.filter(({ undisturbed }) => undisturbed).map(({ after }) => after ?? Infinity)
 
 const problemsOf = (result: Simulation.Result, { faults, profile }: Config): ReadonlyArray<string> => {
-  const { forgotten, verdict } = result
+  const { forgotten, verdict, whyUntraceable } = result
   const { quiet, set, valid } = verdict
   const inexcusable = Forgotten.inexcusable(set.incomplete, forgotten)
   const slowest = Math.max(0, ...undisturbedHealings(result))
   const checks: ReadonlyArray<readonly [isWrong: boolean, what: string]> = [
+    [whyUntraceable !== undefined, `not traced: ${whyUntraceable}`],
     [inexcusable.length > 0, `${inexcusable.length} not everywhere: ${inexcusable.slice(0, 5).map(key).join(", ")}`],
     [faults !== "amnesia" && forgotten.length > 0, `${forgotten.length} forgotten without amnesia`],
     [

@@ -153,7 +153,7 @@ const assessedBroadcast = Effect.fnUntraced(function* <A, E, R>(options: Options
  * const program = Effect.gen(function* () {
  *   const { spread, verdict } = yield* Simulation.simulate({ scenario, parts: Gossip.Gossip.layer })
  *   assert.equal(verdict.valid, true)
- *   assert.equal(spread.coverage, 1)
+ *   assert.equal(spread?.coverage, 1)
  * })
  *
  * await Effect.runPromise(program)

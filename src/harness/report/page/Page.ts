@@ -5,13 +5,12 @@ import charting from "../../../../build/page/Charts.js.txt"
 import licences from "../../../../build/page/Licences.txt"
 import viewing from "../../../../build/page/View.js.txt"
 import * as Arr from "effect/Array"
-import * as Figures from "../Figures.ts"
+import { format, formatLatency } from "../Figure.ts"
+import type { Entry } from "../Figures.ts"
 import * as Kinds from "../Kinds.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
 import { nameOf } from "../../checker/Finding.ts"
-import type { Spread } from "../../checker/propagation/Spread.ts"
-import type { SetFigures } from "../../checker/set/SetFull.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { introduce } from "../recording/Headline.ts"
 import { meaning } from "../recording/Terms.ts"
@@ -23,129 +22,28 @@ import type { Charts, PageData } from "./PageData.ts"
 import { notChecked } from "../ProblemText.ts"
 import { formatFate } from "../ScenarioText.ts"
 
-const { number, percent, seconds } = Words
+const { number, seconds } = Words
 
 const verdictLine = ({ verdict: { complete, valid } }: PageData): string =>
   badge(valid === true, valid === true ? "valid" : valid === false ? "not valid" : "validity unknown") +
   badge(complete, complete ? "complete" : "not complete")
 
-const figure = (label: string, value: string, hint: string): string =>
-  `<div><dt>${label}</dt><dd>${value}</dd><small>${sentence(hint)}</small></div>`
+/** The main figure of an entry, with its caption. */
+const tile = ({ figures: [main], text, caption = text }: Entry): ReadonlyArray<string> =>
+  main === undefined
+    ? []
+    : [
+        `<div><dt>${escape(Words.capitalize(main.label))}</dt><dd>${format(main)}</dd><small>${sentence(caption)}</small></div>`
+      ]
 
-const stableLatencyFigure = (verdict: PageData["verdict"]): ReadonlyArray<string> => {
-  const latencies = Figures.stableValuesOf(verdict)?.stable_latencies
-  if (latencies === undefined) return []
-  return [
-    figure(
-      "Stable latency, median",
-      latencies === null ? "—" : `${number(latencies["0.5"])} ms`,
-      latencies === null
-        ? "nothing is stable"
-        : `from the acknowledgement to the last read without the value; 95 %: ${number(latencies["0.95"])} ms, at most ${number(latencies["1"])} ms`
-    )
-  ]
+/** The figures of a run, and then why it lacks others. */
+const figures = ({ entries }: PageData): string => {
+  if (entries.length === 0) return ""
+  const notes = entries
+    .filter((entry) => entry.figures.length === 0)
+    .map(({ heading, text }) => `<p><strong>${Words.capitalize(heading)}:</strong> ${escape(text)}.</p>`)
+  return `<dl>\n${entries.flatMap(tile).join("\n")}\n</dl>${notes.join("")}`
 }
-
-/** The figures that rest on the trace of a broadcast run's values. */
-const spreadFigures = (
-  spread: Spread,
-  { unacknowledged_count }: SetFigures,
-  { isCoverageContradicted = false }: Charts,
-  verdict: PageData["verdict"]
-): ReadonlyArray<string> => [
-  figure(
-    "Spread time, median",
-    spread.times === null ? "—" : `${number(spread.times["0.5"])} ms`,
-    spread.times === null
-      ? `no value reached every node${Figures.untilAbort(verdict)}`
-      : `from the first node that received a value to the last; at most ${number(spread.times["1"])} ms` +
-          (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} ${Figures.describeUnreached(verdict)}`)
-  ),
-  figure(
-    "Coverage",
-    percent(spread.coverage),
-    isCoverageContradicted
-      ? "of the nodes received a value; " +
-          "the diagrams, the charts and these figures count messages, not what nodes kept"
-      : `of the nodes learned a value${Figures.untilAbort(verdict)}` +
-          (unacknowledged_count === 0 ? "" : "; values that reached no node do not count")
-  ),
-  figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
-  figure("LDH", number(spread.ldh, 2), "hops to the last node")
-]
-
-/** The counts of a broadcast run whose values cannot be traced, in the words of the text report. */
-const valueFigures = (set: SetFigures, verdict: PageData["verdict"]): ReadonlyArray<string> => {
-  const { attempt_count, stable_count, unacknowledged_count } = set
-  const { lost } = Figures.proven(verdict)
-  return [
-    figure("Broadcasts", number(attempt_count), "values that clients broadcast"),
-    figure("Stable", number(stable_count), `values ${Figures.meaning("stable")}`),
-    ...(lost === undefined ? [] : [figure("Lost", number(lost), `values that were ${Figures.meaning("lost")}`)]),
-    figure("Unanswered", number(unacknowledged_count), "values that were never acknowledged, and that no read shows")
-  ]
-}
-
-/** The checker's figures, for workloads other than broadcast. */
-const checkerFigures = (verdict: PageData["verdict"]): ReadonlyArray<string> =>
-  Object.entries(Figures.proven(verdict)).map(([name, value]) =>
-    figure(
-      escape(Words.capitalize(Figures.label(name))),
-      Figures.format(value),
-      Figures.meaning(name) ?? "as the checker counts them"
-    )
-  )
-
-const latencyFigure = ({ latencies }: PageData["verdict"]): ReadonlyArray<string> => {
-  const all = latencies?.all
-  if (all === undefined || all === null) return []
-  const [p95, max] = [all["0.95"], all["1"]].map(Figures.formatLatency)
-  const hint = `of the requests that succeeded; 95 %: ${p95}, at most ${max}`
-  return [figure("Request latency, median", Figures.formatLatency(all["0.5"]), hint)]
-}
-
-/** The figures of the workload's checker, and those on the spread of values. */
-const outcomeFigures = ({ charts, values, verdict }: PageData): ReadonlyArray<string> => [
-  ...stableLatencyFigure(verdict),
-  ...(values === undefined
-    ? checkerFigures(verdict)
-    : values.spread === undefined
-      ? valueFigures(values.set, verdict)
-      : spreadFigures(values.spread, values.set, charts, verdict))
-]
-
-const stormNote =
-  "<p>The figures on the workload are left out. " +
-  "After a message storm, they only show how far the nodes happened to get.</p>"
-
-/** The figures of a run. The page withholds the same figures as the text report. */
-const figures = (data: PageData): string => {
-  const { hasQuietTime, hasStorm, requests, verdict } = data
-  if (!Figures.hasBegun(verdict)) return ""
-  const { net, quiet } = verdict
-  const { servers } = net
-  const all = [
-    figure(
-      "Messages per request",
-      number(servers.msgs_per_op, 2),
-      `${number(servers.msg_count)} between nodes, ${Words.size(servers.bytes)}`
-    ),
-    figure(
-      "Availability",
-      requests.count === 0 ? "—" : percent(requests.successRate),
-      `of ${Words.plural(requests.count, "request", "requests")} succeeded`
-    ),
-    ...latencyFigure(verdict),
-    ...(hasStorm ? [] : outcomeFigures(data)),
-    ...(hasQuietTime
-      ? [figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")]
-      : [])
-  ]
-  return `<dl>\n${all.join("\n")}\n</dl>${hasStorm ? stormNote : ""}`
-}
-
-const untraceableNote = ({ whyUntraceable }: PageData): string =>
-  whyUntraceable === undefined ? "" : `<p><strong>Not traced:</strong> ${escape(whyUntraceable)}.</p>`
 
 const chart = (id: string, title: string, explanation: string): string =>
   `<section class="chart"><h2>${title}</h2><p>${explanation}</p><div id="${id}"></div></section>`
@@ -244,6 +142,12 @@ const more = (data: PageData): string => {
   return `${charts.curves === undefined ? "" : valueCharts(charts)}
 ${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was active. The table of faults also has those whose names find no room here.")}
 ${table(
+  "Figures",
+  ["figure", "value"],
+  data.entries.flatMap((entry) => entry.figures.map((one) => [one.label, format(one)])),
+  "None."
+)}
+${table(
   "Messages",
   ["type", "between nodes", "with clients", "dropped", ...(isGossip ? ["meaning"] : [])],
   types.map(({ betweenNodes, dropped, type, withClients }) => [
@@ -259,7 +163,7 @@ ${table(
   "Latency of the requests that succeeded",
   ["type", "median", "95 %", "99 %", "at most"],
   Object.entries(verdict.latencies?.by_type ?? {}).flatMap(([type, all]) =>
-    all === null ? [] : [[type, ...[all["0.5"], all["0.95"], all["0.99"], all["1"]].map(Figures.formatLatency)]]
+    all === null ? [] : [[type, ...[all["0.5"], all["0.95"], all["0.99"], all["1"]].map(formatLatency)]]
   ),
   "None."
 )}
@@ -303,7 +207,7 @@ ${terms(data)}${data.verdict.convergence_checked === false ? `<p>Convergence was
 ${Findings.failures(data)}
 ${viewer(data)}
 ${Findings.warnings(data)}
-${figures(data)}${untraceableNote(data)}${Findings.errors(data)}
+${figures(data)}${Findings.errors(data)}
 <details id="more"><summary>More: charts and tables</summary>
 <p>Drag over a chart to zoom in, double-click to zoom out.
 Charts and diagrams with the same time axis zoom together.</p>

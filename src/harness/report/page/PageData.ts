@@ -7,10 +7,8 @@
 import { type Courses, started } from "../../checker/propagation/Propagation.ts"
 import { betweenServers, type History } from "../../history/History.ts"
 import type { MessageFate } from "../../history/Inputs.ts"
-import { quietTimeOf } from "../../checker/QuietTime.ts"
 import * as SetFindings from "../../checker/set/SetFindings.ts"
 import * as Report from "../../checker/Report.ts"
-import type { Spread } from "../../checker/propagation/Spread.ts"
 import type { SetFigures } from "../../checker/set/SetFull.ts"
 import { troubles, type Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -26,7 +24,7 @@ import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
 import * as MessageType from "../../history/MessageType.ts"
-import * as Traceability from "../Traceability.ts"
+import { unansweredValues } from "../ValueText.ts"
 
 /** Coverage over the time since the first node had a value. Each array has one entry per sample time. */
 export interface Curves {
@@ -111,14 +109,13 @@ export interface PageData {
   readonly description: string
   /** The scripted faults of single messages that took effect. */
   readonly fates: ReadonlyArray<MessageFate>
-  readonly hasQuietTime: boolean
   readonly hasFinalRequests: boolean
-  readonly hasStorm: boolean
   /** The command that reproduces the run; empty if there is none. */
   readonly command: string
   readonly workload: string
   readonly verdict: Verdict
-  readonly requests: Figures.RequestCounts
+  /** The figures of the run. */
+  readonly entries: ReadonlyArray<Figures.Entry>
   /** The errors that nodes sent, in at most three sentences. */
   readonly errorSummary: ReadonlyArray<string>
   /** The warnings about the run itself. */
@@ -140,11 +137,7 @@ export interface PageData {
   readonly charts: Charts
   readonly types: ReadonlyArray<TypeCount>
   /** The results for the values of a broadcast run; undefined for other workloads, and after a message storm. */
-  readonly values:
-    | { readonly spread?: Spread; readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> }
-    | undefined
-  /** Why the values of a broadcast run cannot be traced. If this is present, `values` has no `spread`. */
-  readonly whyUntraceable?: string
+  readonly values: { readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> } | undefined
 }
 
 const maxPoints = 200
@@ -296,19 +289,16 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const charts = { traffic: traffic(history), faults: faultRows(history) }
   const evidence = Evidence.collect(history, verdict.findings ?? [])
   const recording = record(report, evidence)
-  const hasStorm = history.storm !== undefined
-  const hasValues = Report.isBroadcast(report) && !hasStorm
+  const hasValues = Report.isBroadcast(report) && history.storm === undefined
   const general = {
     scenario,
     description: describeScenario(scenario, history),
     fates: appliedFates(scenario, history),
-    hasQuietTime: quietTimeOf(history) !== undefined,
     hasFinalRequests: history.operations.some(({ final }) => final),
-    hasStorm,
     command,
     workload,
     verdict,
-    requests: Figures.countRequests(history),
+    entries: Figures.entries(report),
     errorSummary: ErrorSummary.summarize(history),
     caveats: [...ProblemText.stormAndCaveats(report), ...evidence.flatMap(({ laterCrashes }) => laterCrashes)],
     whyUnknown: ProblemText.whyUnknown(verdict, evidence),
@@ -326,13 +316,11 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     types: typeCounts(history)
   }
   if (!hasValues) return { ...general, charts, values: undefined }
-  const unacknowledged = Figures.unansweredValues(report)
+  const unacknowledged = unansweredValues(report)
   const set = { ...report.verdict.set, unacknowledged, unacknowledged_count: unacknowledged.length }
   const values = { set, problems: problems(report) }
-  const whyUntraceable = Traceability.whyUntraceable(report)
-  if (whyUntraceable !== undefined) return { ...general, charts, values, whyUntraceable }
-  const { courses, spread } = report
-  const valueCurves = curves(courses, history)
+  if (report.whyUntraceable !== undefined) return { ...general, charts, values }
+  const valueCurves = curves(report.courses, history)
   return {
     ...general,
     charts: {
@@ -340,6 +328,6 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
       ...(LastReads.contradictCoverage(report) && { isCoverageContradicted: true }),
       ...charts
     },
-    values: { ...values, spread }
+    values
   }
 }

@@ -18,9 +18,9 @@ import type { FaultPeriod } from "../../history/History.ts"
 import { spread, convergedAt } from "./Knowledge.ts"
 import { firstFailure } from "./Recorder.ts"
 import { type Recording, truncate } from "./Recording.ts"
-import * as Figures from "../Figures.ts"
+import * as ValueText from "../ValueText.ts"
 import * as LastReads from "../LastReads.ts"
-import * as Traceability from "../Traceability.ts"
+import * as Traced from "../Traced.ts"
 
 /** Formats a duration in ms or s, with a precision that suits its size. */
 const formatDuration = (ms: number): string =>
@@ -43,7 +43,7 @@ const describeFaults = (periods: ReadonlyArray<FaultPeriod>): string | undefined
 /**
  * Describes the values that are missing at the end, with `example` as the example; undefined if that is not missing.
  */
-const describeMissing = (report: Report.BroadcastReport, example: Value): string | undefined => {
+const describeMissing = (report: Traced.TracedReport, example: Value): string | undefined => {
   const isExample = ({ value }: { readonly value: Value }): boolean => key(value) === key(example)
   const all = LastReads.missing(report)
   const nodes = all.find(isExample)?.nodes
@@ -64,13 +64,13 @@ const describeMissing = (report: Report.BroadcastReport, example: Value): string
 
 /** The values that were never acknowledged. After a message storm, they only show how far the nodes happened to get. */
 const findUnanswered = (report: Report.Report): ReadonlyArray<Value> =>
-  Report.isBroadcast(report) && report.history.storm === undefined ? Figures.unansweredValues(report) : []
+  Report.isBroadcast(report) && report.history.storm === undefined ? ValueText.unansweredValues(report) : []
 
 /** Describes the values that were never acknowledged, in the words of the text report. */
 const describeUnanswered = (report: Report.Report, values: ReadonlyArray<Value>): string | undefined => {
   if (values.length === 0) return undefined
-  const sentence = `${Figures.formatUnanswered(values)}.`
-  const courses = Traceability.ifTraceable(report)?.courses.byKey
+  const sentence = `${ValueText.formatUnanswered(values)}.`
+  const courses = Traced.ifTraceable(report)?.courses.byKey
   const nodeCounts = values.map((value) => courses?.get(key(value))?.lessons.size ?? 0)
   if (courses === undefined || nodeCounts.includes(report.history.nodes.length)) return sentence
   const reach = nodeCounts.every((count) => count === 0) ? "reached no node" : "did not reach every node"
@@ -104,7 +104,7 @@ const describeSpread = (
   const timesMs = spreads.map((one) => (one === undefined ? Infinity : (one.everywhere - one.start) / 1000))
   const partialCount = timesMs.filter((time) => time === Infinity).length
   if (partialCount > 0) {
-    return `${plural(partialCount, value, `${value}s`)} did not reach every node${Figures.untilAbort(verdict)}.`
+    return `${plural(partialCount, value, `${value}s`)} did not reach every node${ValueText.untilAbort(verdict)}.`
   }
   const longestMs = timesMs.reduce((most, time) => Math.max(most, time))
   const when = longestMs === 0 ? "at once" : `within ${formatDuration(longestMs)} of its broadcast`
@@ -142,7 +142,7 @@ export const introduce = (text: string): string =>
 const describeFailure = (report: Report.Report): string | undefined => {
   const finding = firstFailure(report)
   if (finding === undefined) return undefined
-  const measured = Traceability.ifMeasurable(report)
+  const measured = Traced.ifMeasurable(report)
   const { kind, text, value } = finding
   const isAboutValue = measured !== undefined && value !== undefined && (kind === "lost" || kind === "missing")
   return (isAboutValue ? describeMissing(measured, value) : undefined) ?? `What is wrong: ${introduce(text)}.`
@@ -151,7 +151,7 @@ const describeFailure = (report: Report.Report): string | undefined => {
 /** Summarizes a run in a few sentences: its first failure, or else its faults and its outcome. */
 export const headline = (report: Report.Report, recording: Recording): string => {
   const failure = describeFailure(report)
-  const measured = Traceability.ifMeasurable(report)
+  const measured = Traced.ifMeasurable(report)
   const unanswered = findUnanswered(report)
   const sentences =
     failure === undefined

@@ -5,6 +5,7 @@ import { key } from "../../../node/protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import { isRequest } from "../../checker/Failures.ts"
 import type { Finding } from "../../checker/Finding.ts"
+import { lastReads } from "../../checker/propagation/LastReads.ts"
 import { type Carriage, carriages } from "../../checker/propagation/Propagation.ts"
 import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -13,12 +14,11 @@ import { endedAt } from "../../history/Transmissions.ts"
 import { isTimedOut } from "../../history/OperationCause.ts"
 import { allOperations, isPending } from "../../history/Pending.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
-import * as LastReads from "../LastReads.ts"
 import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
 import * as Report from "../../checker/Report.ts"
 import * as MessageType from "../../history/MessageType.ts"
-import * as Traceability from "../Traceability.ts"
+import * as Traced from "../Traced.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)
 
@@ -90,7 +90,7 @@ export const firstFailure = ({ verdict }: Report.Report): Finding | undefined =>
 export const record = (
   report: Report.Report,
   evidence: ReadonlyArray<Evidence> = [],
-  { withValues = Traceability.ifTraceable(report) !== undefined } = {}
+  { withValues = Traced.ifTraceable(report) !== undefined } = {}
 ): Recording => {
   const { history, verdict } = report
   const { lastRequestsAt, nodes, transmissions } = history
@@ -128,7 +128,7 @@ export const record = (
       }
     })
 
-  const reads = isReadable ? LastReads.find(report) : []
+  const reads = isReadable ? lastReads(report.history) : []
   const reasonsForgotten = new Map((isReadable ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
     const why = reasonsForgotten.get(text)

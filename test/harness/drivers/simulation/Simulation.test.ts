@@ -160,7 +160,7 @@ describe("the verdict on a buggy program", () => {
       assert.strictEqual(verdict.set.incomplete_count, verdict.set.attempt_count)
       for (const { nodes } of verdict.set.incomplete) assert.lengthOf(nodes, quick.node_count - 1)
       assert.strictEqual(verdict.net.servers.msg_count, 0)
-      assert.approximately(spread.coverage, 1 / quick.node_count, 1e-12)
+      assert.approximately(spread?.coverage ?? NaN, 1 / quick.node_count, 1e-12)
     })
   )
 

@@ -107,7 +107,7 @@ describe("the page", () => {
     assert.include(html, "<dt>In doubt</dt><dd>3</dd>")
     assert.match(html, /<section id="failure">[^]*&lt;\/script&gt;&lt;script&gt;alert/)
     assert.notInclude(html, "<script>alert")
-    for (const absent of ["Coverage", "RMR", "Values with problems", 'id="everywhere"'])
+    for (const absent of ["Coverage", "Redundancy", "Values with problems", 'id="everywhere"'])
       assert.notInclude(html, `>${absent}`)
     assert.notInclude(html, 'id="coverage"')
   })

@@ -32,7 +32,7 @@ describe("the page data", () => {
         }
         assert.isAtMost(curves.low[index] ?? 2, curves.high[index] ?? -1)
       }
-      assert.approximately(curves.mean.at(-1) ?? -1, result.spread.coverage, 1e-9)
+      assert.approximately(curves.mean.at(-1) ?? -1, result.spread?.coverage ?? NaN, 1e-9)
     })
   )
 })

@@ -54,7 +54,7 @@ describe("under steady writes", () => {
       })
       assert.isTrue(verdict.valid)
       assert.deepStrictEqual(
-        healing.map(({ after }) => after !== null && after < 5000),
+        healing?.map(({ after }) => after !== null && after < 5000),
         [true],
         JSON.stringify(healing)
       )

@@ -2,16 +2,22 @@
  * Decides whether the values of a broadcast run can be traced through its messages.
  *
  * The trace takes the fields `message` and `messages` for values. If nodes gossip in a format of their own, the figures
- * that rest on the trace are wrong: a correct cluster of five nodes may have a coverage of 20 %. The text report, the
- * page and the JSON output all ask this module, and then leave those figures out.
+ * that rest on the trace would be wrong: a correct cluster of five nodes may have a coverage of 20 %. So the report of
+ * such a run has none of these figures.
  */
-import { constTrue, memoize } from "effect/Function"
-import { key, type Value } from "../../node/protocol/Value.ts"
-import { shorten } from "../../node/text/Untrusted.ts"
-import { carriages } from "../checker/propagation/Propagation.ts"
-import * as Report from "../checker/Report.ts"
-import type { History } from "../history/History.ts"
-import * as LastReads from "./LastReads.ts"
+import { constTrue } from "effect/Function"
+import { key, type Value } from "../../../node/protocol/Value.ts"
+import { shorten } from "../../../node/text/Untrusted.ts"
+import type { History } from "../../history/History.ts"
+import { type BroadcastOperation, lastReads } from "./LastReads.ts"
+import { carriages, type Courses } from "./Propagation.ts"
+
+/** A broadcast run, with the trace of its messages. */
+interface Run {
+  readonly courses: Courses
+  readonly history: History<BroadcastOperation>
+  readonly verdict: { readonly set: { readonly unexpected: ReadonlyArray<Value> } }
+}
 
 /** What a node must do so that its values can be traced. */
 export const advice = 'to trace values, send one value in "message", or a list in "messages"'
@@ -30,7 +36,7 @@ const describe = (value: Value): string => {
  * `isRelevant` selects the values to check. Default: all.
  */
 const checkMessages = (
-  { courses, history, verdict }: Report.BroadcastReport,
+  { courses, history, verdict }: Run,
   isRelevant: (value: Value) => boolean = constTrue
 ): string | undefined => {
   // Hop 0 is a delivery by a client. The operations are not enough, because they lack liveness probes and the
@@ -54,12 +60,11 @@ const hasRefused = (history: History, node: string, id: string): boolean =>
   )
 
 /** The reason if a node's last read shows a value that no message has delivered to that node. */
-const checkReads = (report: Report.BroadcastReport): string | undefined => {
-  const { courses, history } = report
+const checkReads = ({ courses, history }: Run): string | undefined => {
   const partial = [...courses.byKey].filter(([, { lessons }]) => lessons.size < history.nodes.length)
   // A single node has no gossip that the trace could miss.
   if (history.nodes.length === 1 || partial.length === 0) return undefined
-  for (const { node: index, shown } of LastReads.find(report)) {
+  for (const { node: index, shown } of lastReads(history)) {
     const node = history.nodes[index] ?? ""
     const undelivered = partial.find(([id, { lessons }]) => shown.has(id) && !lessons.has(node))
     if (undelivered === undefined) continue
@@ -73,30 +78,16 @@ const checkReads = (report: Report.BroadcastReport): string | undefined => {
   return undefined
 }
 
-// null, because `memoize` cannot cache undefined.
-const check = memoize((report: Report.BroadcastReport) => checkMessages(report) ?? checkReads(report) ?? null)
-
 /** Why the values of a run cannot be traced, and what to change; undefined if they can be traced. */
-export const whyUntraceable = (report: Report.BroadcastReport): string | undefined => check(report) ?? undefined
+export const whyUntraceable = (run: Run): string | undefined => checkMessages(run) ?? checkReads(run)
 
 /**
  * Like {@link whyUntraceable}, for the one value with this key. Its trace is right if it reaches every node. Otherwise
  * the trace says why nodes never learned the value, which holds only if the trace fits the reads, and no batch can
  * have hidden the value.
  */
-export const whyValueUntraceable = (report: Report.BroadcastReport, id: string): string | undefined => {
-  const course = report.courses.byKey.get(id)
-  if (course === undefined || course.lessons.size === report.history.nodes.length) return undefined
-  return checkMessages(report, mayBeBatch) ?? checkReads(report)
+export const whyValueUntraceable = (run: Run, id: string): string | undefined => {
+  const course = run.courses.byKey.get(id)
+  if (course === undefined || course.lessons.size === run.history.nodes.length) return undefined
+  return checkMessages(run, mayBeBatch) ?? checkReads(run)
 }
-
-/** The same report, if it is that of a broadcast run whose values can be traced. Otherwise undefined. */
-export const ifTraceable = (report: Report.Report): Report.BroadcastReport | undefined =>
-  Report.isBroadcast(report) && whyUntraceable(report) === undefined ? report : undefined
-
-/**
- * Like {@link ifTraceable}, but also undefined after a message storm. Figures on values would then only show how far
- * the nodes happened to get.
- */
-export const ifMeasurable = (report: Report.Report): Report.BroadcastReport | undefined =>
-  report.history.storm === undefined ? ifTraceable(report) : undefined

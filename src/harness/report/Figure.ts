@@ -1,0 +1,31 @@
+/**
+ * A figure: one number that measures a run. It is plain data, so a worker thread can send it.
+ */
+import { number, percent, size } from "../../node/text/Words.ts"
+
+/** What a figure's number stands for. A `share` is between 0 and 1. A `count` of a user's checker may be any number. */
+export type Unit = "count" | "ratio" | "share" | "ms" | "bytes"
+
+/** One number that measures a run. */
+export interface Figure {
+  /** Identifies the figure in every run that has it, such as `coverage`. A checker's figure `lost` is `checker.lost`. */
+  readonly key: string
+  /** Its name for people, in lower case. */
+  readonly label: string
+  readonly unit: Unit
+  readonly value: number
+}
+
+/** Formats a latency in ms, with a decimal below 10 ms. */
+export const formatLatency = (ms: number): string => `${number(ms, ms > 0 && ms < 10 ? 1 : 0)} ms`
+
+const formats: Record<Unit, (value: number) => string> = {
+  count: (value) => number(value, Number.isInteger(value) ? 0 : 2),
+  ratio: (value) => number(value, 2),
+  share: percent,
+  ms: (value) => (Number.isInteger(value) ? `${number(value)} ms` : formatLatency(value)),
+  bytes: (value) => size(Math.round(value))
+}
+
+/** Formats the value of a figure, or its mean over several runs, with its unit. */
+export const format = ({ unit, value }: Pick<Figure, "unit" | "value">): string => formats[unit](value)
