@@ -205,6 +205,10 @@ export const importKeys = Command.make(
       "all-rows",
       "With --value, imports every row, whatever its other columns, its remark or its section heading say"
     ),
+    masksHostBits: Cluster.toggle(
+      "mask-host-bits",
+      "With --value, stores 198.51.100.7/24 as the network 198.51.100.0/24, where it would be an invalid line"
+    ),
     ttlMs: TtlFlag.make("The time to live of the keys that have none of their own"),
     keepsExisting: Cluster.toggle("keep-existing", "Sets only the keys that are not there when the import begins"),
     skipsInvalid: Cluster.toggle(
@@ -226,19 +230,21 @@ export const importKeys = Command.make(
     )
   },
   Effect.fnUntraced(function* (flags) {
-    const { column, isDryRun, prefix, skipsInvalid, takesAllRows, value, where } = flags
+    const { column, isDryRun, masksHostBits, prefix, skipsInvalid, takesAllRows, value, where } = flags
     const isGiven = {
       "--prefix": prefix !== undefined,
       "--skip-invalid": skipsInvalid,
       "--column": column !== undefined,
       "--where": where.length > 0,
-      "--all-rows": takesAllRows
+      "--all-rows": takesAllRows,
+      "--mask-host-bits": masksHostBits
     }
     const [flag] = Object.entries(isGiven).find(([, is]) => is) ?? []
     if (value === undefined && flag !== undefined) {
       return yield* Process.usage(`${flag}: is for a list of addresses, which needs a value too, such as --value true`)
     }
-    const template = value === undefined ? undefined : { prefix: prefix ?? "", value: yield* parseValue(value) }
+    const template =
+      value === undefined ? undefined : { prefix: prefix ?? "", value: yield* parseValue(value), masksHostBits }
     const conditions = yield* Effect.forEach(where, Where.parse)
     const options = { ...flags, query: { column, conditions }, template }
     if (isDryRun) yield* Cluster.runCommand(dryRun(options))

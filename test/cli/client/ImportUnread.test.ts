@@ -47,6 +47,13 @@ describe("unread text", () => {
     ["such a semicolon among Spamhaus's rows", "# Network; Why\n@1 ; SBL1\n@2 ; allow", "allow"],
     ["such a semicolon below a comment without spaces", "#IP;Action\n@1 ; block\n@2 ; allow", "allow"],
     ["such a semicolon far below the header", `IP ; Action\n${"@1\n".repeat(1100)}@2 ; allow`, "allow"],
+    ["such a semicolon without a header", "@1 ; block\n@2 ; allow", "allow"],
+    ["such a semicolon below a header without one", "IP Action\n@1 ; block\n@2 ; allow", "allow"],
+    ["such a semicolon after Spamhaus's field", "@1 ; SBL1\n@2 ; SBL2 ; allow", "allow"],
+    ["such a semicolon in a hosts file", ":: a.example\n:: b.example ; allow", "allow", "a.example b.example"],
+    ["such a semicolon in a JSON array", '["@1", "@2 ; allow"]', "allow"],
+    ["such a semicolon in a cell", "IP,Why\n@1,\n@2 ; allow,", "allow"],
+    ["such a semicolon in a row that lacks the separator", "IP,Why\n@1,\n@2 ; allow", "allow"],
     ["a # in an earlier cell", "IP,Ticket,Blocked\n@1,#7,yes\n@2,#8,no", "no (1)"],
     ["a # in the cell of an address", "IP,Ticket,Action,Note\n@1 #7,x,block\n@2 #8,x,allow", "allow"],
     ["such a # and spaces after the commas", "IP, Action\n@1 #7, block\n@2 #8, allow", "allow"],
@@ -66,6 +73,8 @@ describe("unread text", () => {
     ["a section on line 1", "[whitelist]\n@1\n@2", "[whitelist]"],
     ["a word and a colon on line 1", "Ausnahmen:\n@1\n@2", "Ausnahmen:"],
     ["a later section", "@1\nautorisés : # ours\n@2", "line 2"],
+    ["several words and a colon", "@1\nNever block these (ours, too): # March\n@2", "Never block"],
+    ["several words and a colon in a table", 'IP,Why\n@1,\n"Our own hosts:",\n@2,', "Our own hosts:"],
     ["a section of Privoxy", "{+block}\n@1\n{ -block }\n@2", "-block"],
     ["a section of JSON", '"allow": [\n"@1",\n"@2"', "allow"],
     ["a section in a table", 'IP,Why\n@1,\n"[our own]",\n@2,', "[our own]"],
@@ -85,12 +94,15 @@ describe("unread text", () => {
     ["comments below a title with a comma", "A list, daily\n@1 # scanner, seen twice\n@2"],
     ["comments with as many commas as the title", "# A list, daily, by Ann\n@1 # scanner, ssh, twice\n@2"],
     ["comments after tabs", "# IP\tSince\tWhy\n@1\t\t# scanner\n@2\t\t# spam"],
-    ["comments after semicolons", "# A list, daily\n@1 ; scanner\n@2 ; spam"],
-    ["such comments, and prose below the first address", "@1 ; scanner\n# From May; unchecked\n@2 ; spam"],
+    ["prose with a semicolon below the first address", "@1 # a; b\n# From May; unchecked\n@2 # c; d"],
+    ["a semicolon in a comment after Spamhaus's field", "@1 ; SBL1 # ssh; twice\n@2 ; SBL2"],
+    ["a semicolon in a field of Spamhaus's JSON", '{"cidr":"@1","rir":"a ; b"}\n{"cidr":"@2"}'],
+    ["a semicolon in a field of DShield", "@0\t@3\t30\t9\tNet ; Inc\tUS\tNone", "@0/30"],
+    ["a title that ends with a colon", "Our addresses of March:\n@1\n# never these:\n@2"],
     ["semicolons within comments", "# Blocklist\n@1 # scanner; ssh\n@2 // spam; twice"],
     ["a semicolon only in the title", "# Blocklist; daily\n@1 # scanner\n@2;"],
     ["Spamhaus's rows below a title with a semicolon", "# DROP; daily\n@1 ; SBL1 # ssh\n@2 ; SBL2"],
-    ["stray quotes in comments", '@1 # see,"the wiki\n@2 ; "a\n@3\t# b"', "@1 @2 @3"],
+    ["stray quotes in comments", '@1 # see,"the wiki\n@2 // "a\n@3\t# b"', "@1 @2 @3"],
     ["Spamhaus's comments", "; A list; daily\n; Expires: soon\n@1 ; SBL1\n@2 ; SBL2"],
     ["a separator at the end of each line", "@1; # a\n@2; // b"],
     ["an empty column", "Review,\n\nIP,Comment\n@1,\n@2,"],
@@ -106,10 +118,10 @@ describe("unread text", () => {
     ["stray quotes", '@1 ; "x\n@2\n@3 # 19"', "@1 @2 @3"],
     ["several addresses in a line", "a.example b.example ; x", "a.example b.example"],
     ["addresses in comments", "@1 ; @7 ; @8\n@2 ; 198.51.100.0/24"]
-  ])("a title with a semicolon is named by the refusal, and changes no key of a list with %s", ([, list, keys]) =>
+  ])("the columns after a semicolon change no key of a list with %s", ([, list, keys]) =>
     Effect.gen(function* () {
       const input = `# Ann's\n# A list; daily; checked\n\n${list}`
-      assertMentions(yield* refusalOf(input), "Line 2")
+      assert.notInclude(yield* refusalOf(input), "Line 2")
       yield* assertKeys(input, ["--all-rows"], keys ?? "@1 @2")
     })
   )
@@ -120,6 +132,18 @@ describe("unread text", () => {
       assertMentions(yield* refusalOf(input), "line 2", "line 3")
       yield* assertKeys(input, ["--column=IP", "--all-rows"], "@1 @2")
     })
+  )
+
+  it.live("a title with a semicolon is named by the refusal if it has made a column of a comment", () =>
+    Effect.map(refusalOf("# Ann's\n# A list; daily\n@1 # ssh; twice"), (stderr) => assertMentions(stderr, "Line 2"))
+  )
+
+  it.live("--column does not hide the text after a semicolon in its cells", () =>
+    Effect.map(refusalOf("IP,Why\n@1,\n@2 ; allow,", "--column=IP"), (stderr) => assertMentions(stderr, "allow"))
+  )
+
+  it.live("a row that ends with a colon is no section heading if it has an address or cells", () =>
+    assertKeys("Kind,IP,Why\nip,@1,\nip, @2, seen at:\nurl,,see also:", ["--column=IP", "--where=Kind=ip"], "@1 @2")
   )
 
   it.live("a title with a semicolon is not named by a refusal that it has not caused", () =>
@@ -159,6 +183,21 @@ describe("the refusal", () => {
       assertMentions(comment, "Comment", "c0 (60)", "16 others")
       assertMentions(advice, "--where Blocked=VALUE", "--all-rows")
     })
+  )
+
+  it.live("the refusal shows all values of a column that has at most 15", () =>
+    Effect.gen(function* () {
+      const withValues = (count: number) => `${rows(2 * (count - 1), (at) => `@1,v${at >> 1}`)}@2,trusted`
+      assertMentions(yield* refusalOf(withValues(15)), "trusted (1)")
+      assertMentions(yield* refusalOf(withValues(16)), "11 others")
+    })
+  )
+
+  it.live("the refusal does not advise a --column with which the same row would be refused", () =>
+    Effect.map(
+      refusalOf(`Domain,Use\n${rows(150, (at) => `s${at}.example,spam`)}two..dots.example,spam`, "--all-rows"),
+      (stderr) => assert.notInclude(stderr, "--column")
+    )
   )
 
   it.live("the refusal counts empty cells, and at most 1,000 distinct values", () =>
@@ -203,9 +242,33 @@ describe("--where", () => {
     ["a hosts file", ":: a.example ads\n:: b.example ours", "ads", "a.example"],
     ["a header that is a comment", '; IP ; Action\n@0 # a, b\n@1 ; "ban"\n@2 ; ok\n@3 ; ban', "ban"],
     ["a title with a semicolon", "# A list; daily\n@1 ban ; x\n@2 ok\n@3 ban", "ban"],
-    ["nothing but comments after semicolons", "@1 ; ban\n@2 ; ok\n@3 ; ban", "ban"]
+    ["semicolons and a stray quote", '@1 ; ban\n@2 ; "ok\n@3 ; ban', "ban"],
+    ["runs of tabs", "@1\t\t\tREJECT\n@2\t\tOK\n@3\tREJECT", "reject"],
+    ["runs of tabs below a comment", "# host\t\taction\n@1\t\tREJECT\n@2\t\tOK\n@3\tREJECT", "reject"]
   ])("the remark is column 2 in a list with %s", ([, input, value, keys]) =>
     assertKeys(input, [`--where=2=${value}`], keys ?? "@1 @3")
+  )
+
+  it.live.each([
+    ["a header", "IP\tBlock\tAllow\n@1\tx\n@2\t\tx"],
+    ["a late row with two remarks", `${"@1\tx\n".repeat(1100)}@2\t\tx\n@3\ty\tx`]
+  ] as const)("each tab begins a column in a list with %s", ([, input]) => assertKeys(input, ["--where=2=x"], "@1"))
+
+  it.live("a list that is aligned with tabs has no column 3", () =>
+    Effect.map(refusalOf("@1\t\tx\n@2\tx", "--where=3=x"), (stderr) => assertMentions(stderr, "no column"))
+  )
+
+  it.live("--where finds the text after a remark and a semicolon in the column that the refusal shows", () =>
+    Effect.gen(function* () {
+      const input = "@1 ssh ; ban\n@2 web ; ok"
+      assert.match(yield* refusalOf(input), /column 3 +ban/)
+      yield* assertKeys(input, ["--where=3=ban"], "@1")
+    })
+  )
+
+  it.live.each(["IP,Do\n@1,x\n@2,y\n@3,x", "IP Do\n@1 x\n# none\n@2 y\n@3 x"])(
+    "--where says how many rows it chose of how many: %j",
+    (input) => Effect.map(assertKeys(input, ["--where=2=x"], "@1 @3"), (notes) => assertMentions(notes, "2 of 3"))
   )
 
   it.live("the ; that makes a comment of a header shifts no heading", () =>
@@ -233,6 +296,20 @@ describe("--where", () => {
       assertMentions(yield* refusalOf(input, "--where=2=x"), "whitelist", "split", "--all-rows")
       yield* assertKeys(input, ["--where=2=x", "--all-rows"], "@1 @2")
     })
+  )
+})
+
+describe("--mask-host-bits", () => {
+  const input = "@7/24\n2001:db8::1/64 @9/30\n@128/25\n@9/24"
+
+  it.live("the last line of a refusal for host bits names --mask-host-bits", () =>
+    Effect.map(refusalOf(input), (stderr) => assertMentions(stderr.trimEnd().split("\n").at(-1), "--mask-host-bits"))
+  )
+
+  it.live("--mask-host-bits stores the networks, and counts the lines that it has changed", () =>
+    Effect.map(assertKeys(input, ["--mask-host-bits"], "@0/24 2001:db8::/64 @8/30 @128/25"), (notes) =>
+      assertMentions(notes, "3 lines")
+    )
   )
 })
 

@@ -26,17 +26,25 @@ export interface Reading extends Accepted {
   readonly semicolonHeaderLine?: number | undefined
 }
 
-/** Each message begins with its place, except in a `Summary`. `--skip-invalid` cannot skip a fatal mistake. */
+/**
+ * Each message begins with its place, except in a `Summary`, which is a warning about the whole input, and in a `Count`,
+ * which says what a flag has done. `--skip-invalid` cannot skip a fatal mistake.
+ */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }
   | { readonly _tag: "Invalid"; readonly message: string; readonly isFatal?: boolean | undefined }
-  | { readonly _tag: "Warning" | "Summary" | "SectionHeading"; readonly message: string }
+  | { readonly _tag: "Warning" | "Summary" | "Count" | "SectionHeading"; readonly message: string }
+  | { readonly _tag: "HostBits" }
   | { readonly _tag: "ChosenRow"; readonly reading: Reading }
 
 /** A line of a list, a string of a JSON array, or a row of a table. */
 export interface Row {
   readonly _tag: "Row"
   readonly place: string
+  /** As it is written, but without its comment. */
+  readonly text: string
+  /** The reader of lines yields the header too, since it warns of the addresses in it. */
+  readonly isHeader?: boolean
   /** What `--where` tests. */
   readonly cells: Cells
   /** Reads the addresses, or says why the row is invalid. */

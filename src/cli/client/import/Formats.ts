@@ -118,8 +118,15 @@ export const ofCompressed = (source: Source): Hint =>
       : undefined
   )
 
-/** Recognises a refused input. `list` is undefined if the input was read as JSON entries. */
-export const ofRefused: (source: Source, list: List | undefined) => Hint = Effect.fnUntraced(function* (source, list) {
+/**
+ * Recognises a refused input. `list` is undefined if the input was read as JSON entries. `helps` tries a value of
+ * `--column` on the whole input.
+ */
+export const ofRefused = Effect.fnUntraced(function* (
+  source: Source,
+  list: List | undefined,
+  helps: (column: string) => Effect.Effect<boolean>
+): Effect.fn.Return<string | undefined, Process.UsageError> {
   if (list?.format === "html") {
     return "it is a page of HTML; download the list itself, which a page may link to as raw or plain text"
   }
@@ -134,7 +141,8 @@ export const ofRefused: (source: Source, list: List | undefined) => Hint = Effec
   const { column, shape } = list.table ?? { column: undefined, shape: yield* Shape.detect(text, []) }
   const rows = Shape.readData(text, shape).pipe(Stream.ignore, Stream.flattenIterable)
   const chosen = Stream.filter(rows, ({ cells }) => Where.matches(list.conditions, cells))
-  const byColumn = ColumnHint.find(shape, column, yield* Stream.runCollect(Stream.take(chosen, 100)))
+  const hint = ColumnHint.find(shape, column, yield* Stream.runCollect(Stream.take(chosen, 100)))
+  const byColumn = hint !== undefined && (yield* helps(hint.name)) ? hint.text : undefined
   // The user has said that it is a table, so other formats are out of the question.
   if (column !== undefined && shape.width > 1) return byColumn
   const [, recipe] = [...ofRules, ...(byColumn ? [] : [ofWords])].find((format) => fits(sample.lines, format)) ?? []

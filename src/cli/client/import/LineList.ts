@@ -1,6 +1,6 @@
 /**
  * Reads a list without separators, line by line. Its columns are the addresses of a line, its remark, and any cells
- * that `Semicolons` finds in its comment.
+ * that `Semicolons` finds after them.
  */
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
@@ -18,20 +18,28 @@ export const cellsOf = ({ text }: Lines.Line, outcome: Forms.Outcome): Cells => 
   return remark === "" ? [text] : [text.slice(0, -remark.length).trimEnd(), remark]
 }
 
-/** The finding for a text that is a section heading. Undefined for any other text. */
+/** The finding for a section heading. */
+export const toSection = (text: string, place: string): Finding => ({
+  _tag: "SectionHeading",
+  message: `${place}: ${Columns.show(text)}`
+})
+
+/** The finding for a text that is a section heading wherever it is. Undefined for any other text. */
 export const findSection = (text: string, place: string): Finding | undefined =>
-  Layout.isSectionHeading(text) ? { _tag: "SectionHeading", message: `${place}: ${Columns.show(text)}` } : undefined
+  Layout.isSectionHeading(text) ? toSection(text, place) : undefined
 
 /** The row of a line, or its section heading. */
 export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): Row | Finding => {
   const outcome = Forms.read(line, layout)
   const own = cellsOf(line, outcome)
-  const further = layout.semicolonHeaderLine === undefined ? [] : Semicolons.cellsOf(line)
+  const further = Semicolons.cellsOf(line, layout)
   const unread = ["", ...own.slice(1), ...further.map((cell) => (Semicolons.isSpamhausField(cell) ? "" : cell))]
-  const semicolonHeaderLine = further.some(Boolean) ? layout.semicolonHeaderLine : undefined
+  const isDueToHeader = further.some(Boolean) && !Semicolons.beginsColumn(line)
+  const semicolonHeaderLine = isDueToHeader ? layout.semicolonHeaderLine : undefined
   const read: Row["read"] = () =>
     Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeaderLine }))
-  return findSection(line.text, place) ?? { _tag: "Row", place, cells: own.concat(further), read }
+  const [{ text }, isHeader] = [line, line.number === layout.header?.number]
+  return findSection(text, place) ?? { _tag: "Row", place, text, isHeader, cells: own.concat(further), read }
 }
 
 /** The rows of a text. */

@@ -10,8 +10,8 @@ import * as Issue from "../../../node/protocol/Issue.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { Key } from "../../../service/map/Messages.ts"
 import * as Process from "../../Process.ts"
-import { type Finding, invalid, type Pass, type Row } from "./Findings.ts"
-import { expand } from "./line/Addresses.ts"
+import { type Finding, invalid, type Pass, type Reading, type Row } from "./Findings.ts"
+import { beginsWithAddress, clearHostBits, expand } from "./line/Addresses.ts"
 import * as Forms from "./line/Forms.ts"
 import * as Layout from "./line/Layout.ts"
 import * as Lines from "./line/Lines.ts"
@@ -23,6 +23,7 @@ import * as Table from "./Table.ts"
 import * as Columns from "./table/Columns.ts"
 import { isProse, isTable } from "./table/Separators.ts"
 import * as Shape from "./table/Shape.ts"
+import * as Tabs from "./table/Tabs.ts"
 import * as Where from "./table/Where.ts"
 
 /** The values of `--column` and `--where`. */
@@ -35,6 +36,8 @@ export interface Query {
 export interface Template {
   readonly prefix: string
   readonly value: Value
+  /** Whether `198.51.100.7/24` is stored as `198.51.100.0/24`. Default: such a line is invalid. */
+  readonly masksHostBits?: boolean
 }
 
 /** A list whose reader is chosen, and in which the user's columns were found. */
@@ -50,9 +53,10 @@ export interface List {
 
 type Opening = Effect.fn.Return<Omit<List, "conditions">, Process.UsageError>
 
-/** The line reader serves only the columns 1 and 2, and knows no headings. */
-const needsTable = ({ column, conditions }: Query): boolean =>
-  column !== undefined || conditions.some(({ name }) => !/^\s*[12]\s*$/.test(name))
+/** The line reader knows no headings, and has columns beyond the second only where `;` begins them. */
+const needsTable = ({ column, conditions }: Query, hasSemicolonColumns = false): boolean =>
+  column !== undefined ||
+  conditions.some(({ name }) => !(hasSemicolonColumns ? Shape.isNumber(name) : /^\s*[12]\s*$/.test(name)))
 
 const openArray = Effect.fnUntraced(function* (source: Source, query: Query): Opening {
   if (needsTable(query)) {
@@ -75,12 +79,21 @@ const openText = Effect.fnUntraced(function* (source: Source, query: Query): Ope
   const firstRow = sample.find((line) => Result.getOrUndefined(Forms.read(line, found))?.addresses.length)
   const semicolonHeaderLine = yield* Semicolons.findHeaderLine(text, firstRow)
   const [{ format }, layout] = [found, { ...found, semicolonHeaderLine }]
-  if (Layout.isMarkup(format) || !(needsTable(query) || isTable(shape, layout, sample, names.length > 0))) {
+  const hasSemicolonColumns = sample.some(Semicolons.beginsColumn)
+  const mayTestComment = names.length > 0 && semicolonHeaderLine === undefined && !hasSemicolonColumns
+  const isTabular = needsTable(query, hasSemicolonColumns) || isTable(shape, layout, sample, mayTestComment)
+  if (Layout.isMarkup(format) || !isTabular) {
     return { format, description: Layout.describe(layout), rows: LineList.read(text, layout) }
   }
   const data = Shape.readData(text, shape)
   const column = query.column === undefined ? undefined : yield* Columns.locate(shape, data, "--column", query.column)
-  const table = { shape, column, layout: column === undefined ? { ...layout, header: headerOf(shape) } : Layout.plain }
+  const aligned = yield* Tabs.findAligned(text, shape, column)
+  const table: Table.Table = {
+    shape: aligned ?? shape,
+    column,
+    layout: column === undefined ? { ...layout, header: headerOf(shape) } : Layout.plain,
+    isAligned: aligned !== undefined
+  }
   return { format, description: Table.describe(shape), table, rows: Table.read(text, table) }
 })
 
@@ -101,11 +114,9 @@ export const open = Effect.fnUntraced(function* (source: Source, query: Query) {
 
 const decodeKey = Schema.decodeResult(Key)
 
-const readChosen = ({ place, read }: Row, { prefix, value }: Template): ReadonlyArray<Finding> => {
-  const outcome = read()
-  if (Result.isFailure(outcome)) return [invalid(place, outcome.failure)]
-  const { addresses, warning } = outcome.success
-  const findings: Array<Finding> = addresses.length === 0 ? [] : [{ _tag: "ChosenRow", reading: outcome.success }]
+const toEntries = (place: string, reading: Reading, { prefix, value }: Template): ReadonlyArray<Finding> => {
+  const { addresses, warning } = reading
+  const findings: Array<Finding> = addresses.length === 0 ? [] : [{ _tag: "ChosenRow", reading }]
   for (const address of addresses.flatMap(expand)) {
     const key = decodeKey(prefix + address)
     if (Result.isSuccess(key)) findings.push({ _tag: "Entry", entry: { place, key: key.success, value } })
@@ -115,20 +126,38 @@ const readChosen = ({ place, read }: Row, { prefix, value }: Template): Readonly
   return findings
 }
 
+const readChosen = ({ place, read }: Row, template: Template): ReadonlyArray<Finding> => {
+  const outcome = read()
+  if (Result.isFailure(outcome)) return [invalid(place, outcome.failure)]
+  const reading = outcome.success
+  const ambiguous = reading.addresses.find((address) => clearHostBits(address) !== undefined)
+  if (ambiguous === undefined) return toEntries(place, reading, template)
+  if (!template.masksHostBits) return [{ _tag: "HostBits" }, invalid(place, Forms.explainHostBits(ambiguous))]
+  const addresses = reading.addresses.map((address) => clearHostBits(address) ?? address)
+  return [{ _tag: "HostBits" }, ...toEntries(place, { ...reading, addresses }, template)]
+}
+
+/** Whether a row has an address, even if the row is invalid. */
+const hasAddress = (row: Row): boolean =>
+  row.cells.some(beginsWithAddress) || Result.getOrUndefined(row.read())?.addresses[0] !== undefined
+
 /** One pass over a list. */
 export const read = (list: List, template: Template): Pass =>
   Stream.suspend(() => {
     const [{ conditions, rows }, shape] = [list, shapeOf(list)]
-    const misses = new Where.Misses(conditions)
+    const matches = new Where.Matches(conditions)
+    let isBelowAddress = false
     const findingsOf = (row: Row): ReadonlyArray<Finding> => {
+      if (!isBelowAddress) isBelowAddress = hasAddress(row)
+      else if (Layout.isPhraseWithColon(row.text) && !hasAddress(row)) return [LineList.toSection(row.text, row.place)]
       const isChosen = Where.matches(conditions, row.cells)
-      misses.add(row.cells, isChosen)
+      if (!row.isHeader) matches.add(row.cells, isChosen)
       if (isChosen) return readChosen(row, template)
       const reason = Where.explainNearMiss(conditions, row.cells, shape)
       return reason === undefined ? [] : [invalid(row.place, reason)]
     }
     return Stream.concat(
       Stream.map(rows, (chunk) => chunk.flatMap((row) => (row._tag === "Row" ? findingsOf(row) : row))),
-      Stream.sync(() => misses.describe(shape).map((message): Finding => ({ _tag: "Summary", message })))
+      Stream.sync(() => matches.describe(shape))
     )
   })

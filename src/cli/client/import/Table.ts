@@ -10,9 +10,11 @@ import * as Forms from "./line/Forms.ts"
 import * as Layout from "./line/Layout.ts"
 import * as Lines from "./line/Lines.ts"
 import * as LineList from "./LineList.ts"
+import * as Semicolons from "./Semicolons.ts"
 import * as Columns from "./table/Columns.ts"
 import * as Csv from "./table/Csv.ts"
 import * as Shape from "./table/Shape.ts"
+import * as Tabs from "./table/Tabs.ts"
 
 /** How to read the rows of a table. */
 export interface Table {
@@ -20,6 +22,8 @@ export interface Table {
   /** The index of the column that `--column` names. Without it, a row is read like a line of a list. */
   readonly column: number | undefined
   readonly layout: Layout.Layout
+  /** Whether a run of tabs after an address is one separator. */
+  readonly isAligned: boolean
 }
 
 type Outcome = Result.Result<Reading, string>
@@ -34,7 +38,10 @@ const readCell = (table: Table, cells: Csv.Cells, column: number): Outcome => {
   return Result.map(Result.all(lines.map((line) => Forms.read(line, Layout.plain))), (all) => ({
     addresses: all.flatMap(({ addresses }) => addresses),
     warning: all.find(({ warning }) => warning !== undefined)?.warning,
-    remark: all.flatMap(({ remark }) => remark || []).join(" "),
+    remark: [
+      ...all.flatMap(({ remark }) => remark || []),
+      ...lines.flatMap(({ raw }) => Semicolons.remarksIn(raw))
+    ].join(" "),
     unread: cells.map((cell, index) => (index === column ? "" : cell))
   }))
 }
@@ -52,26 +59,30 @@ const readFirstCells = (table: Table, { cells, firstLine }: Csv.Row): Outcome =>
       const start = end + 1
       end = start + cell.length
       if (start >= readLength) return cell
-      restOfCell = line.text.slice(readLength, Math.max(0, end))
+      restOfCell = [line.text.slice(readLength, Math.max(0, end)), ...Semicolons.remarksIn(cell)].join(" ").trim()
       return ""
     })
     return { addresses, warning, remark: restOfCell, unread }
   })
 }
 
+/** The line of a row that has white space, but no separator. */
+const lineOf = ({ cells: [cell = "", second] }: Csv.Row): Lines.Line | undefined =>
+  second === undefined && /\s/.test(cell) && !cell.includes("\n") ? Lines.parse(cell, 0) : undefined
+
 /** In a row without a separator, the remark is column 2, as in a list. */
-const splitRemark = ({ layout }: Table, row: Csv.Row): Csv.Row => {
-  const [cell = "", second] = row.cells
-  const line = second === undefined && /\s/.test(cell) && !cell.includes("\n") ? Lines.parse(cell, 0) : undefined
+const splitRemark = ({ layout }: Table, row: Csv.Row, line: Lines.Line | undefined): Csv.Row => {
   const outcome = line && Forms.read(line, layout)
   return line && outcome && Result.isSuccess(outcome) ? { ...row, cells: LineList.cellsOf(line, outcome) } : row
 }
 
-const readData = (table: Table, whole: Csv.Row, place: string): Row => {
-  const row = (table.column ?? 0) === 0 ? splitRemark(table, whole) : whole
+const readData = (table: Table, whole: Csv.Row, place: string, text: string): Row | Finding => {
+  const line = (table.column ?? 0) === 0 ? lineOf(whole) : undefined
+  if (line !== undefined && Semicolons.beginsColumn(line)) return LineList.toRow(line, table.layout, place)
+  const row = splitRemark(table, table.isAligned ? Tabs.collapse(whole, table.column) : whole, line)
   const column = table.column ?? (row.cells[0]?.includes("\n") ? 0 : undefined)
   const read = (): Outcome => (column === undefined ? readFirstCells(table, row) : readCell(table, row.cells, column))
-  return { _tag: "Row", place, cells: row.cells, read }
+  return { _tag: "Row", place, text, cells: row.cells, read }
 }
 
 /** Reports a comment, a title or the header, if the user may expect it to be imported. */
@@ -104,9 +115,10 @@ const checkSwallowed = ({ column = 0, shape }: Table, row: Csv.Row, place: strin
 }
 
 const toRows = (table: Table, row: Csv.Row): ReadonlyArray<Row | Finding> => {
-  const place = `line ${row.firstLine}`
-  const section = LineList.findSection(Lines.withoutComment(row.raw), place)
-  const own = section ?? (Shape.isData(table.shape, row) ? readData : checkNonData)(table, row, place)
+  const [place, text] = [`line ${row.firstLine}`, Lines.withoutComment(row.raw)]
+  const own =
+    LineList.findSection(text, place) ??
+    (Shape.isData(table.shape, row) ? readData(table, row, place, text) : checkNonData(table, row, place))
   return [own, checkSwallowed(table, row, place)].filter((one) => one !== undefined)
 }
 

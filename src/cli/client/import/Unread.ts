@@ -14,7 +14,8 @@ import * as Where from "./table/Where.ts"
 /** These bound the memory. Further values are not counted, and longer values are compared by their beginning. */
 const maxCounted = { values: 1000, chars: 200 }
 
-const maxShownValues = 5
+/** The rows that must not be blocked are usually the rarest, so a column with few values shows `all` of them. */
+const maxShownValues = { all: 15, mostFrequent: 5 }
 
 /** Leaves a simple text as it is, and quotes any other. */
 const show = (text: string): string => {
@@ -45,7 +46,8 @@ class Tally {
   describe(rowCount: number): string {
     const empty = rowCount > this.#filledCount ? [{ text: "", count: rowCount - this.#filledCount }] : []
     const all = [...this.#values.values(), ...empty].toSorted((a, b) => b.count - a.count)
-    const shown = all.slice(0, maxShownValues).map(({ count, text }) => `${show(text)} (${Words.number(count)})`)
+    const shownCount = this.#values.size <= maxShownValues.all ? all.length : maxShownValues.mostFrequent
+    const shown = all.slice(0, shownCount).map(({ count, text }) => `${show(text)} (${Words.number(count)})`)
     const others = Words.plural(all.length - shown.length, "other", "others")
     const rest = all.length > shown.length ? [`and ${this.#hasUncounted ? "more than " : ""}${others}`] : []
     return [...shown, ...rest].join(", ")
@@ -84,7 +86,7 @@ export class Unread {
       return lines.length === 0 ? [] : [title, ...lines.map(indent)]
     }
     const columns = this.#list.conditions.length === 0 ? this.#describeColumns() : []
-    const cause = `Line ${this.#semicolonHeaderLine} may be a header, so ";" begins a column, and not a comment.`
+    const cause = `Line ${this.#semicolonHeaderLine} may be a header, so ";" begins a column even in a comment.`
     const causes = columns.length > 0 && this.#semicolonHeaderLine !== undefined ? [cause] : []
     return [...introduce("columns", columns), ...causes, ...introduce("section headings", this.sections.lines())]
   }

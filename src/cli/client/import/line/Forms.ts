@@ -210,20 +210,14 @@ const readAnyForm = (line: Line, layout: Layout): Outcome => {
     : withRemark(first, remark.length === 0 ? "" : dropFields(text, 1))
 }
 
-/** Refuses a network with host bits: `198.51.100.7/8` may mean one address, or sixteen million. */
-const checkHostBits = (accepted: Accepted): Outcome => {
-  for (const address of accepted.addresses) {
-    const network = clearHostBits(address)
-    if (network === undefined) continue
-    const readings = `${address.replace(/\/.*/, "")} for the address alone, or ${network} for the whole network`
-    return refuse(address, `ambiguous, because it has bits beyond its prefix; write ${readings}`)
-  }
-  return Result.succeed(accepted)
-}
+/** Why a network with host bits is invalid: `198.51.100.7/8` may mean one address, or sixteen million. */
+export const explainHostBits = (address: string): string =>
+  `${quote(address)} is ambiguous, because it has bits beyond its prefix; write ${address.replace(/\/.*/, "")} for the ` +
+  `address alone, or ${clearHostBits(address)} for the whole network, as --mask-host-bits does`
 
 /** Reads the addresses of a line. */
 export const read = (line: Line, layout: Layout): Outcome => {
-  const outcome = Result.flatMap(readAnyForm(line, layout), checkHostBits)
+  const outcome = readAnyForm(line, layout)
   if (!hasDefanged(line.text)) return outcome
   if (Result.isFailure(outcome)) return Result.fail(`${outcome.failure}; ${defangedHint}`)
   // `0.0.0.0 a[.]example` is valid as the address `0.0.0.0` with a remark, but its author meant the domain.

@@ -30,7 +30,7 @@ export interface Layout {
   readonly header: Pick<Line, "number" | "fields"> | undefined
   /** Whether some address is followed by a cell in quotes, which may span lines. */
   readonly hasQuotedCells: boolean
-  /** The number of the line, such as `# IP; Action`, below which a `;` begins a column. */
+  /** The number of the line, such as `# IP; Action`, below which a `;` begins a column even in a comment. */
   readonly semicolonHeaderLine?: number | undefined
 }
 
@@ -41,13 +41,30 @@ export const plain: Layout = { format: "plain", header: undefined, hasQuotedCell
 const sectionHeading =
   /^(?:\[+(?![[{"])[^\]]+\]+|\{\s*[+-].*|"?(?=\P{L}*\p{L})[\p{L}\p{M}\p{N}_-]+"?\s*[:：]\s*[[{]?)$/u
 
+/** A spreadsheet quotes a heading, and pads its row with empty cells. */
+const unpad = (text: string): string =>
+  text.replaceAll(/^[\s,|]+|(?<![\s,;|])[\s,;|]+$/g, "").replace(/^"([^"]*)"$/, "$1")
+
+/** Most lines fail this quick test, also those with the colons of IPv6. */
+const mayBeHeading = (text: string): boolean => /[[{]|[:：][\s",;|]*$/.test(text)
+
 /** Whether a line without its comment begins a section. `[2001:db8::1]` does not: it is a misspelt entry. */
 export const isSectionHeading = (text: string): boolean => {
-  // Most lines end here, also those with the colons of IPv6.
-  if (!/[[{]|[:：][\s",;|]*$/.test(text)) return false
-  // A spreadsheet quotes a heading, and pads its row with empty cells.
-  const heading = text.replaceAll(/^[\s,|]+|(?<![\s,;|])[\s,;|]+$/g, "").replace(/^"([^"]*)"$/, "$1")
+  if (!mayBeHeading(text)) return false
+  const heading = unpad(text)
   return sectionHeading.test(heading) && kindOf(/^\[\s*([^\s,\]]*)/.exec(heading)?.[1] ?? "") !== "ip"
+}
+
+/**
+ * Whether a line without its comment is several words and a colon, such as `Never block these:`. Above the first
+ * address, that is a title. A separator without a space after it shows a row of a table instead.
+ */
+export const isPhraseWithColon = (text: string): boolean => {
+  if (!mayBeHeading(text)) return false
+  const heading = unpad(text)
+  return (
+    /(?<!:)[:：]\s*[[{]?$/.test(heading) && /\s/.test(heading) && /\p{L}/u.test(heading) && !/[,;|]\S/.test(heading)
+  )
 }
 
 /** DShield's seven columns are: first address, last address, prefix length, attacks, name, country and contact. */

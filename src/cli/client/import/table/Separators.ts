@@ -43,13 +43,18 @@ const hasHeadings = ({ header, separator }: Shape, sample: ReadonlyArray<Line>):
 
 /**
  * Whether a list has columns between separators, judged by its first lines. If these have no unread text, the list is a
- * table only if `--where` needs one to test a comment after a `;`. Below a header, `Semicolons` provides that column.
+ * table only if `--where` needs one to test a comment, and `Semicolons` does not provide the columns.
  */
-export const isTable = (shape: Shape, layout: Layout, sample: ReadonlyArray<Line>, hasWhere: boolean): boolean => {
+export const isTable = (
+  shape: Shape,
+  layout: Layout,
+  sample: ReadonlyArray<Line>,
+  mayTestComment: boolean
+): boolean => {
   if (layout.format !== "plain" && layout.format !== "hosts") return false
   if (layout.hasQuotedCells || hasHeadings(shape, sample)) return true
   const remarked = sample.filter((line) => Result.getOrUndefined(Forms.read(line, layout))?.remark)
-  if (remarked.length === 0) return hasWhere && shape.width > 1 && layout.semicolonHeaderLine === undefined
+  if (remarked.length === 0) return mayTestComment && shape.width > 1
   // A last separator ends no column, as in nginx's `192.0.2.1 1;`.
   return 2 * remarked.filter(({ text }) => text.slice(0, -1).includes(shape.separator)).length > remarked.length
 }

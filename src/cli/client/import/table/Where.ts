@@ -4,6 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as Words from "../../../../node/text/Words.ts"
 import * as Process from "../../../Process.ts"
+import type { Finding } from "../Findings.ts"
 import * as Columns from "./Columns.ts"
 import * as Csv from "./Csv.ts"
 import type { Shape } from "./Shape.ts"
@@ -65,19 +66,20 @@ export const explainNearMiss = (all: ReadonlyArray<Located>, cells: Csv.Cells, s
   return all.every(holdsIfDecoded) ? "is not UTF-8, so --where cannot compare it; save the table as UTF-8" : undefined
 }
 
-/** Finds the values that no row has, which may be misspelt. Mutable. */
-export class Misses {
+/** Counts the chosen rows, and finds the values that no row has, which may be misspelt. Mutable. */
+export class Matches {
   /** For each condition, the values that no row has had so far, and the first few values of its column. */
   readonly #seen: ReadonlyArray<{ index: number; missing: Set<string>; examples: Set<string> }>
-  #hasMatch: boolean
+  #rowCount = 0
+  #matchCount = 0
 
   constructor(conditions: ReadonlyArray<Located>) {
     this.#seen = conditions.map(({ index, values }) => ({ index, missing: new Set(values), examples: new Set() }))
-    this.#hasMatch = conditions.length === 0
   }
 
   add(cells: Csv.Cells, isMatch: boolean): void {
-    this.#hasMatch ||= isMatch
+    this.#rowCount++
+    if (isMatch) this.#matchCount++
     for (const { examples, index, missing } of this.#seen) {
       const value = valueAt(cells, index)
       missing.delete(value)
@@ -85,15 +87,19 @@ export class Misses {
     }
   }
 
-  /** The warnings, once all rows have been added. */
-  describe(shape: Shape): ReadonlyArray<string> {
+  /** The count and the warnings, once all rows have been added. */
+  describe(shape: Shape): ReadonlyArray<Finding> {
+    if (this.#seen.length === 0) return []
+    const hasMatch = this.#matchCount > 0
     const list = (values: ReadonlySet<string>, conjunction: "and" | "or"): string =>
       Words.shortList([...values].map(Columns.show), conjunction)
     const warnings = this.#seen.flatMap(({ examples, index, missing }) => {
       if (missing.size === 0) return []
-      const hint = this.#hasMatch || examples.size === 0 ? "" : `; its values include ${list(examples, "and")}`
+      const hint = hasMatch || examples.size === 0 ? "" : `; its values include ${list(examples, "and")}`
       return `--where: no row has ${list(missing, "or")} in column ${Columns.labelOf(shape, index)}${hint}`
     })
-    return this.#hasMatch || warnings.length > 0 ? warnings : ["--where: no row meets all conditions at once"]
+    if (!hasMatch && warnings.length === 0) warnings.push("--where: no row meets all conditions at once")
+    const count = `--where chose ${Words.number(this.#matchCount)} of ${Words.plural(this.#rowCount, "row", "rows")}`
+    return [{ _tag: "Count", message: count }, ...warnings.map((message): Finding => ({ _tag: "Summary", message }))]
   }
 }
