@@ -92,7 +92,7 @@ describe("the commands at a node's HTTP port", () => {
           Effect.map(get(`/v1/keys/block/${address}`), ({ headers }) =>
             Math.round(Number(headers["gossip-ttl-ms"]) / 3_600_000)
           )
-        assertMentions(yield* load("; list\n192.0.2.0/24 ; why\n2001:db8::1\n2001:db8::1\n", "1h"), "2 keys")
+        assertMentions(yield* load("; list\n192.0.2.0/24 ; SBL1\n2001:db8::1\n2001:db8::1\n", "1h"), "2 keys")
         yield* load("2001:db8::1\n", "5h")
         assertMentions(yield* load("2001:db8::1\n192.0.2.7\n", "9h", "--keep-existing"), "1 key")
         assert.deepStrictEqual(yield* Effect.forEach(["192.0.2.0/24", "2001:db8::1", "192.0.2.7"], hoursOf), [1, 5, 9])
