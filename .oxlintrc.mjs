@@ -91,6 +91,7 @@ const runtimeLayers = [
   "environment",
   "diagnostics",
   "persistence",
+  "cluster",
   "transport",
   "contract",
   "setup",

@@ -8,7 +8,7 @@
 import * as Layer from "effect/Layer"
 import * as Stream from "effect/Stream"
 import * as Effect from "effect/Effect"
-import type { Link } from "../node/runtime/transport/Link.ts"
+import type { Link } from "../node/runtime/cluster/Link.ts"
 import { Transport } from "../node/runtime/transport/Transport.ts"
 
 /**

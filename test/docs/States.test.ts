@@ -1,8 +1,8 @@
 /** The table of states in MAP.md, against the function that decides them. */
 import * as Fs from "node:fs"
 import { assert, it } from "@effect/vitest"
-import * as Availability from "../../src/node/runtime/step/Availability.ts"
-import * as Readiness from "../../src/node/runtime/transport/Readiness.ts"
+import * as Availability from "../../src/node/runtime/cluster/Availability.ts"
+import * as Readiness from "../../src/node/runtime/cluster/Readiness.ts"
 
 const behind = [Readiness.catchingUp("behind"), { state: "out-of-memory", reason: "full" } as const]
 const unready = [...behind, Readiness.disconnected]

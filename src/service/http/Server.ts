@@ -13,7 +13,7 @@ import * as Result from "effect/Result"
 import manifest from "../../../package.json" with { type: "json" }
 import { GivesUpValues } from "../../node/api/Handover.ts"
 import { SharesSteps } from "../../node/runtime/loop/Batcher.ts"
-import * as Readiness from "../../node/runtime/transport/Readiness.ts"
+import * as Readiness from "../../node/runtime/cluster/Readiness.ts"
 import * as Access from "./Access.ts"
 import * as Body from "./Body.ts"
 import * as Conditions from "./Conditions.ts"

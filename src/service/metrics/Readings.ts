@@ -16,7 +16,7 @@ import { Self } from "../../node/runtime/loop/Self.ts"
 import { NodeState, readiness, type State as Node } from "../../node/runtime/step/State.ts"
 import { neverHosted, type State } from "../../node/gossip/State.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "../../node/api/Replicas.ts"
-import { isCurrent } from "../../node/runtime/transport/Readiness.ts"
+import { isCurrent } from "../../node/runtime/cluster/Readiness.ts"
 import { asTable, type Table } from "../map/data/Table.ts"
 import { repairsSent } from "../../node/gossip/transitions/Ingest.ts"
 

@@ -10,7 +10,7 @@ import { logEnd } from "../../node/runtime/diagnostics/ConditionLog.ts"
 import * as RunningTime from "../../node/runtime/environment/RunningTime.ts"
 import { changesOf, Self } from "../../node/runtime/loop/Self.ts"
 import * as Journal from "../../node/runtime/persistence/Journal.ts"
-import { type Availability, hasCaughtUp } from "../../node/runtime/step/Availability.ts"
+import { type Availability, hasCaughtUp } from "../../node/runtime/cluster/Availability.ts"
 import { availability, NodeState, type State } from "../../node/runtime/step/State.ts"
 import { NatsError } from "../nats/NatsError.ts"
 

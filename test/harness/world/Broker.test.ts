@@ -11,7 +11,7 @@ import { echo } from "../../../src/harness/workload/Echo.ts"
 import { startEpochMs } from "../../../src/harness/world/time/NodeClock.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
-import type { Link } from "../../../src/node/runtime/transport/Link.ts"
+import type { Link } from "../../../src/node/runtime/cluster/Link.ts"
 import * as Output from "../../../src/node/runtime/contract/Output.ts"
 import { assertMentions } from "../../Mentions.ts"
 

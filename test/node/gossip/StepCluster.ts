@@ -25,7 +25,7 @@ import {
 import { asGSet, GSet } from "../../../src/node/gossip/data/GSet.ts"
 import * as Protocol from "../../../src/node/gossip/transitions/Protocol.ts"
 import type { Env, Input } from "../../../src/node/runtime/parts/Component.ts"
-import type { Link } from "../../../src/node/runtime/transport/Link.ts"
+import type { Link } from "../../../src/node/runtime/cluster/Link.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import { key, type Value } from "../../../src/node/protocol/Value.ts"
 import { encoder, type RawBody } from "../../../src/node/protocol/Wire.ts"

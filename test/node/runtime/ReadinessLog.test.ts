@@ -11,7 +11,7 @@ import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import type { Identity } from "../../../src/node/runtime/step/State.ts"
-import * as Readiness from "../../../src/node/runtime/transport/Readiness.ts"
+import * as Readiness from "../../../src/node/runtime/cluster/Readiness.ts"
 import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 
 const states = {

@@ -12,7 +12,7 @@
  * - at the end, still lacks keys that were available, or does not report `current`.
  */
 import * as State from "../../../src/node/runtime/step/State.ts"
-import { isCurrent, isReady } from "../../../src/node/runtime/transport/Readiness.ts"
+import { isCurrent, isReady } from "../../../src/node/runtime/cluster/Readiness.ts"
 import * as Cluster from "./Cluster.ts"
 import { all, type Kind, type Start } from "./Starts.ts"
 

@@ -1,10 +1,10 @@
 /**
  * A replica's assessment of whether its data is up to date, and of whether a peer is better off. From these two facts,
- * runtime/step/Availability.ts decides whether the node is ready.
+ * runtime/cluster/Availability.ts decides whether the node is ready.
  */
 import { ErrorCode, type ErrorReply } from "../../protocol/Message.ts"
-import { describeRefusal } from "../../runtime/step/Availability.ts"
-import * as Readiness from "../../runtime/transport/Readiness.ts"
+import { describeRefusal } from "../../runtime/cluster/Availability.ts"
+import * as Readiness from "../../runtime/cluster/Readiness.ts"
 import * as Admission from "../Admission.ts"
 import type { State } from "../State.ts"
 import * as CatchUp from "./CatchUp.ts"

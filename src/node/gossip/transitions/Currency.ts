@@ -7,8 +7,8 @@
  * messages, is paused, or can send but not receive.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Link } from "../../runtime/transport/Link.ts"
-import * as Readiness from "../../runtime/transport/Readiness.ts"
+import type { Link } from "../../runtime/cluster/Link.ts"
+import * as Readiness from "../../runtime/cluster/Readiness.ts"
 import * as Digest from "../data/Digest.ts"
 import { maxSkewMs } from "../data/MeetingClock.ts"
 import * as Pages from "../data/Pages.ts"

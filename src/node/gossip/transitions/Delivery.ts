@@ -9,7 +9,7 @@
  * cost.
  */
 import * as HashMap from "effect/HashMap"
-import type { Link } from "../../runtime/transport/Link.ts"
+import type { Link } from "../../runtime/cluster/Link.ts"
 import type { Output } from "../../runtime/contract/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"

@@ -3,8 +3,8 @@
  * components of the set and of the map call it, and handle their clients' requests themselves.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
-import type { Health, Link } from "../../runtime/transport/Link.ts"
-import { isCurrent } from "../../runtime/transport/Readiness.ts"
+import type { Health, Link } from "../../runtime/cluster/Link.ts"
+import { isCurrent } from "../../runtime/cluster/Readiness.ts"
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"

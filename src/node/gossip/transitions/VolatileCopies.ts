@@ -10,7 +10,7 @@ import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import type { Link } from "../../runtime/transport/Link.ts"
+import type { Link } from "../../runtime/cluster/Link.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type State, updateDelivery } from "../State.ts"
 

@@ -10,7 +10,7 @@ import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import { Journal, type Keeper } from "../persistence/Journal.ts"
-import type { Availability } from "../step/Availability.ts"
+import type { Availability } from "../cluster/Availability.ts"
 import { changesOf, type Running, Self } from "./Self.ts"
 import { availability, NodeState, type State } from "../step/State.ts"
 

@@ -28,7 +28,7 @@ import { Journal, none } from "../persistence/Journal.ts"
 import { parseTimeout } from "../contract/CallTimeout.ts"
 import * as Lifecycle from "../setup/Lifecycle.ts"
 import * as PersistenceCheck from "../setup/PersistenceCheck.ts"
-import type { Health } from "../transport/Link.ts"
+import type { Health } from "../cluster/Link.ts"
 import * as Output from "../contract/Output.ts"
 import * as OutputCheck from "./OutputCheck.ts"
 import {

@@ -4,9 +4,9 @@
  */
 import type { Resolved } from "../contract/Registry.ts"
 import * as InitialSync from "../persistence/InitialSync.ts"
-import { type Health, readinessOf } from "../transport/Link.ts"
-import * as Readiness from "../transport/Readiness.ts"
-import * as Availability from "./Availability.ts"
+import { type Health, readinessOf } from "../cluster/Link.ts"
+import * as Readiness from "../cluster/Readiness.ts"
+import * as Availability from "../cluster/Availability.ts"
 import { Defect } from "../diagnostics/Defect.ts"
 import type { Draft } from "./Turn.ts"
 

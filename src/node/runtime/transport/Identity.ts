@@ -1,6 +1,6 @@
 /** Who a node is, and who its peers are. */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Link } from "./Link.ts"
+import type { Link } from "../cluster/Link.ts"
 
 /**
  * The node's name and the cluster's members. Either they come once, from `init`, or the transport reports them, and

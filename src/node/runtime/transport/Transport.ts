@@ -14,12 +14,12 @@ import type * as Effect from "effect/Effect"
 import type * as Stream from "effect/Stream"
 import type { Line } from "../../protocol/Lines.ts"
 import type { Outgoing } from "../../protocol/Wire.ts"
-import type { Health } from "./Link.ts"
+import type { Health } from "../cluster/Link.ts"
 import type { Identity } from "./Identity.ts"
 
 export type { InitialSync } from "../persistence/InitialSync.ts"
-export type { Health, Link } from "./Link.ts"
-export type { Readiness } from "./Readiness.ts"
+export type { Health, Link } from "../cluster/Link.ts"
+export type { Readiness } from "../cluster/Readiness.ts"
 
 /**
  * The node's output was closed by its reader.

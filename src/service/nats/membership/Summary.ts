@@ -3,7 +3,7 @@
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import type { Link } from "../../../node/runtime/transport/Link.ts"
+import type { Link } from "../../../node/runtime/cluster/Link.ts"
 import * as Discovery from "./Discovery.ts"
 import * as Disks from "./Disks.ts"
 import { isIsolated, isViewStale } from "./FailureDetector.ts"

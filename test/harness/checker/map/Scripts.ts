@@ -23,7 +23,7 @@ export interface Case {
 
 const [gossip, membership] = ["node/gossip/transitions", "service/nats/membership"]
 
-const alwaysOutdone: Edit = ["node/runtime/step/Availability.ts", "!hasBetterPeer", "false"]
+const alwaysOutdone: Edit = ["node/runtime/cluster/Availability.ts", "!hasBetterPeer", "false"]
 
 export const cases: ReadonlyArray<Case> = [
   {

@@ -7,7 +7,7 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import * as Message from "../../../../src/node/protocol/Message.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
-import * as Readiness from "../../../../src/node/runtime/transport/Readiness.ts"
+import * as Readiness from "../../../../src/node/runtime/cluster/Readiness.ts"
 
 /** It leaves service with the topology, and enters it again with the first read. */
 const behind = Component.layer({

@@ -17,8 +17,8 @@ import type { Value } from "../../../../src/node/protocol/Value.ts"
 import type { RawBody } from "../../../../src/node/protocol/Wire.ts"
 import type { Env } from "../../../../src/node/runtime/parts/Component.ts"
 import * as InitialSync from "../../../../src/node/runtime/persistence/InitialSync.ts"
-import * as Availability from "../../../../src/node/runtime/step/Availability.ts"
-import type { Link, Peer } from "../../../../src/node/runtime/transport/Link.ts"
+import * as Availability from "../../../../src/node/runtime/cluster/Availability.ts"
+import type { Link, Peer } from "../../../../src/node/runtime/cluster/Link.ts"
 
 /** A message of the node. `at` is in ms since the call that has caused it, and `is` is its `kind` if it is a `gossip`, or else its type. */
 export type Message = RawBody & { readonly at: number; readonly to: string; readonly is: string }

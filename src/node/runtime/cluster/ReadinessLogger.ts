@@ -10,7 +10,7 @@ import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import type * as Scope from "effect/Scope"
 import { logEnd } from "../diagnostics/ConditionLog.ts"
-import type { Health } from "../transport/Link.ts"
+import type { Health } from "./Link.ts"
 import * as ReadinessLog from "./ReadinessLog.ts"
 
 /**

@@ -4,7 +4,7 @@
  *
  * The functions are pure. `ReadinessLogger` runs them. Times are in ms of `Env.now`.
  */
-import { type Health, readinessOf } from "../transport/Link.ts"
+import { type Health, readinessOf } from "./Link.ts"
 
 /**
  * A node's state, as far as its log tells states apart:

@@ -9,7 +9,7 @@
  *
  * A node whose disk has stalled answers no request. So it is neither readable nor ready, whatever its peers do.
  */
-import * as Readiness from "../transport/Readiness.ts"
+import * as Readiness from "./Readiness.ts"
 
 /** What the decision depends on. */
 export interface Facts {
