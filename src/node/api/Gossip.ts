@@ -23,7 +23,7 @@ import * as Component from "../runtime/parts/Component.ts"
 import type { Registry } from "../runtime/contract/Registry.ts"
 import type { Self } from "../runtime/loop/Self.ts"
 import type { NodeState } from "../runtime/step/State.ts"
-import * as Handover from "./Handover.ts"
+import * as DefensiveCopy from "./DefensiveCopy.ts"
 import * as InitialSyncWait from "./InitialSyncWait.ts"
 import * as LocalNode from "./LocalNode.ts"
 import { setIn } from "./Replicas.ts"
@@ -154,7 +154,7 @@ export class Gossip extends Context.Service<
       const gossip = Gossip.of({
         add: Effect.fnUntraced(function* (value) {
           if (!areValues([value])) return yield* new InvalidValue({ value })
-          const message = yield* Handover.take(value)
+          const message = yield* DefensiveCopy.make(value)
           const answer = yield* ask({ type: "broadcast", message })
           if (answer?.type !== "error") return
           const refusalCode = Number(answer["code"])

@@ -186,7 +186,7 @@ export interface Pulls {
   /** How many requests have timed out since this node last got a page from an up-to-date peer, or last connected. */
   readonly timeouts: number
   /** A node that is out of memory does not try to pull again before this time, in ms of `Env.now`. See Room.ts. */
-  readonly restUntilMs: number
+  readonly pausedUntilMs: number
 }
 
 /** The progress of a node that has joined or reconnected, and has not caught up yet. */
@@ -218,7 +218,7 @@ export interface Lag {
   readonly tooLarge: ReadonlyArray<string>
 }
 
-/** The evidence from which Currency.ts decides whether a node is up to date. Times are in ms of `Env.now`. */
+/** The evidence from which Freshness.ts decides whether a node is up to date. Times are in ms of `Env.now`. */
 export interface Lease {
   /** The node has everything that some peer had at this time, as a pull or an equal digest has shown. */
   readonly verifiedMs: number
@@ -400,7 +400,7 @@ export const initial = (
   unlisted: Unlisted.none,
   meetings: noMeetings,
   repair: noRepair,
-  pulls: { active: undefined, queue: [], lastRequestId: 0, timeouts: 0, restUntilMs: 0 },
+  pulls: { active: undefined, queue: [], lastRequestId: 0, timeouts: 0, pausedUntilMs: 0 },
   catchUp: undefined,
   initialSync: InitialSync.done,
   lease: { verifiedMs: -Infinity, askedMs: -Infinity, lags: new Map(), backlogs: new Map() },

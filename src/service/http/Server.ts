@@ -11,7 +11,7 @@ import * as Effect from "effect/Effect"
 import * as Redacted from "effect/Redacted"
 import * as Result from "effect/Result"
 import manifest from "../../../package.json" with { type: "json" }
-import { GivesUpValues } from "../../node/api/Handover.ts"
+import { TransfersOwnership } from "../../node/api/DefensiveCopy.ts"
 import { SharesSteps } from "../../node/runtime/loop/Batcher.ts"
 import * as Readiness from "../../node/runtime/cluster/Readiness.ts"
 import * as Access from "./Access.ts"
@@ -153,7 +153,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
 export const serve = Effect.fnUntraced(function* (options: Options) {
   yield* Connections.listen("http", options, yield* makeApp(options)).pipe(
     Effect.provideService(SharesSteps, true),
-    Effect.provideService(GivesUpValues, true)
+    Effect.provideService(TransfersOwnership, true)
   )
   const { host, port } = options
   yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)

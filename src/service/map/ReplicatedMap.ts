@@ -16,7 +16,7 @@ import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
-import * as Handover from "../../node/api/Handover.ts"
+import * as DefensiveCopy from "../../node/api/DefensiveCopy.ts"
 import * as InitialSyncWait from "../../node/api/InitialSyncWait.ts"
 import { mapIn } from "../../node/api/Replicas.ts"
 import type { RefusalKind } from "../../node/gossip/Admission.ts"
@@ -285,7 +285,7 @@ const requestOf = (body: Body): Effect.Effect<Messages.Request, MapError> =>
     const request = decodeRequest(body)
     if (request instanceof Compiled.DecodeFailure) return Effect.fail(invalid(Issue.format(request.issue)))
     if (!("value" in request)) return Effect.succeed(request)
-    return Effect.map(Handover.take(request.value), (value) =>
+    return Effect.map(DefensiveCopy.make(request.value), (value) =>
       value === request.value ? request : { ...request, value }
     )
   })

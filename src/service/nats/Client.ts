@@ -322,7 +322,7 @@ export const open = async (
     return await connectTo(endpoint, options, signal, onAddressError)
   } catch (error) {
     if (signal.aborted) throw error
-    if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedInSilence) {
+    if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedWithoutGreeting) {
       // The server may have waited for the TLS handshake to come first.
       return connectTo(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
         // The user has not given --tlsfirst, so do not advise leaving it out. The server may be back from an outage.

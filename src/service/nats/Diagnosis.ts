@@ -17,7 +17,7 @@ export class WrongName extends Misconfiguration {}
 export class NotTlsFirst extends Misconfiguration {}
 
 /** The server accepted the connection, and closed it without having sent a byte. */
-export class ClosedInSilence extends Error {}
+export class ClosedWithoutGreeting extends Error {}
 
 /** The resolver has not answered the lookup of the server's host name in time. */
 export class LookupTimeout extends Error {
@@ -86,7 +86,7 @@ const explainSilence = (error: Error, { options }: Attempt): Error => {
   const advice =
     options.tlsFirst === true ? "" : "; if it expects the TLS handshake first, use --tlsfirst or NATS_TLSFIRST"
   const message = `the server accepts the connection and sends nothing, so this may not be its port for clients${advice}`
-  return error.name === "TimeoutError" ? new Error(`timed out: ${message}`) : new ClosedInSilence(message)
+  return error.name === "TimeoutError" ? new Error(`timed out: ${message}`) : new ClosedWithoutGreeting(message)
 }
 
 /**

@@ -40,7 +40,7 @@ import * as Subjects from "./Subjects.ts"
  */
 const debounce = "100 millis"
 
-const goodbyeTimeout = "300 millis"
+const leaveTimeout = "300 millis"
 
 /** The minimum time between two warnings about heartbeats that cannot be decoded. */
 const warningIntervalMs = 60_000
@@ -298,7 +298,7 @@ export const make = Effect.fnUntraced(function* (
         // Stop the heartbeats: after the leave message, peers would only answer them with challenges.
         hasJoined = false
         unsubscribe()
-        return Effect.timeoutOption(connection.flush, goodbyeTimeout)
+        return Effect.timeoutOption(connection.flush, leaveTimeout)
       })
       if (isOnline()) apply(Membership.onConnect(state, nowMs()))
       for (const loop of [heartbeats.run, rounds.run, debounced])

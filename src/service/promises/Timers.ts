@@ -6,7 +6,7 @@ import { MessageChannel } from "node:worker_threads"
 import * as Effect from "effect/Effect"
 
 /** The timers get this many waits of real time. A blocked event loop uses up only one of them. */
-const patience = { waits: 10, waitMs: 100 }
+const timeout = { waits: 10, waitMs: 100 }
 
 /** Fake timers replace every timer of Node.js, but not this function of V8, which the types of ES2023 lack. */
 const sleepInRealTime = (ms: number): Promise<unknown> =>
@@ -14,7 +14,7 @@ const sleepInRealTime = (ms: number): Promise<unknown> =>
 
 const isFulfilledSoon = async (promise: Promise<unknown>, waits: number): Promise<boolean> =>
   waits > 0 &&
-  ((await Promise.race([promise.then(() => true), sleepInRealTime(patience.waitMs)])) === true ||
+  ((await Promise.race([promise.then(() => true), sleepInRealTime(timeout.waitMs)])) === true ||
     isFulfilledSoon(promise, waits - 1))
 
 /** Rejects if the timers stand still that a node needs to start. A standalone node starts without `setTimeout`. */
@@ -22,7 +22,7 @@ export const check = async (isStandalone: boolean): Promise<void> => {
   // Neither a fake timer nor `Atomics.waitAsync` keeps the process alive, but a port with a listener does.
   const port = new MessageChannel().port1.on("message", () => {})
   const fired = Effect.runPromise(isStandalone ? Effect.yieldNow : Effect.andThen(Effect.yieldNow, Effect.sleep(1)))
-  const areRunning = await isFulfilledSoon(fired, patience.waits)
+  const areRunning = await isFulfilledSoon(fired, timeout.waits)
   port.close()
   if (areRunning) return
   throw new Error(

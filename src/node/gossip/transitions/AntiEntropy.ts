@@ -18,7 +18,7 @@ import * as Digest from "../data/Digest.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipOffer, send } from "../Messages.ts"
 import { andThen, digestAsOf, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
-import * as Currency from "./Currency.ts"
+import * as Freshness from "./Freshness.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
@@ -74,7 +74,7 @@ const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | unde
 
 /** Records that a peer's digest equals this node's, so each node has all that the other had listed. */
 const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): State =>
-  Delivery.onEqualDigest(Currency.markEqual(state, peer, ours), peer, env)
+  Delivery.onEqualDigest(Freshness.markEqual(state, peer, ours), peer, env)
 
 /**
  * Starts a repair because two digests differ. With a link, the node with fewer items pulls. A set without a link sends
@@ -88,7 +88,7 @@ const startRepair = (
   isHost: boolean,
   env: Env
 ): Step => {
-  const state = ours.count > theirs.count ? before : Currency.markBehind(before, peer, theirs.up_to)
+  const state = ours.count > theirs.count ? before : Freshness.markBehind(before, peer, theirs.up_to)
   const { clock, link, repair, store } = state
   if (!Schedule.repairs(state) || Pull.isTransferring(state) || clock.timeMs < repair.busyUntilMs) return [state, []]
   const note = Output.note(
@@ -123,9 +123,9 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   // The node pulls instead of comparing in two cases, because a pull needs no common time:
   // - The digest took longer to arrive than a lease lasts. It shows only that its sender's writes are late too.
   // - The two clocks are more than a day apart, so the nodes never agree on a time.
-  const isLate = Currency.isLate(state, theirs.up_to)
+  const isLate = Freshness.isLate(state, theirs.up_to)
   if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined) {
-    return Pull.enqueue(Currency.markIfLate(state, peer, theirs.up_to), { peer, mayOffer: true }, env)
+    return Pull.enqueue(Freshness.markIfLate(state, peer, theirs.up_to), { peer, mayOffer: true }, env)
   }
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]

@@ -8,12 +8,12 @@ import * as Readiness from "../../runtime/cluster/Readiness.ts"
 import * as Admission from "../Admission.ts"
 import type { State } from "../State.ts"
 import * as CatchUp from "./CatchUp.ts"
-import * as Currency from "./Currency.ts"
+import * as Freshness from "./Freshness.ts"
 
 /** Whether the replica's data is up to date. */
 export const assessData = (state: State): Readiness.Readiness => {
   if (state.isFull) return Admission.outOfMemory(state)
-  return state.catchUp === undefined ? Currency.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
+  return state.catchUp === undefined ? Freshness.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
 }
 
 /**

@@ -15,7 +15,7 @@ import { andThen, publishAddress, type State, type Step, update, updatePulls, up
 import * as AntiEntropy from "./AntiEntropy.ts"
 import * as Assessment from "./Assessment.ts"
 import * as CatchUp from "./CatchUp.ts"
-import * as Currency from "./Currency.ts"
+import * as Freshness from "./Freshness.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
 import * as Meetings from "./Meetings.ts"
@@ -48,7 +48,7 @@ const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =
   matchGossip(message, {
     forward: ({ until, values }) => Forwarding.relay(state, values, peer, env, until),
     arrival: (arrival) => Meetings.onArrival(state, arrival, peer, env),
-    list: (list) => Meetings.onList(Currency.markIfLate(state, peer, list.meeting + list.wait), list, peer, env),
+    list: (list) => Meetings.onList(Freshness.markIfLate(state, peer, list.meeting + list.wait), list, peer, env),
     compare: ({ confirmed }) =>
       AntiEntropy.onCompare(Meetings.observeClock(state, confirmed.up_to), confirmed, peer, env)
   })
@@ -164,7 +164,7 @@ export const dueMs = (state: State, awakeMs: number): number => {
     Publish.dueMs(state),
     Pull.dueMs(state),
     Renewal.dueMs(state),
-    Currency.dueMs(state),
+    Freshness.dueMs(state),
     PullServer.dueMs(state),
     Delivery.dueMs(state)
   )
@@ -179,15 +179,16 @@ export const health = (
 ): Health => ({
   notCurrent: readiness.reason,
   readiness,
-  isReasonLogged: CatchUp.awaitsLostSource(state) || (!isCurrent(readiness) && Currency.tooLargeLabels(state).size > 0),
+  isReasonLogged:
+    CatchUp.awaitsLostSource(state) || (!isCurrent(readiness) && Freshness.tooLargeLabels(state).size > 0),
   hasBetterPeer: Assessment.hasBetterPeer(state),
   initialSync: state.initialSync,
   hasData: state.store.digest.count > 0,
   undelivered: Delivery.pendingCount(state),
   isDraining: state.delivery.drain?.deadlineMs !== undefined,
   revisions,
-  currentUntilMs: Currency.expiryMs(state),
-  currentUntilWallMs: Currency.expiryMs(state) + state.clock.wallLeadMs
+  currentUntilMs: Freshness.expiryMs(state),
+  currentUntilWallMs: Freshness.expiryMs(state) + state.clock.wallLeadMs
 })
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */

@@ -1,5 +1,5 @@
 /**
- * Renews the lease (see Currency.ts) of a node that has not received an equal digest in time. That happens, for
+ * Renews the lease (see Freshness.ts) of a node that has not received an equal digest in time. That happens, for
  * example, to the node that publishes the digests, because nobody answers an equal digest.
  *
  * The node asks a random ready peer for its digest, and pulls if the digest differs. The request is a `gossip_pull`
@@ -12,7 +12,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import { type Page, send } from "../Messages.ts"
 import { type State, type Step, updateLease } from "../State.ts"
-import * as Currency from "./Currency.ts"
+import * as Freshness from "./Freshness.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
@@ -27,15 +27,15 @@ export const requestId = 0
  */
 const minIntervalMs = 250
 
-const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency.leaseMs + Currency.renewAfterMs
+const leaseDueMs = (state: State): number => Freshness.expiryMs(state) - Freshness.leaseMs + Freshness.renewAfterMs
 
 /**
  * The peers that seem to be ahead, and whose digests could show that they no longer are. There are none while an item
  * is too large for a message, because no digest can be equal then.
  */
 const peersToRecheck = (state: State): ReadonlyArray<NodeId> =>
-  Schedule.repairs(state) && Currency.tooLargeLabels(state).size === 0
-    ? Currency.peersAhead(state).filter((peer) => !Outbound.isSilent(state, peer))
+  Schedule.repairs(state) && Freshness.tooLargeLabels(state).size === 0
+    ? Freshness.peersAhead(state).filter((peer) => !Outbound.isSilent(state, peer))
     : []
 
 /** When the next request is due, in ms of `Env.now`. */
@@ -62,7 +62,7 @@ export const onTick = (state: State, env: Env): Step => {
 
 /** Handles a peer's answer: an equal digest renews the lease, and any other answer starts a pull. */
 export const onAnswer = (state: State, { confirmed }: Page, peer: NodeId, env: Env): Step => {
-  const verified = Currency.verify(state, peer, confirmed)
+  const verified = Freshness.verify(state, peer, confirmed)
   if (verified !== undefined) return [verified, []]
   return Pull.enqueue(state, { peer, upToMs: confirmed?.up_to, mayOffer: true }, env)
 }

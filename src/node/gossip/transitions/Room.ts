@@ -14,19 +14,19 @@ import * as CatchUp from "./CatchUp.ts"
 export const isWaiting = ({ isFull, store }: State): boolean => isFull && store.removals !== undefined
 
 /** When a map that is out of memory pulls again, in ms of `Env.now`. */
-export const dueMs = (state: State): number => (isWaiting(state) ? state.pulls.restUntilMs : Infinity)
+export const dueMs = (state: State): number => (isWaiting(state) ? state.pulls.pausedUntilMs : Infinity)
 
 /**
  * Starts a catch-up if the node is out of memory. A single pull would not be enough, because the peer may be out
  * of memory too, and lack the same items.
  */
-export const lookForRoom = (state: State): State => (state.isFull && state.link ? CatchUp.restart(state) : state)
+export const catchUpIfFull = (state: State): State => (state.isFull && state.link ? CatchUp.restart(state) : state)
 
 /** The pause after a pull, for each page (pull response) that it took. Handling a page takes a fraction of this. */
-const restPerPageMs = 100
+const pausePerPageMs = 100
 
 /** Makes a node that is out of memory pause after an attempt to pull. The more pages it took, the longer the pause. */
 export const rest = (state: State, { now }: Env): State => {
-  const restMs = Math.max(CatchUp.retryMs, restPerPageMs * (state.pulls.active?.transfer.pages ?? 0))
-  return state.isFull ? updatePulls(state, { restUntilMs: now + restMs }) : state
+  const restMs = Math.max(CatchUp.retryMs, pausePerPageMs * (state.pulls.active?.transfer.pages ?? 0))
+  return state.isFull ? updatePulls(state, { pausedUntilMs: now + restMs }) : state
 }

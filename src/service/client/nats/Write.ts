@@ -72,7 +72,7 @@ const open = Effect.fnUntraced(function* (requests: Requests, given: string | un
 })
 
 /** Records that a command goes on without a node's answer. */
-const passOver = ({ errors, nodes }: Session, node: string, error: Nodes.Failure): Effect.Effect<void> =>
+const skipNode = ({ errors, nodes }: Session, node: string, error: Nodes.Failure): Effect.Effect<void> =>
   Effect.suspend(() => {
     if (error._tag === "NatsError") return warnOfUnanswered(nodes.delete(node) ? [node] : [])
     // A node without a map has no versions.
@@ -144,7 +144,7 @@ const awaitSpread = Effect.fnUntraced(function* (session: Session, written: Writ
   if (pending.length === 0) return
   const poll = Effect.gen(function* () {
     const { failed, held } = yield* getAll(session, new Set([written.node, ...pending]), written.key)
-    for (const { error, node } of failed) if (node !== written.node) yield* passOver(session, node, error)
+    for (const { error, node } of failed) if (node !== written.node) yield* skipNode(session, node, error)
     pending = behind(held, written)
   })
   const spread = Effect.repeat(poll, { until: () => pending.length === 0, schedule: spreadBackoff })
@@ -164,7 +164,7 @@ const sendPut =
 export const put = Effect.fnUntraced(function* (requests: Requests, given: string | undefined, write: Write) {
   const session = yield* open(requests, given)
   const { failed, held } = yield* getAll(session, session.nodes, write.key)
-  for (const { error, node } of failed) yield* passOver(session, node, error)
+  for (const { error, node } of failed) yield* skipNode(session, node, error)
   const written = yield* writeOnce(session, write.key, held, sendPut(requests, write))
   // The node that took the write has replaced its own versions, even if it failed to report them.
   session.errors.delete(written.node)
@@ -221,7 +221,7 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
       undefined
     )
   const { failed, held } = yield* getAll(session, session.nodes, key)
-  for (const { error, node } of failed) yield* passOver(session, node, error)
+  for (const { error, node } of failed) yield* skipNode(session, node, error)
   if (mayAllBePartial(held)) {
     const get = (node: string): Effect.Effect<Held, Nodes.Failure> =>
       Effect.map(Nodes.get(session.requests, node, { key }, false), (reply) => ({ ...reply, node }))
@@ -270,7 +270,7 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
   })
   const results = yield* Effect.forEach(
     [...session.nodes],
-    (node) => Effect.result(Effect.tapError(listAt(node, true), (error) => passOver(session, node, error))),
+    (node) => Effect.result(Effect.tapError(listAt(node, true), (error) => skipNode(session, node, error))),
     { concurrency: "unbounded" }
   )
   const listed = Arr.getSuccesses(results)

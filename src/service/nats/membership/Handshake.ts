@@ -116,7 +116,7 @@ export const onHeartbeat = (before: State, from: NodeId, heartbeat: Here, nowMs:
  * If the ages are too close to tell which is younger, the process ids decide, which begin with the wall-clock time of
  * the start.
  */
-const yieldsTo = (own: Here, rival: Here): boolean => {
+const losesNameTo = (own: Here, rival: Here): boolean => {
   if (own.away !== rival.away) return own.away === true
   const isYounger = Math.abs(own.age - rival.age) > ageToleranceMs ? own.age < rival.age : own.process > rival.process
   const hasYoungerTakenOver = Math.min(own.age, rival.age) > silenceMs
@@ -133,6 +133,6 @@ export const claimOf = (state: State, nowMs: number): Here => ({
 export const onRival = (state: State, rival: Here, nowMs: number): Transition => {
   const claim = claimOf(state, nowMs)
   const isLive = isResponse(rival, nowMs)
-  if (isLive && yieldsTo(claim, rival)) return [state, [{ _tag: "NameTaken" }]]
+  if (isLive && losesNameTo(claim, rival)) return [state, [{ _tag: "NameTaken" }]]
   return [state, respond(state.members.self, claim, rival, isLive, nowMs)]
 }

@@ -22,7 +22,7 @@ const add = (state: State, node: NodeId, process: string): State =>
     ? state
     : set(state, node, { process, hasLeftWithoutDisk: false })
 
-const onGoodbye = (state: State, node: NodeId, { durable, has_data, initial_sync_done, process }: Gone): State => {
+const onLeave = (state: State, node: NodeId, { durable, has_data, initial_sync_done, process }: Gone): State => {
   if (!has_data) return state
   // The sender has a disk, so its data can come back. It may have got its first write after its last heartbeat, so the
   // leave message itself can make it a source. But a sender that has not finished its own initial sync is no source,
@@ -42,7 +42,7 @@ const onGoodbye = (state: State, node: NodeId, { durable, has_data, initial_sync
 export const onMessage = (state: State, from: NodeId, given: Message): State => {
   // While a node replays its journal, it does not know yet whether its initial sync is done. It records leave messages
   // then too, in case it is not.
-  if (given.type === "gone" && state.own.initial_sync_done !== true) return onGoodbye(state, from, given)
+  if (given.type === "gone" && state.own.initial_sync_done !== true) return onLeave(state, from, given)
   if (state.own.initial_sync_done !== false) return state
   const message = given.type === "who" ? given.from : given
   if (message?.type !== "here" && message?.type !== "starting") return state

@@ -48,7 +48,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "lost-peers",
     promise: "a node that has lost all its peers does not say that it is current",
-    withoutRule: [[`${gossip}/Currency.ts`, "return Readiness.isolated", "return Readiness.current"]],
+    withoutRule: [[`${gossip}/Freshness.ts`, "return Readiness.isolated", "return Readiness.current"]],
     kind: "false-current"
   },
   {
@@ -74,8 +74,8 @@ export const cases: ReadonlyArray<Case> = [
     name: "backlog",
     promise: "a node with a backlog does not say that it is current",
     withoutRule: [
-      [`${gossip}/Currency.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
-      [`${gossip}/Currency.ts`, "if (ahead === undefined)", "if (true)"]
+      [`${gossip}/Freshness.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
+      [`${gossip}/Freshness.ts`, "if (ahead === undefined)", "if (true)"]
     ],
     kind: "stale-current"
   },

@@ -6,7 +6,7 @@ import * as Arr from "effect/Array"
 import { digestAsOf } from "../../../../src/node/gossip/State.ts"
 import { asTable, emptyTable } from "../../../../src/service/map/data/Table.ts"
 import { scan } from "../../../../src/service/map/data/Views.ts"
-import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Currency.ts"
+import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Freshness.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
 import {

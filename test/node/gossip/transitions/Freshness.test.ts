@@ -2,7 +2,7 @@
  * The lease by which a node is current, its renewal, and the comparisons that bring proofs.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Currency.ts"
+import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Freshness.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
 import { caughtUp, joining, leaving, only, outline, peers, ScriptedNode, times } from "./ScriptedNode.ts"
