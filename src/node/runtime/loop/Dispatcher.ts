@@ -54,8 +54,20 @@ export const make = Effect.fnUntraced(function* (
   const { nowMs, step, supervise } = stepper
   const [{ awake }, { batches }, { stalls }] = [yield* Self, yield* Transport, yield* Journal.Journal]
 
+  // A step's effects lead to further steps: a handler ends, a call returns, the timer fires. So these three use what is
+  // defined below. They run only after that.
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
     Effect.flatMap(step(input), input._tag === "Lines" && batches === true ? applyChunk : apply)
+  const tick = (atMs: number): Effect.Effect<void> =>
+    Effect.flatMap(forkStep({ _tag: "Tick" }, atMs), ({ awaitApplied }) => awaitApplied)
+  const signalAwake = Effect.suspend(() => Deferred.succeed(awake, running))
+
+  const tasks = yield* Tasks.make(stepper, latestReply, dispatch)
+  const timer = yield* Timer.make(stepper, tick)
+  const perform = yield* Actions.make(stepper, tasks, dispatch)
+  const apply = yield* Applier.make(parts, stepper, timer, perform, signalAwake)
+  const applyChunk = ChunkApplier.make(apply, dispatch)
+
   /**
    * Applies the effects of a step whose caller gets any defect, such as a `tell`. The node then goes on with the step's
    * state, so the timer must still be set.
@@ -79,17 +91,8 @@ export const make = Effect.fnUntraced(function* (
         }))
       )
     )
-
-  const tasks = yield* Tasks.make(stepper, latestReply, dispatch)
-  const timer = yield* Timer.make(stepper, (tickAtMs) =>
-    Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ awaitApplied }) => awaitApplied)
-  )
   const stepInBatch = Batcher.make(tasks, (batch) => Effect.flatMap(step(batch), applyForCaller))
   const running: Running = { nowMs, step: forkStep, stepInBatch }
-  const signalAwake = Deferred.succeed(awake, running)
-  const perform = yield* Actions.make(stepper, tasks, dispatch)
-  const apply = yield* Applier.make(parts, stepper, timer, perform, signalAwake)
-  const applyChunk = ChunkApplier.make(apply, dispatch)
 
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* signalAwake
   if (stalls !== undefined) yield* Effect.forkScoped(supervise(Effect.forever(reportStall(stalls, running))))
