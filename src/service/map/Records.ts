@@ -39,6 +39,7 @@ const beginReplay: NonNullable<Persistence<State>["beginReplay"]> = (first) => {
       const { facts: deltas, uptime } = decodeRecord(requireKind(record, "merge"))
       builder.add(deltas, uptime)
     },
+    prepare: () => builder.index(),
     finish: (state) => withTable(state, new Table(builder.build(), builder.uptimeMs))
   }
 }

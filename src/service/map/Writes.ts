@@ -13,7 +13,7 @@ import { refuseDuringInitialSync } from "../../node/gossip/transitions/Assessmen
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
-import { heapBytesOf, visible } from "./data/Keys.ts"
+import { contentsOf, heapBytesOf, visible } from "./data/Keys.ts"
 import { rangeBytes } from "./data/Draft.ts"
 import type { Table } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
@@ -33,8 +33,8 @@ export const refuse = (state: State, refusal: Admission.Refusal): Step => [
  * node reads its own write even if its clock is behind.
  */
 export const nextStamp = (state: State, key: string): number => {
-  const slot = tableOf(state).keys.slots.get(key)
-  return Math.max(state.gossip.clock.timeMs, (slot?.versions[0]?.at ?? 0) + 1, (slot?.mask?.at ?? 0) + 1)
+  const { mask, versions } = contentsOf(tableOf(state).keys.slots.get(key))
+  return Math.max(state.gossip.clock.timeMs, (versions[0]?.at ?? 0) + 1, (mask?.at ?? 0) + 1)
 }
 
 /** What a write of a key removes. */
@@ -125,7 +125,7 @@ export const onPut = (state: State, put: typeof Put.Type, env: Env): Step => {
   const [step, results] = putAll(state, [put], env)
   const result = Arr.getUnsafe(results, 0)
   if ("kind" in result) return refuse(state, result)
-  const version = Version.format({ writer: result.writer, seq: result.seq, key: put.key, owner: undefined })
+  const version = Version.format({ writer: result.writer, seq: result.seq, key: put.key })
   return withOutputs(step, [reply({ type: "map_put_ok", version })])
 }
 

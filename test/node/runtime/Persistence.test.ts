@@ -213,6 +213,24 @@ it.effect("`changes` emits the state that the journal has restored, before any f
   })
 )
 
+it.effect("other fibers run between the slices of a builder's `prepare`, and `finish` comes after the last slice", () =>
+  Effect.gen(function* () {
+    const calls: Array<string> = []
+    const beginReplay = () => ({
+      add: () => void calls.push("add"),
+      *prepare() {
+        for (const slice of ["first", "second"]) yield calls.push(slice)
+      },
+      finish: (state: State) => (calls.push("finish"), state)
+    })
+    const logTurn = Effect.sync(() => calls.at(-1) === "first" && calls.push("other"))
+    yield* Effect.forkScoped(Effect.replicateEffect(Effect.andThen(logTurn, Effect.yieldNow), 1000))
+    yield* (yield* runNode(slowDisk(stored).journal, counter({ ...events(), beginReplay }))).write(init(1))
+    yield* yieldToOthers
+    assert.deepStrictEqual(calls, ["add", "first", "other", "second", "finish"])
+  })
+)
+
 it.effect("`snapshot`, `liveBytes`, `beginReplay` and its builder are called as methods", () =>
   Effect.gen(function* () {
     const persistence = {

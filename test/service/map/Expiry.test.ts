@@ -52,7 +52,9 @@ it("a node that misses the removals of a client is not current while it pulls th
 
 /** The cursor that skips the keys which `a` has removed and still masks. */
 const afterOf = (cluster: MapCluster) => {
-  const masked = [...tableOf(cluster.node("a").state).keys.slots.values()].findLast(({ mask }) => mask !== undefined)
+  const masked = [...tableOf(cluster.node("a").state).keys.slots.values()].findLast(
+    (slot) => "mask" in slot && slot.mask
+  )
   return masked === undefined ? {} : { after: masked.key }
 }
 

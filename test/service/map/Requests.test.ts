@@ -124,7 +124,7 @@ describe("a write", () => {
   })
 
   it("a full node takes an overwrite and a removal, but neither a new key nor the removal of unknown versions", () => {
-    const map = linked({}, { maxHeapBytes: 2400 })
+    const map = linked({}, { maxHeapBytes: 2330 })
     const unknown = [versionOf(0, "other")]
     const replies = [
       map.put("k", large),

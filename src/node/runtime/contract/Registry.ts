@@ -200,6 +200,13 @@ export interface Persistence<State> {
    */
   readonly beginReplay?: (state: State) => {
     readonly add: (record: JournalRecord) => void
+    /**
+     * Does long work for `finish` in slices. It is iterated after the last `add`, and the node answers health probes
+     * between two elements.
+     *
+     * @since 0.11.0
+     */
+    readonly prepare?: () => Iterable<unknown>
     /** Returns the state with all records that were added. It is called once, after the last `add`. */
     readonly finish: (state: State) => State
   }

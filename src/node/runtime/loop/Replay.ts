@@ -104,8 +104,16 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
       // A node writes records only while it is awake, so any record shows that the node was awake before its restart.
       return update(state, { time, awake: time, initialSync, slices: restore(state.slices, entry) })
     },
-    finish: (state: State): State =>
-      update(state, { slices: [...begun.values()].reduce((slices, builder) => builder.finish(slices), state.slices) })
+    finish: Effect.fnUntraced(function* (state: State) {
+      let { slices } = state
+      for (const builder of begun.values()) {
+        for (const _ of builder.prepare?.() ?? []) yield* Effect.yieldNow
+        slices = builder.finish(slices)
+      }
+      // The journal may keep `apply`, which must not keep the replayed data in memory.
+      begun.clear()
+      return update(state, { slices })
+    })
   }
 }
 
@@ -150,7 +158,7 @@ export const replay = Effect.fnUntraced(function* (
   const open = journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
   // If the journal is damaged, `open` interrupts the node. The journal may still hold data after its last readable
   // record, so the transport is told that this node has data.
-  const replayed = finish(yield* Effect.onError(open, () => Effect.sync(reportData)))
+  const replayed = yield* finish(yield* Effect.onError(open, () => Effect.sync(reportData)))
   yield* Ref.set(state, replayed)
   const sources = snapshotSources(state, resolved)
   const hasInitialSync = sources.length > 0 && transport.members !== undefined

@@ -255,6 +255,7 @@ const liftPersistence = <State>(
         const builder = beginReplay(Slices.get(first, slot))
         return {
           add: (record) => builder.add(record),
+          prepare: () => builder.prepare?.() ?? [],
           finish: (slices) => Slices.set(slices, slot, builder.finish(Slices.get(slices, slot)))
         }
       }

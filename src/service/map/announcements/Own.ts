@@ -96,7 +96,7 @@ export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, e
   const { announcements, gossip, process } = state
   const packed = Packed.pack(value)
   const [writer, seq] = [process?.id ?? "", nextRevision(state, env)]
-  const version = { writer, seq, at: nextStamp(state, key), key, packed, deadlineMs: undefined, owner: env.self }
+  const version = { writer, seq, at: nextStamp(state, key), key, packed, owner: env.self }
   const versions = [...announcements.own.versions.filter((other) => other.key !== key), version]
   if (
     totalBytes(state, versions) > limits.announcedBytes ||

@@ -1,47 +1,50 @@
 /**
- * Builds a table from the records of a journal, by mutating it in place. Copying tree nodes for every record would take
- * longer than all the rest of the replay.
- *
- * A journal has its keys in no order. Their updates are applied in sorted runs, because most of the time would
- * otherwise go to cache misses in the tree of keys.
+ * Builds a table from the records of a journal. The records change only the dots, which drop a version as soon as its
+ * removal arrives. The versions that are left at the end are indexed by key and by deadline in bulk.
  */
+import * as Iterable from "effect/Iterable"
 import * as Deltas from "./Deltas.ts"
-import { Draft, type Parts } from "./Draft.ts"
-import type { Update } from "./Keys.ts"
-import * as SortedMap from "./SortedMap.ts"
-
-/** How many updates are sorted at once. They take about a fifth of a second. */
-const maxDeferred = 50_000
+import { Dots } from "./Dots.ts"
+import type { Parts } from "./Draft.ts"
+import { Keys } from "./Keys.ts"
 
 /** The mutable contents of a table that is being replayed. */
-export class Builder extends Draft {
-  #deferred: Array<{ readonly key: string; readonly update: Update }> = []
+export class Builder {
+  readonly #base: Parts
+  readonly #dots: Dots
+  /** Undefined until the versions of all records so far have been indexed. */
+  #keys: Keys | undefined
+  uptimeMs: number
 
-  protected override updateKey(key: string, update: Update): void {
-    if (this.#deferred.push({ key, update }) === maxDeferred) this.#flush()
-  }
-
-  /** The sort is stable, so the updates of one key keep their order. */
-  #flush(): void {
-    const sorted = this.#deferred.toSorted((a, b) => SortedMap.ascending(a.key, b.key))
-    this.#deferred = []
-    for (const { key, update } of sorted) super.updateKey(key, update)
+  /** Starts with the stored contents of `base`, which do not include its masks and announcements. */
+  constructor(base: Parts, uptimeMs: number) {
+    this.#base = base
+    this.#dots = new Dots(base.dots)
+    this.uptimeMs = uptimeMs
   }
 
   /** Applies the deltas of a record that was written at this uptime. */
   add(values: ReadonlyArray<unknown>, uptimeMs: number): void {
     this.uptimeMs = Math.max(this.uptimeMs, uptimeMs)
+    this.#keys = undefined
     for (const value of values) {
       if (!Deltas.isDelta(value)) continue
-      const removed = Deltas.removedBy(value)
-      const ranges = value.range === undefined ? removed : [Deltas.decodeRange(value.range), ...removed]
-      this.write(ranges, Deltas.decodeVersion(value, this.uptimeMs), undefined)
+      if (value.range !== undefined) this.#dots.remove(Deltas.decodeRange(value.range), Infinity)
+      for (const range of Deltas.removedBy(value)) this.#dots.remove(range, Infinity)
+      const version = Deltas.decodeVersion(value, this.uptimeMs)
+      if (version !== undefined) this.#dots.addVersion(version)
     }
+  }
+
+  /** Does the long part of `build` in advance. It yields after each slice of work, so that the caller can pause. */
+  *index(): Generator<void, void> {
+    this.#keys ??= yield* Keys.load(this.#dots.versions(), this.#base.keys.changes, this.uptimeMs)
   }
 
   /** Returns the parts of the table as a copy-on-write copy, which further records do not change. */
   build(): Parts {
-    this.#flush()
-    return new Draft(this, this.uptimeMs, 0)
+    Iterable.forEach(this.index(), () => {})
+    const { pendingRemovals, pendingWriteCount } = this.#base
+    return { dots: new Dots(this.#dots), keys: new Keys(this.#keys), pendingRemovals, pendingWriteCount }
   }
 }

@@ -45,6 +45,13 @@ export class ChangeLog {
     while (this.#changes.length > capacity.changes || this.#bytes > capacity.bytes) this.#trim()
   }
 
+  /** Stands for changes that are not logged, so that every watcher compares two snapshots. */
+  skip(): void {
+    this.#changes = []
+    this.#bytes = 0
+    this.#first = ++this.next
+  }
+
   /** Drops the oldest quarter at once, which is cheaper than one change each time. */
   #trim(): void {
     const count = Math.ceil(this.#changes.length / 4)

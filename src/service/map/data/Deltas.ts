@@ -10,7 +10,7 @@ import * as Schema from "effect/Schema"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import * as Compiled from "../../../node/protocol/Compiled.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
-import { type DotRange, maxSeq, type Version } from "./Version.ts"
+import { type DotRange, make as makeVersion, maxSeq, type Version } from "./Version.ts"
 
 /** A time to live may be ten years at most. */
 export const maxTtlMs = 10 * 366 * 86_400_000
@@ -66,8 +66,7 @@ export const encodeVersion = ({ at, deadlineMs, key, packed, seq, writer }: Vers
 export const decodeVersion = ({ put, ttl, value = null }: Delta, uptimeMs: number): Version | undefined => {
   if (put === undefined) return undefined
   const [writer, seq, at, key] = put
-  const deadlineMs = ttl === undefined ? undefined : uptimeMs + ttl
-  return { writer, seq, at, key, packed: Packed.pack(value), deadlineMs, owner: undefined }
+  return makeVersion(writer, seq, at, key, Packed.pack(value), ttl === undefined ? undefined : uptimeMs + ttl)
 }
 
 /** The ranges that a write has replaced or removed. */

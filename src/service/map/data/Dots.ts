@@ -9,7 +9,7 @@
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
 import * as SortedMap from "./SortedMap.ts"
-import { compareDots, type Dot, type DotRange, type Version } from "./Version.ts"
+import { compareDots, type Dot, type DotRange, make as makeVersion, type Version } from "./Version.ts"
 
 /** Consecutive dots of one writer: a single live version, or a removed range. */
 export type Segment = Version | DotRange
@@ -78,6 +78,11 @@ export class Dots {
     return this.#segments.keys()
   }
 
+  /** All live versions, in the order of their dots. */
+  versions(): ReadonlyArray<Version> {
+    return this.#segments.keysArray().filter((segment): segment is Version => !isRange(segment))
+  }
+
   /** The last segment that begins before a dot of this writer. */
   #before(writer: string, seq: number): Segment | undefined {
     const lower = this.#segments.nextLowerKey({ writer, seq, end: 0 })
@@ -115,15 +120,14 @@ export class Dots {
     if (lower !== undefined && endOf(lower) > version.seq) return undefined
     // Reuse a stored string for the writer's id, so that a million versions do not keep a million copies of it.
     const writer = (lower ?? this.#before(version.writer, Infinity))?.writer ?? version.writer
-    const { at, deadlineMs, key, owner, packed, seq } = version
-    const stored = { writer, seq, at, key, packed, deadlineMs, owner }
+    const stored = makeVersion(writer, version.seq, version.at, version.key, version.packed, version.deadlineMs)
     this.#add(stored)
     return stored
   }
 
   /** Adds a segment that overlaps no other. */
   #add(segment: Segment): void {
-    this.#segments.set(segment, true)
+    this.#segments.set(segment, undefined)
     this.trie = HashTrie.insert(this.trie, hashOf(segment), segment, this.#owner)
     this.#weight += weightOf(segment)
     if (isRange(segment)) this.rangeCount++

@@ -1,7 +1,7 @@
 /** The mutable side of a table: how a delta changes its dots and its keys. */
 import * as Iterable from "effect/Iterable"
 import { Dots, isRange } from "./Dots.ts"
-import { expiresSoon, heapBytesOf, Keys, type Update } from "./Keys.ts"
+import { contentsOf, expiresSoon, heapBytesOf, Keys, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { type DotRange, rangeOf, type Version } from "./Version.ts"
 
@@ -45,7 +45,7 @@ export class Draft implements Parts {
   readonly keys: Keys
   readonly pendingRemovals: SortedMap.SortedMap<DotRange, PendingCause>
   pendingWriteCount: number
-  uptimeMs: number
+  readonly uptimeMs: number
   /** How many more segments this draft may touch. */
   budget: number
 
@@ -56,10 +56,6 @@ export class Draft implements Parts {
     this.pendingWriteCount = pendingWriteCount
     this.uptimeMs = uptimeMs
     this.budget = budget
-  }
-
-  protected updateKey(key: string, update: Update): void {
-    this.keys.update(key, update, this.uptimeMs)
   }
 
   #postpone(range: DotRange, cause: PendingCause): void {
@@ -78,7 +74,7 @@ export class Draft implements Parts {
    * until a later batch removes it.
    */
   #removePendingSiblings(key: string): ReadonlyArray<Version> {
-    const versions = this.pendingRemovals.size === 0 ? [] : (this.keys.slots.get(key)?.versions ?? [])
+    const versions = this.pendingRemovals.size === 0 ? [] : contentsOf(this.keys.slots.get(key)).versions
     const pending = versions.length < 2 ? [] : versions.filter((one) => one.owner === undefined && this.#isPending(one))
     return pending.flatMap((version) => this.dots.remove(rangeOf(version), Infinity).versions)
   }
@@ -86,7 +82,7 @@ export class Draft implements Parts {
   /** Adds a version in place of the versions `removed`, unless its dot is known. Returns whether it was added. */
   #add(version: Version, removed: ReadonlyArray<Version> = []): boolean {
     const added = this.dots.addVersion(version)
-    if (added !== undefined) this.updateKey(added.key, { added, removed })
+    if (added !== undefined) this.keys.update(added.key, { added, removed }, this.uptimeMs)
     return added !== undefined
   }
 
@@ -112,7 +108,7 @@ export class Draft implements Parts {
     }
     if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
     for (const [key, removed] of removedByKey) {
-      this.updateKey(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause })
+      this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.uptimeMs)
     }
   }
 
@@ -149,7 +145,7 @@ export class Draft implements Parts {
    */
   #growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
     if (this.dots.find(version) !== undefined) return 0
-    const held = ranges.length === 0 ? (this.keys.slots.get(version.key)?.versions ?? []) : []
+    const held = ranges.length === 0 ? contentsOf(this.keys.slots.get(version.key)).versions : []
     const replaced =
       held.length === 1
         ? held.filter(({ at, owner }) => owner === undefined && at < version.at)

@@ -4,8 +4,10 @@
  * Concurrent versions all stay, as in a multi-value register, and the one with the highest stamp is shown. All times
  * are in ms of uptime.
  */
+import { constUndefined } from "effect/Function"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import { type Change, ChangeLog } from "./ChangeLog.ts"
+import * as SampleSort from "./SampleSort.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { compareDots, compareStamps, type Stamp, type Version } from "./Version.ts"
 
@@ -20,13 +22,23 @@ interface Mask extends Stamp {
 }
 
 /** What a node has for one key. */
-export interface Slot {
-  readonly key: string
+interface Contents {
   /** The highest stamp first. */
   readonly versions: ReadonlyArray<Version>
   readonly mask: Mask | undefined
   /** The version that readers got when the slot was last updated. It may have expired since. */
   readonly shown: Version | undefined
+}
+
+/** A key's contents as they are stored. Nearly every key has just one version, which is then its own slot. */
+export type Slot = Version | (Contents & { readonly key: string })
+
+const noContents: Contents = { versions: [], mask: undefined, shown: undefined }
+
+/** The contents of a slot, which are empty if there is no slot. */
+export const contentsOf = (slot: Slot | undefined): Contents => {
+  if (slot === undefined) return noContents
+  return "versions" in slot ? slot : { versions: [slot], mask: undefined, shown: slot }
 }
 
 /** Whether a version's time to live is over. */
@@ -44,14 +56,22 @@ const isVisible = (version: Version, mask: Mask | undefined, nowMs: number): boo
   (!isExpired(version, nowMs) && (mask === undefined || compareStamps(version, mask) > 0))
 
 /** The versions that readers may see: the one that is shown, and then its conflicts. */
-export const visible = ({ mask, versions }: Pick<Slot, "mask" | "versions">, nowMs: number): ReadonlyArray<Version> =>
-  versions.filter((version) => isVisible(version, mask, nowMs))
+export const visible = (slot: Slot, nowMs: number): ReadonlyArray<Version> => {
+  const { mask, versions } = contentsOf(slot)
+  return versions.filter((version) => isVisible(version, mask, nowMs))
+}
+
+/** The slot for these versions, which must have the highest stamp first. */
+const slotOf = (key: string, versions: ReadonlyArray<Version>, mask: Mask | undefined, nowMs: number): Slot => {
+  const shown = versions.find((version) => isVisible(version, mask, nowMs))
+  return shown !== undefined && versions.length === 1 && mask === undefined ? shown : { key, versions, mask, shown }
+}
 
 /**
- * What a version takes in the heap besides its key and value: itself, its slot, and its share of the trees and of the
- * trie.
+ * What a version with a time to live takes in the heap besides its key and value: itself, and its share of the trees
+ * and of the trie. Between its expiry and its removal, it takes about 100 bytes more for a slot.
  */
-const overheadBytes = 280
+const overheadBytes = 210
 
 /** How much of the heap a version takes. */
 export const heapBytesOf = ({ key, packed }: Pick<Version, "key" | "packed">): number =>
@@ -83,6 +103,12 @@ export const textBytesOf = ({ deadlineMs, key, packed }: Version): number =>
 
 const compareDeadlines = (a: Version, b: Version): number =>
   (a.deadlineMs ?? 0) - (b.deadlineMs ?? 0) || compareDots(a, b)
+
+const compareKeys = (a: Version, b: Version): number => SortedMap.ascending(a.key, b.key)
+
+/** Adds a version to those of a key, which have the highest stamp first. */
+const withVersion = (versions: ReadonlyArray<Version>, added: Version): ReadonlyArray<Version> =>
+  versions.length === 0 ? [added] : [added, ...versions].toSorted((a, b) => compareStamps(b, a))
 
 const compareMasks = (a: Mask, b: Mask): number => a.sinceMs - b.sinceMs || SortedMap.ascending(a.key, b.key)
 
@@ -116,14 +142,14 @@ export interface Update {
 
 /** Mutable. To preserve a state, make a fork (a copy-on-write copy), and change only the fork. */
 export class Keys {
-  readonly slots: SortedMap.SortedMap<string, Slot>
+  slots: SortedMap.SortedMap<string, Slot>
   /** The versions that have a time to live, the earliest deadline first. */
-  readonly countdowns: SortedMap.SortedSet<Version>
+  countdowns: SortedMap.SortedSet<Version>
   /** The last version in `countdowns` that `hideExpired` has processed. */
   #lastHidden: Version | undefined
   /** The oldest first. */
   readonly masks: SortedMap.SortedSet<Mask>
-  readonly changes: ChangeLog
+  changes: ChangeLog
   readonly counts: Counts
 
   /** Forks `from`, or starts empty without it. */
@@ -145,34 +171,61 @@ export class Keys {
     this.counts = { shown, conflicts, conflictBytes, expiries, heapBytes, releasedBytes, textBytes }
   }
 
+  /**
+   * Indexes replicated versions in bulk, with the same result as an `update` for each. It yields after each slice of
+   * work. The new log continues `changes`, but has no entries for these versions.
+   */
+  static *load(versions: ReadonlyArray<Version>, changes: ChangeLog, nowMs: number): Generator<void, Keys> {
+    const loaded = new Keys()
+    const slots: Array<Slot> = []
+    const keys: Array<string> = []
+    for (const bucket of SampleSort.sort(versions, compareKeys)) {
+      for (const version of bucket) {
+        const siblings = keys.at(-1) === version.key ? contentsOf(slots.pop()) : noContents
+        if (siblings === noContents) keys.push(version.key)
+        const slot = slotOf(version.key, withVersion(siblings.versions, version), undefined, nowMs)
+        slots.push(slot)
+        loaded.#countVersion(version, 1)
+        loaded.#countChange(siblings, contentsOf(slot))
+      }
+      yield
+    }
+    loaded.slots = SortedMap.fromSorted(keys, slots, SortedMap.ascending)
+    const countdowns: Array<Version> = []
+    const expiring = versions.filter(({ deadlineMs }) => deadlineMs !== undefined)
+    for (const bucket of SampleSort.sort(expiring, compareDeadlines)) {
+      for (const version of bucket) countdowns.push(version)
+      yield
+    }
+    loaded.countdowns = SortedMap.fromSorted(countdowns, countdowns.map(constUndefined), compareDeadlines)
+    loaded.changes = new ChangeLog(changes)
+    loaded.changes.skip()
+    return loaded
+  }
+
   /** Adds and removes versions of a key, and logs what that changes for readers. */
   update(key: string, { added, cause, liftsMask = false, removed = [] }: Update, nowMs: number): void {
-    const before = this.slots.get(key)
-    const rest = before?.versions.filter((version) => !removed.includes(version)) ?? []
-    // `[added]` saves memory: V8 allocates no spare capacity for a literal, as it does for an array that has grown.
-    const versions =
-      added === undefined
-        ? rest
-        : rest.length === 0
-          ? [added]
-          : [added, ...rest].toSorted((a, b) => compareStamps(b, a))
-    const mask = nextMask(liftsMask ? undefined : before?.mask, cause === "removal" ? removed : [], versions, nowMs)
-    const shown = versions.find((version) => isVisible(version, mask, nowMs))
+    const before = contentsOf(this.slots.get(key))
+    // The key's own array saves memory: one that `filter` returns has spare capacity.
+    const rest = removed.length === 0 ? before.versions : before.versions.filter((one) => !removed.includes(one))
+    const versions = added === undefined ? rest : withVersion(rest, added)
+    const mask = nextMask(liftsMask ? undefined : before.mask, cause === "removal" ? removed : [], versions, nowMs)
+    const slot = slotOf(key, versions, mask, nowMs)
     if (versions.length === 0 && mask === undefined) this.slots.delete(key)
-    else this.slots.set(key, { key, versions, mask, shown })
+    else this.slots.set(key, slot)
 
-    if (mask !== before?.mask) {
-      this.#accountMask(before?.mask, -1)
+    if (mask !== before.mask) {
+      this.#accountMask(before.mask, -1)
       this.#accountMask(mask, 1)
     }
     for (const version of removed) this.#account(version, -1)
     if (added !== undefined) this.#account(added, 1)
-    this.counts.conflicts += Number(versions.length > 1) - Number((before?.versions.length ?? 0) > 1)
-    this.counts.conflictBytes += conflictBytesOf(versions) - conflictBytesOf(before?.versions ?? [])
-    this.counts.shown += Number(shown !== undefined) - Number(before?.shown !== undefined)
+    const after = contentsOf(slot)
+    this.#countChange(before, after)
 
-    if (shown === before?.shown) return
-    const hasExpired = before?.shown !== undefined && (cause === "expiry" || isExpired(before.shown, nowMs))
+    const { shown } = after
+    if (shown === before.shown) return
+    const hasExpired = before.shown !== undefined && (cause === "expiry" || isExpired(before.shown, nowMs))
     const change: Change =
       shown === undefined ? { type: hasExpired ? "expire" : "remove", key } : { type: "put", key, version: shown }
     if (change.type === "expire") this.counts.expiries++
@@ -182,17 +235,27 @@ export class Keys {
   #accountMask(mask: Mask | undefined, sign: 1 | -1): void {
     if (mask === undefined) return
     this.counts.heapBytes += sign * (maskOverheadBytes + Packed.textHeapBytes(mask.key))
-    if (sign === 1) this.masks.set(mask, true)
+    if (sign === 1) this.masks.set(mask, undefined)
     else this.masks.delete(mask)
   }
 
-  #account(version: Version, sign: 1 | -1): void {
+  #countChange(before: Contents, after: Contents): void {
+    this.counts.conflicts += Number(after.versions.length > 1) - Number(before.versions.length > 1)
+    this.counts.conflictBytes += conflictBytesOf(after.versions) - conflictBytesOf(before.versions)
+    this.counts.shown += Number(after.shown !== undefined) - Number(before.shown !== undefined)
+  }
+
+  #countVersion(version: Version, sign: 1 | -1): void {
     const bytes = heapBytesOf(version)
     this.counts.heapBytes += sign * bytes
     if (sign === -1) this.counts.releasedBytes += bytes
     if (version.owner === undefined) this.counts.textBytes += sign * textBytesOf(version)
+  }
+
+  #account(version: Version, sign: 1 | -1): void {
+    this.#countVersion(version, sign)
     if (version.deadlineMs === undefined) return
-    if (sign === 1) this.countdowns.set(version, true)
+    if (sign === 1) this.countdowns.set(version, undefined)
     else this.countdowns.delete(version)
   }
 

@@ -191,7 +191,7 @@ export class Table implements Replica {
 
   /** A builder that starts with this table's contents. */
   toBuilder(): Builder {
-    return new Builder(this.#parts, this.uptimeMs, Infinity)
+    return new Builder(this.#parts, this.uptimeMs)
   }
 
   /** Applies a batch of the pending removals. */

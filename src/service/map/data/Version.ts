@@ -34,11 +34,22 @@ export interface Stamp extends Dot {
 export interface Version extends Stamp {
   readonly key: string
   readonly packed: Packed
-  /** When it expires, in ms of this node's uptime; undefined for never. */
-  readonly deadlineMs: number | undefined
-  /** The node that has announced it; undefined for a replicated version. */
-  readonly owner: NodeId | undefined
+  /** When it expires, in ms of this node's uptime; absent for never. */
+  readonly deadlineMs?: number | undefined
+  /** The node that has announced it; absent for a replicated version. */
+  readonly owner?: NodeId | undefined
 }
+
+/** A replicated version. It has no field that it does not need, because each takes 8 bytes of every key. */
+export const make = (
+  writer: string,
+  seq: number,
+  at: number,
+  key: string,
+  packed: Packed,
+  deadlineMs: number | undefined
+): Version =>
+  deadlineMs === undefined ? { writer, seq, at, key, packed } : { writer, seq, at, key, packed, deadlineMs }
 
 /**
  * No writer reaches this sequence number: it is 55 years at 10,000 writes a second. The bound keeps sums of counts

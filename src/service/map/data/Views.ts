@@ -4,7 +4,7 @@
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import type * as ChangeLog from "./ChangeLog.ts"
-import { isExpired, type Keys, type Slot, visible } from "./Keys.ts"
+import { contentsOf, isExpired, type Keys, type Slot, visible } from "./Keys.ts"
 import * as Version from "./Version.ts"
 
 /** A key with one of its values, in the wire format. */
@@ -79,7 +79,7 @@ export const lookup = (snapshot: Snapshot, key: string): ReadonlyArray<Entry> =>
 
 /** All versions of a key except announcements, including expired and masked versions. */
 export const heldVersions = ({ keys }: Snapshot, key: string): ReadonlyArray<Version.Version> =>
-  keys.slots.get(key)?.versions.filter(({ owner }) => owner === undefined) ?? []
+  contentsOf(keys.slots.get(key)).versions.filter(({ owner }) => owner === undefined)
 
 /**
  * Whether a removal would name any version: one that the table holds, or one in `replaces`. An invalid element of
@@ -124,8 +124,8 @@ function* compare(
   let [old, next] = [olds?.next().value, news.next().value]
   while (old !== undefined || next !== undefined) {
     const key = old !== undefined && (next === undefined || old.key < next.key) ? old.key : (next?.key ?? "")
-    const was = old?.key === key ? old.shown : undefined
-    const is = next?.key === key ? next.shown : undefined
+    const was = old?.key === key ? contentsOf(old).shown : undefined
+    const is = next?.key === key ? contentsOf(next).shown : undefined
     if (is === was) yield undefined
     else if (is !== undefined) yield { type: "put", key, version: is }
     else yield { type: was !== undefined && isExpired(was, after.uptimeMs) ? "expire" : "remove", key }

@@ -11,6 +11,7 @@ import { Settings } from "../../../../src/node/gossip/Settings.ts"
 import { updateLease } from "../../../../src/node/gossip/State.ts"
 import { component } from "../../../../src/service/map/Component.ts"
 import { decodeVersion, encodeRange } from "../../../../src/service/map/data/Deltas.ts"
+import { contentsOf } from "../../../../src/service/map/data/Keys.ts"
 import { isRange } from "../../../../src/service/map/data/Dots.ts"
 import { emptyTable, type Table } from "../../../../src/service/map/data/Table.ts"
 import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/data/Version.ts"
@@ -71,7 +72,9 @@ export const resumedWriter: Trap = () => (map) => {
 const graceMs = 4000
 
 const withoutRanges = (table: Table): Table => {
-  const announced = [...table.keys.slots.values()].flatMap(({ versions }) => versions.filter(({ owner }) => owner))
+  const announced = [...table.keys.slots.values()].flatMap((slot) =>
+    contentsOf(slot).versions.filter(({ owner }) => owner)
+  )
   const live = emptyTable.at(table.uptimeMs).merge(
     allDeltas(table).filter(({ range }) => range === undefined),
     Infinity
@@ -158,7 +161,7 @@ export const mergedWriters = afterStep((after, before, { gossip }) => {
 
 /** Last write wins: of concurrent versions, all but the one with the highest stamp are dropped. */
 export const lastWriteWins = afterStep((table) => {
-  const losers = [...table.keys.slots.values()].flatMap(({ versions }) => versions.slice(1))
+  const losers = [...table.keys.slots.values()].flatMap((slot) => contentsOf(slot).versions.slice(1))
   return declareGone(table, losers.filter(({ owner }) => owner === undefined).map(rangeOf))
 })
 

@@ -61,7 +61,7 @@ describe("what a table counts", () => {
     const table = emptyTable.replaceAnnounced([], [versionOf(put(0, "k"), "n2")])
     assert.deepStrictEqual(
       [table.heapBytes, table.textBytes, table.digest, allDeltas(table)],
-      [329, 0, emptyTable.digest, []]
+      [259, 0, emptyTable.digest, []]
     )
     assert.deepInclude(Views.lookup(table, "k")[0], { value: 0, node: "n2" })
   })
@@ -89,14 +89,14 @@ describe("a table at its limit", () => {
   const table = tableOf(put(5, "k"), put(6, "two"), put(7, "two"), gone(20))
 
   it.each<[string, Delta, number]>([
-    ["a new key", put(9, "n"), 329],
+    ["a new key", put(9, "n"), 259],
     ["a known version", put(5, "k"), 0],
     ["an overwrite", put(9, "k", gone(5)), 0],
-    ["an overwrite of what it does not have", put(9, "k", gone(4)), 329],
-    ["an overwrite of what is removed", put(9, "k", gone(20)), 329],
+    ["an overwrite of what it does not have", put(9, "k", gone(4)), 259],
+    ["an overwrite of what is removed", put(9, "k", gone(20)), 259],
     ["a pulled version that is newer than the only one", put(9, "k"), 0],
-    ["a pulled version that is as old", { put: ["x", 0, 5, "k"], value: 0 }, 329],
-    ["a pulled version of a key with conflicts", put(9, "two"), 331],
+    ["a pulled version that is as old", { put: ["x", 0, 5, "k"], value: 0 }, 259],
+    ["a pulled version of a key with conflicts", put(9, "two"), 261],
     [
       "a removal of a version",
       {
