@@ -83,7 +83,10 @@ describe("the benchmarks of the service", () => {
   it.live("the benchmark map has a figure in every row", () =>
     live(
       Effect.gen(function* () {
-        const rows = yield* tableOf("map", "--runs 1 --scale 0.005 --rounds 2")
+        const rows = yield* tableOf(
+          "map",
+          "--runs 1 --scale 0.005 --rounds 2 --only overwrites,reads,promises,expiry,start,list-networks"
+        )
         assert.isNotEmpty(rows)
         for (const [, label, measured] of rows) assert.isFinite(numberOf(measured), label)
       })

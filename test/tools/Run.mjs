@@ -21,7 +21,7 @@ const lists = {
     connections: { about: "requests on new and on open connections at a busy node", files: "http/ConnectionsMain.ts", builds: true },
     import: { about: "import, renewal and remove --prefix of many keys, and requests behind the blocklist recipe", files: "service/ImportMain.ts", builds: true },
     limits: { about: "the memory of a full node as in the manifest, with every limit at its edge", files: "limits/Main.ts", builds: true },
-    map: { about: "the map's memory, journal, reads, expiry and startup", files: "service/MapMain.ts", builds: true },
+    map: { about: "the map's memory, journal, reads, expiry and startup; blocklists beside etcd", files: "service/MapMain.ts", builds: true },
     membership: { about: "idle traffic and failure detection, among up to 1,000 nodes", files: "service/MembershipMain.ts", builds: true },
     repair: { about: "what repair costs, on NATS", files: "service/RepairMain.ts" },
     service: { about: "throughput and latency, beside etcd and JetStream KV", files: "service/ServiceMain.ts service/Member.ts" },

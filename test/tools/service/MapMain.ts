@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- map`: memory, journal, reads, expiry and startup of the map at real size. Linux only.
+ * `npm run bench -- map`: memory, journal, reads, expiry and startup of the map at real size, and blocklists beside
+ * etcd. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -7,6 +8,7 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Benchmark from "./Benchmark.ts"
 import { expiry } from "./map/Expiry.ts"
+import { lists } from "./map/Lists.ts"
 import { overwrites } from "./map/Overwrites.ts"
 import { promises } from "./map/Promises.ts"
 import { reads } from "./map/Reads.ts"
@@ -14,17 +16,18 @@ import { start } from "./map/Start.ts"
 import { keyBytes, valueBytes } from "./Workloads.ts"
 
 const method =
-  "Except for `promises` and `start`, the benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
+  "Except for `promises`, `start` and the lists, the benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
   "virtual time. Overwrites go to a real journal with `--durability process`. " +
   `A key has ${keyBytes} bytes and its value ${valueBytes}, and keys are written and read in random order. ` +
-  "Processor time is that of the main thread, with its garbage collection."
+  "Processor time is that of the main thread, with its garbage collection. " +
+  "The lists have keys and values of their own, count all threads, and take each ratio within a run."
 
 const command = Command.make(
   "npm run bench -- map",
   {
     dist: Benchmark.flags.dist,
     runs: Benchmark.flags.runs,
-    scenarios: Benchmark.selection("only", [overwrites, reads, promises, expiry, start]),
+    scenarios: Benchmark.selection("only", [overwrites, reads, promises, expiry, start, ...lists]),
     scale: Benchmark.positive(Flag.Finite("scale"), 1, "A factor for the numbers of keys"),
     rounds: Benchmark.positive(Flag.Int("rounds"), 50, "How often each key is overwritten")
   },
