@@ -13,7 +13,7 @@
  *   `Broadcast`
  * - Maelstrom's services: `SeqKv.SeqKv.layer`, `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` gives their keys and values
  *   types
- * - what you can replace with a layer of your own: `Peers`, `Settings`, `Transport`
+ * - what you can replace with a layer of your own: `Forwarding`, `Peers`, `Settings`, `Transport`
  * - workloads, which generate requests and check the history: `Workload.make`; built in are `BroadcastWorkload`,
  *   `Echo`, `UniqueIds`, `GSet`, `Counter`, `Kafka`, `LinKvWorkload`, `TxnListAppend` and `TxnRwRegister`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
@@ -32,6 +32,7 @@ export * as RunPage from "./harness/report/RunPage.ts"
 export * as SetFull from "./harness/checker/set/SetFull.ts"
 export * as Spread from "./harness/checker/propagation/Spread.ts"
 export * as Verdict from "./harness/checker/Verdict.ts"
+export * as Forwarding from "./node/gossip/Forwarding.ts"
 export * as Gossip from "./node/api/Gossip.ts"
 export * as Hosts from "./node/gossip/Hosts.ts"
 export * as Peers from "./node/gossip/Peers.ts"

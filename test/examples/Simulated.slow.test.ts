@@ -9,6 +9,7 @@ import * as Broadcast from "../../docs/examples/broadcast.ts"
 import * as Echo from "../../docs/examples/echo.ts"
 import * as GCounter from "../../docs/examples/g-counter.ts"
 import * as GSet from "../../docs/examples/g-set.ts"
+import * as HopLimit from "../../docs/examples/hop-limit.ts"
 import * as Kafka from "../../docs/examples/kafka.ts"
 import * as KvCounter from "../../docs/examples/kv-counter.ts"
 import * as LinKv from "../../docs/examples/lin-kv.ts"
@@ -126,6 +127,10 @@ describe("the examples survive the faults that they name", () => {
   it.effect("the example txn-rw-register survives every fault but amnesia", () =>
     survives(TxnRwRegister.parts, readCommitted, [...oneWay, "crash", "clock"])
   )
+  it.effect("the example hop-limit survives all but amnesia", () =>
+    survives(HopLimit.parts, broadcast, [...oneWay, "crash", "clock"])
+  )
+
   it.effect("the example peers survives all but amnesia", () =>
     survives(Peers.parts, broadcast, [...oneWay, "crash", "clock"])
   )

@@ -7,13 +7,15 @@ import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Equal from "effect/Equal"
 import * as Layer from "effect/Layer"
+import { Forwarding } from "../gossip/Forwarding.ts"
 import { Peers } from "../gossip/Peers.ts"
 import { Configurable, defaults, MaxMemoryMb, Publish, Settings } from "../gossip/Settings.ts"
 import * as Placement from "../runtime/setup/Placement.ts"
 import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 
 /** The names of the layers that read the configuration. */
-const readers = ["Gossip", "ReplicatedMap"] as const
+const allReaders = ["Gossip", "ReplicatedMap"] as const
+type Reader = (typeof allReaders)[number]
 
 /** The values with which {@link provideDefaults} fills the gaps in a program's configuration. */
 const Defaults = Context.Reference<Placement.Services>("maelstrom-gossip/gossip/Defaults", {
@@ -23,9 +25,19 @@ const Defaults = Context.Reference<Placement.Services>("maelstrom-gossip/gossip/
 /** Whether a layer was provided the output of a reader, and so is built on gossip. */
 const UsesGossip = Context.Reference<boolean>("maelstrom-gossip/gossip/UsesGossip", { defaultValue: () => false })
 
+interface CheckOptions {
+  readonly isComparable?: boolean
+  /** The layers that read the service. Default: all. */
+  readonly readers?: ReadonlyArray<Reader>
+}
+
 /** Checks that every value which the program has provided for a service is used by the set or by the map. */
 const checkService =
-  <I, S>(service: string, key: Context.Key<I, S>, { isComparable = true } = {}): Placement.Check =>
+  <I, S>(
+    service: string,
+    key: Context.Key<I, S>,
+    { isComparable = true, readers = allReaders }: CheckOptions = {}
+  ): Placement.Check =>
   ({ aroundNode, ofLayers, ofNode }) => {
     const valueIn = (services: Placement.Services): unknown => Context.getOrUndefined(services, key)
     const hasOwn = (services: Placement.Services): boolean =>
@@ -63,6 +75,7 @@ const checkService =
 const checks = [
   checkService("Settings", Settings),
   checkService("Peers", Peers, { isComparable: false }),
+  checkService("Forwarding", Forwarding, { readers: ["Gossip"] }),
   checkService("Publish", Publish),
   checkService("Configurable", Configurable),
   checkService("MaxMemoryMb", MaxMemoryMb)
@@ -74,7 +87,7 @@ const checkAll: Placement.Check = (places) => Effect.forEach(checks, (check) => 
  * Makes a node check the configuration of a layer. It is not memoized, so that it sees each occurrence of the layer.
  */
 export const refuseIgnored =
-  (reader: (typeof readers)[number]) =>
+  (reader: Reader) =>
   <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, R> =>
     Layer.fromBuild((memoMap, scope) =>
       Placement.declare(reader, checkAll).pipe(
@@ -87,19 +100,20 @@ export const refuseIgnored =
  * Gives a layer the `Settings` and `Peers` that the program has provided, or else the defaults. `Layer.provide` would
  * be memoized, and so hide a second occurrence of the layer from {@link refuseIgnored}.
  */
-export const provideDefaults = <A, R>(
-  layerNoDeps: Layer.Layer<A, never, R>
-): Layer.Layer<A, never, Exclude<R, Peers | Settings>> =>
-  Layer.fromBuild(
-    Effect.fnUntraced(function* (memoMap, scope) {
-      const provided = yield* Effect.context<never>()
-      const tuning = Context.getOrUndefined(provided, Settings) ?? Context.getOrUndefined(provided, Peers)
-      const fallback = (yield* Layer.buildWithMemoMap(Peers.layer, memoMap, scope)).pipe(
-        Context.add(Settings, defaults),
-        // Publishing would bypass a program's own fanout and peers.
-        Context.add(Publish, tuning === undefined)
-      )
-      const services = Context.add(Context.merge(fallback, provided), Defaults, fallback)
-      return yield* Effect.provideContext(Layer.buildWithMemoMap(layerNoDeps, memoMap, scope), services)
-    })
-  )
+export const provideDefaults =
+  (reader: Reader) =>
+  <A, R>(layerNoDeps: Layer.Layer<A, never, R>): Layer.Layer<A, never, Exclude<R, Peers | Settings>> =>
+    Layer.fromBuild(
+      Effect.fnUntraced(function* (memoMap, scope) {
+        const provided = yield* Effect.context<never>()
+        const policy = reader === "Gossip" ? Context.getOrUndefined(provided, Forwarding) : undefined
+        const tuning = Context.getOrUndefined(provided, Settings) ?? Context.getOrUndefined(provided, Peers) ?? policy
+        const fallback = (yield* Layer.buildWithMemoMap(Peers.layer, memoMap, scope)).pipe(
+          Context.add(Settings, defaults),
+          // Publishing would bypass a program's own fanout, peers and forwarding policy.
+          Context.add(Publish, tuning === undefined)
+        )
+        const services = Context.add(Context.merge(fallback, provided), Defaults, fallback)
+        return yield* Effect.provideContext(Layer.buildWithMemoMap(layerNoDeps, memoMap, scope), services)
+      })
+    )

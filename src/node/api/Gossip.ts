@@ -9,10 +9,12 @@ import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import type { RefusalKind } from "../gossip/Admission.ts"
 import { make } from "../gossip/Component.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
+import { Forwarding } from "../gossip/Forwarding.ts"
 import * as Options from "../gossip/Options.ts"
 import { Peers } from "../gossip/Peers.ts"
 import * as Settings from "../gossip/Settings.ts"
@@ -147,7 +149,10 @@ export class Gossip extends Context.Service<
     NodeState | Registry | Self | Peers | Settings.Settings
   > = Layer.unwrap(
     Effect.gen(function* () {
-      const gossipComponent = make(yield* Settings.Settings, yield* Peers, yield* Options.read)
+      const policy = Option.getOrUndefined(yield* Effect.serviceOption(Forwarding))
+      // A spread would call the getter `isDurable` before its answer is known.
+      const options = Object.assign(yield* Options.read, { policy })
+      const gossipComponent = make(yield* Settings.Settings, yield* Peers, options)
       const { ask, changes, state } = yield* Component.register(gossipComponent)
       const initialSync = yield* InitialSyncWait.make(setIn)
       const whole = Stream.fromEffect(initialSync.after("Gossip.known", state))
@@ -184,11 +189,11 @@ export class Gossip extends Context.Service<
   ).pipe(Configuration.refuseIgnored("Gossip"))
 
   /**
-   * Adds gossip broadcast to a node. It uses the `Settings` and `Peers` that you provide. Default: the default
-   * settings, and all nodes as peers. If you provide neither, and the transport can reach all nodes with one message,
-   * as NATS can, the node publishes new values that way instead of forwarding them.
+   * Adds gossip broadcast to a node. It uses the `Settings`, `Peers` and `Forwarding` that you provide. Default: the
+   * default settings, all nodes as peers, and no policy. If you provide none of them, and the transport can reach all
+   * nodes with one message, as NATS can, the node publishes new values that way instead of forwarding them.
    */
-  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults)
+  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults("Gossip"))
 }
 
 /** The kind of a refusal, from its error code. `add` has already validated the value, so error 12 means "too large". */

@@ -56,7 +56,9 @@ const Forward = Schema.Struct({
    * When forwarding ends: the start of the meeting to which the values will be brought. A node that receives them later
    * stores them without forwarding them. Undefined if forwarding does not end.
    */
-  until: Schema.optional(Time)
+  until: Schema.optional(Time),
+  /** Whatever the sender's forwarding policy says about these values, such as their hops. See Forwarding.ts. */
+  header: Schema.optional(Schema.Unknown)
 })
 
 /** Values that the sender, a guest, brings to a meeting. The receiver acts as the meeting's host. */
@@ -102,6 +104,7 @@ const GossipBody = Message.body("gossip", {
   /** A single value instead of `messages`, as nodes of other implementations may send it. */
   message: Schema.optionalKey(Value),
   until: Schema.optionalKey(Time),
+  header: Schema.optionalKey(Schema.Unknown),
   meeting: Schema.optionalKey(Time),
   wait: Schema.optionalKey(Millis),
   needed: Schema.optionalKey(Millis),
@@ -123,8 +126,11 @@ const GossipBody = Message.body("gossip", {
 
 const ackField = (ack: typeof AckRequest.Type | undefined) => (ack === undefined ? {} : { ack })
 
+/** The field `header` of a forward, which is absent if there is no header. */
+export const headerField = (header: unknown): { readonly header?: unknown } => (header === undefined ? {} : { header })
+
 const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type => {
-  const { ack, ago, confirmed, count, meeting, message, messages = [], needed, sum, until, wait } = body
+  const { ack, ago, confirmed, count, header, meeting, message, messages = [], needed, sum, until, wait } = body
   const values = message === undefined ? messages : [...messages, message]
   if (meeting !== undefined) {
     if (wait === undefined) return { type: "gossip", kind: "arrival", values, meeting, needed, ...ackField(ack) }
@@ -133,16 +139,24 @@ const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type =
   }
   return confirmed !== undefined && values.length === 0
     ? { type: "gossip", kind: "compare", confirmed }
-    : { type: "gossip", kind: "forward", values, ...(until === undefined ? {} : { until }), ...ackField(ack) }
+    : {
+        type: "gossip",
+        kind: "forward",
+        values,
+        ...(until === undefined ? {} : { until }),
+        ...headerField(header),
+        ...ackField(ack)
+      }
 }
 
 type GossipOnWire = typeof GossipBody.Type
 
 const encodeGossip = GossipVariant.match({
-  forward: ({ ack, type, until, values }): GossipOnWire => ({
+  forward: ({ ack, header, type, until, values }): GossipOnWire => ({
     type,
     messages: values,
     ...(until === undefined ? {} : { until }),
+    ...headerField(header),
     ...ackField(ack)
   }),
   arrival: ({ ack, meeting, needed, type, values }): GossipOnWire => ({

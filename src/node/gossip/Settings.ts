@@ -249,7 +249,7 @@ export class Settings extends Context.Service<Settings, SettingsShape>()("maelst
 /**
  * Whether a node publishes its clients' values to all nodes in one message, if its transport can do that. Otherwise the
  * node forwards them to `fanout` random peers. Default: false, but true in a `Gossip.layer` to which you have provided
- * neither `Settings` nor `Peers`.
+ * no `Settings`, `Peers` or `Forwarding`.
  *
  * @category references
  * @since 0.3.0

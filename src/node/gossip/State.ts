@@ -12,6 +12,7 @@ import * as Steps from "../runtime/parts/Steps.ts"
 import * as InitialSync from "../runtime/persistence/InitialSync.ts"
 import type { Link } from "../runtime/cluster/Link.ts"
 import type { NodeId } from "../protocol/Message.ts"
+import type { Value } from "../protocol/Value.ts"
 import type { Header } from "../protocol/Wire.ts"
 import type { Backoff } from "./data/Backoff.ts"
 import type { Bounds } from "./data/Batches.ts"
@@ -22,6 +23,7 @@ import type { Item, Replica } from "./data/Replica.ts"
 import type { Transfer } from "./data/Transfer.ts"
 import * as Unacknowledged from "./data/Unacknowledged.ts"
 import * as Unlisted from "./data/Unlisted.ts"
+import type { WirePolicy } from "./Forwarding.ts"
 import type { Sent } from "./Messages.ts"
 import type { Selection, Topology } from "./Peers.ts"
 import type { SettingsShape } from "./Settings.ts"
@@ -48,6 +50,8 @@ export interface Options {
   readonly maxMessageBytes: number
   /** Whether the node has a journal. */
   readonly isDurable: boolean
+  /** The program's forwarding policy. Default: every new item goes to K peers. */
+  readonly policy?: WirePolicy | undefined
 }
 
 /** The options of a node under Maelstrom. */
@@ -289,6 +293,15 @@ export interface Unforwarded {
   readonly sendTo: ReadonlyArray<NodeId>
   /** When forwarding ends; infinite if it does not. */
   readonly untilMs: number
+  /** The header that a forwarding policy has given them. */
+  readonly header?: Value | undefined
+}
+
+/** A new item that is held back in the same way, with a forwarding policy's decision about it. */
+export interface Decided extends Pick<Unforwarded, "sender" | "untilMs" | "header"> {
+  readonly item: Item
+  /** How many peers to choose, or the peers. */
+  readonly peers: number | ReadonlyArray<NodeId>
 }
 
 /** The state of publishing. Times are in ms of `Env.now`. */
@@ -335,6 +348,7 @@ export interface State {
   readonly startedMs: number | undefined
   readonly clock: MeetingClock.MeetingClock
   readonly unforwarded: ReadonlyArray<Unforwarded>
+  readonly decided: Chunk.Chunk<Decided>
   readonly publishing: Publishing
   readonly unlisted: Unlisted.Unlisted
   readonly meetings: Meetings
@@ -396,6 +410,7 @@ export const initial = (
   startedMs: undefined,
   clock: MeetingClock.unread,
   unforwarded: [],
+  decided: Chunk.empty(),
   publishing: { items: Chunk.empty(), bytes: 0, sentMs: -Infinity, sentCount: 0, jitter: 0 },
   unlisted: Unlisted.none,
   meetings: noMeetings,
@@ -439,6 +454,7 @@ const copy = (state: State): State => ({
   startedMs: state.startedMs,
   clock: state.clock,
   unforwarded: state.unforwarded,
+  decided: state.decided,
   publishing: state.publishing,
   unlisted: state.unlisted,
   meetings: state.meetings,

@@ -432,7 +432,7 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
    * nodes as peers. If you provide neither, and the transport can reach all nodes with one message, as NATS can, the
    * node publishes each write that way.
    */
-  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults)
+  static readonly layer = this.layerNoDeps.pipe(Configuration.provideDefaults("ReplicatedMap"))
 }
 
 /**

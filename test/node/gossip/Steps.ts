@@ -58,6 +58,7 @@ export const snapshotState = (state: State) => ({
   // A Chunk caches its array, so equal ones may differ inside.
   unlisted: JSON.stringify(state.unlisted),
   unforwarded: JSON.stringify(state.unforwarded),
+  decided: JSON.stringify(state.decided),
   publishing: JSON.stringify(state.publishing),
   meetings: JSON.stringify(state.meetings),
   store: {

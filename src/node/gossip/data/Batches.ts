@@ -33,6 +33,10 @@ export const roomBytes = ({ message_bytes }: Pick<Bounds, "message_bytes">): num
 /** How many bytes a value takes in a batch. */
 export const bytesOf = (value: Value): number => byteLength(print(value)) + separatorBytes
 
+/** How many bytes the header of a forwarding policy adds to a message. */
+export const headerBytes = (header: Value | undefined): number =>
+  header === undefined ? 0 : '"header": '.length + bytesOf(header)
+
 /** An upper bound of {@link bytesOf} that is cheap to compute, because it does not print scalars. */
 const maxBytesOf = (value: Value): number => {
   switch (typeof value) {

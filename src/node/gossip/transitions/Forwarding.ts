@@ -3,19 +3,23 @@
  *
  * Values enter through {@link originate} or {@link relay}, which decide when their forwarding ends. {@link spread} then
  * stores and forwards them. Values that arrive in one input chunk from one sender form a batch, and share their
- * messages.
+ * messages. If the program has a forwarding policy, Policy.ts chooses the peers and forms the batches instead.
  */
+import * as Arr from "effect/Array"
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
+import * as Batches from "../data/Batches.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"
 import type { Merged } from "../data/Replica.ts"
 import * as Fanout from "../Fanout.ts"
+import { type Forward, headerField } from "../Messages.ts"
 import { andThen, type State, type Step, type Unforwarded, update } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
+import * as Policy from "./Policy.ts"
 import * as Schedule from "./Schedule.ts"
 
 /** Values to spread, with their two deadlines in ms of the meeting clock. */
@@ -24,11 +28,18 @@ interface TimedRumor extends Fanout.Rumor {
   readonly untilMs: number
   /** The values are not brought to a meeting that begins before this time. */
   readonly notBeforeMs: number
+  /** The header of the message that has brought the values. */
+  readonly header?: unknown
 }
 
 /** Stores the values. Those that are new go to K peers, unless the time for forwarding them is over. */
 const spread = (state: State, rumor: TimedRumor, env: Env): Step => {
   if (rumor.untilMs <= state.clock.timeMs) return record(state, merge(state, rumor), rumor, env)
+  const { policy } = state.options
+  if (policy !== undefined) {
+    const merged = merge(state, rumor)
+    return andThen(record(state, merged, rumor, env), (next) => Policy.decide(next, policy, merged.fresh, rumor, env))
+  }
   const batch = findOpenBatch(state, rumor.sender)
   return batch === undefined ? fanOut(state, rumor, env) : addToBatch(state, batch, rumor, env)
 }
@@ -87,14 +98,16 @@ const forwardOrHold = (state: State, batch: Unforwarded, env: Env): Step =>
     ? [update(state, { unforwarded: [...state.unforwarded, batch] }), []]
     : forward(state, batch, env)
 
-const forward = (state: State, { items, sendTo, untilMs }: Unforwarded, env: Env): Step => {
+const forward = (state: State, { header, items, sendTo, untilMs }: Unforwarded, env: Env): Step => {
   const until = untilMs <= MeetingClock.horizonMs ? { until: untilMs } : {}
-  return Outbound.sendItems(state, sendTo, Chunk.toReadonlyArray(items), env, (values) => ({
+  const bodyOf = (values: ReadonlyArray<Value>): Forward => ({
     type: "gossip",
     kind: "forward",
     values,
-    ...until
-  }))
+    ...until,
+    ...headerField(header)
+  })
+  return Outbound.sendItems(state, sendTo, Chunk.toReadonlyArray(items), env, bodyOf, Batches.headerBytes(header))
 }
 
 /**
@@ -109,14 +122,19 @@ const fanoutOf = (state: State, env: Env): number => {
   return Schedule.meets(state, env) ? settings.fanout : Math.max(1, settings.fanout)
 }
 
-/** Forwards the batches that were held back until the end of their input chunk. */
-export const flush = (state: State, env: Env): Step =>
-  state.unforwarded.length === 0
-    ? [state, []]
-    : state.unforwarded.reduce<Step>(
-        (step, batch) => andThen(step, (next) => forward(next, batch, env)),
-        [update(state, { unforwarded: [] }), []]
-      )
+/** Whether values are held back until the end of their input chunk. */
+export const isHolding = ({ decided, unforwarded }: State): boolean => unforwarded.length > 0 || decided.length > 0
+
+/** Forwards the values that were held back. */
+export const flush = (before: State, env: Env): Step => {
+  if (!isHolding(before)) return [before, []]
+  const [released, batches] =
+    before.options.policy === undefined
+      ? [update(before, { unforwarded: [] }), before.unforwarded]
+      : Policy.takeBatches(before, env)
+  const [state, outputs] = Arr.mapAccum(batches, released, (next, batch) => forward(next, batch, env))
+  return [state, outputs.flat()]
+}
 
 /**
  * Whether forwarding may have a deadline. That needs both meetings and anti-entropy, which repairs lost lists. Without
@@ -141,10 +159,16 @@ export const originate = (state: State, values: ReadonlyArray<Value>, sender: No
  * Spreads values that a peer has forwarded. The node that got them from a client will bring them to the next meeting.
  * So this node brings them to a meeting only if no host has listed them in time.
  */
-export const relay = (state: State, values: ReadonlyArray<Value>, sender: NodeId, env: Env, until = Infinity): Step => {
+export const relay = (
+  state: State,
+  forwarded: Pick<Forward, "values" | "until" | "header">,
+  sender: NodeId,
+  env: Env
+): Step => {
+  const { header, until = Infinity, values } = forwarded
   const notBeforeMs =
     state.settings.fanout > 0 && Schedule.meets(state, env)
       ? Schedule.listDeadlineMs(state, Schedule.nextMeetingMs(state, state.clock.timeMs))
       : -Infinity
-  return spread(state, { values, sender, untilMs: mayEnd(state, env) ? until : Infinity, notBeforeMs }, env)
+  return spread(state, { values, sender, untilMs: mayEnd(state, env) ? until : Infinity, notBeforeMs, header }, env)
 }

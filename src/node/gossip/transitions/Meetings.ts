@@ -175,7 +175,7 @@ const meetingFor = ({ meetings, settings }: State, beginMs: number, latenessMs: 
 /** `gossip` of kind `arrival`: a guest brings values to a meeting of which this node is a host. */
 export const onArrival = (received: State, arrival: Arrival, guest: NodeId, env: Env): Step => {
   const { meeting: beginMs, values } = arrival
-  if (!Schedule.meets(received, env)) return Forwarding.relay(received, values, guest, env)
+  if (!Schedule.meets(received, env)) return Forwarding.relay(received, { values }, guest, env)
   const before = observeClock(received, beginMs)
   const latenessMs = before.clock.timeMs - beginMs
   const meeting = meetingFor(before, beginMs, latenessMs)
@@ -311,11 +311,12 @@ export const onTick = (state: State, env: Env): Step => {
 }
 
 /**
- * Handles the end of the node's input. A host sends its list at once. Any other node that has values which it has sent
- * nowhere yet brings them to the hosts of the latest meeting.
+ * Handles the end of the node's input. A host sends its list at once. Any other node brings its values to the hosts of
+ * the latest meeting, if it may have sent them nowhere yet: its fanout is 0, or a policy decides what is forwarded.
  */
 export const flush = (state: State, env: Env): Step => {
-  const hasUnsent = state.settings.fanout === 0 && Unlisted.hasUnsent(state.unlisted)
+  const mayNotForward = state.settings.fanout === 0 || state.options.policy !== undefined
+  const hasUnsent = mayNotForward && Unlisted.hasUnsent(state.unlisted)
   const attended: Step =
     state.meetings.hosting === undefined && hasUnsent ? attend(state, Schedule.lastMeetingMs(state), env) : [state, []]
   // No further tick will come, so a host cannot wait for its guests.

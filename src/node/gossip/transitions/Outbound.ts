@@ -9,7 +9,7 @@ import type { Value } from "../../protocol/Value.ts"
 import * as Batches from "../data/Batches.ts"
 import { type Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
-import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
+import { type Arrival, type Forward, headerField, type List, send, type Sent } from "../Messages.ts"
 import { boundsOf, countSent, type State, type Step, updateDelivery } from "../State.ts"
 import * as VolatileCopies from "./VolatileCopies.ts"
 import { randomIndex } from "../../runtime/environment/RandomIndex.ts"
@@ -61,24 +61,30 @@ const sendBatch = (
   const by = chooseAcknowledger(state, reached, env)
   if (id === undefined || by === undefined) return [state, sendToAll(body)]
   const ack = { id, by, ...VolatileCopies.unsavedField(state, by) }
+  const header = headerField(body.kind === "forward" ? body.header : undefined)
   const outputs = reached.includes(by)
     ? sendToAll({ ...body, ack })
-    : [...sendToAll(body), send(by, { type: "gossip", kind: "forward", values: body.values, ack })]
+    : [...sendToAll(body), send(by, { type: "gossip", kind: "forward", values: body.values, ...header, ack })]
   return [updateDelivery(state, { unacknowledged }), outputs]
 }
 
-/** Sends all these items to each of the receivers. `bodyOf` makes the message for one batch. */
+/**
+ * Sends all these items to each of the receivers. `bodyOf` makes the message for one batch, and may add `extraBytes` to
+ * the fields that every message has room for.
+ */
 export const sendItems = (
   before: State,
   receivers: ReadonlyArray<NodeId>,
   items: ReadonlyArray<Item>,
   env: Env,
-  bodyOf: (values: ReadonlyArray<Value>, isLast: boolean) => Carrier
+  bodyOf: (values: ReadonlyArray<Value>, isLast: boolean) => Carrier,
+  extraBytes = 0
 ): Step => {
+  const { message_bytes, message_values } = boundsOf(before)
   let state = before
   const outputs: Array<Output<Sent>> = []
   let from = 0
-  for (const values of Batches.chunkPacked(items, boundsOf(state))) {
+  for (const values of Batches.chunkPacked(items, { message_values, message_bytes: message_bytes - extraBytes })) {
     const to = from + values.length
     // Each batch goes to all receivers before the next batch does, because consecutive messages with the same body are
     // encoded and printed only once.

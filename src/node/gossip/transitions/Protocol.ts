@@ -46,7 +46,7 @@ export const derive = (state: State, values: ReadonlyArray<Value>, env: Env): St
 
 const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =>
   matchGossip(message, {
-    forward: ({ until, values }) => Forwarding.relay(state, values, peer, env, until),
+    forward: (forward) => Forwarding.relay(state, forward, peer, env),
     arrival: (arrival) => Meetings.onArrival(state, arrival, peer, env),
     list: (list) => Meetings.onList(Freshness.markIfLate(state, peer, list.meeting + list.wait), list, peer, env),
     compare: ({ confirmed }) =>
@@ -105,7 +105,7 @@ export const flush = (state: State, env: Env): Step =>
 /** Advances the meeting clock to the time of `env`, runs `transition`, and then sends the batches that are due. */
 export const step = (before: State, env: Env, transition: (state: State) => Step): Step => {
   const [state, outputs] = transition(Meetings.advanceClock(before, env))
-  if (state.unforwarded.length === 0 && state.publishing.items.length === 0) return [state, outputs]
+  if (!Forwarding.isHolding(state) && state.publishing.items.length === 0) return [state, outputs]
   return andThen(flush(state, env), (next) => [next, outputs])
 }
 
@@ -158,7 +158,7 @@ export const onDrain = (before: State, env: Env, isDurable: boolean): Step =>
  */
 export const dueMs = (state: State, awakeMs: number): number => {
   const { leadMs, timeMs } = state.clock
-  if (state.unforwarded.length > 0) return timeMs - leadMs
+  if (Forwarding.isHolding(state)) return timeMs - leadMs
   const byMeetingClock = Math.min(Meetings.dueMs(state), AntiEntropy.dueMs(state, awakeMs + leadMs))
   const own = Math.min(
     Publish.dueMs(state),

@@ -214,7 +214,8 @@ const listToOthers = (
  */
 export const onRepair = (before: State, { messages, want }: typeof GossipRepair.Type, peer: NodeId, env: Env): Step => {
   const sendWanted = (state: State): Step => repairGroup(state, peer, want, [])
-  if (!Schedule.meets(before, env)) return andThen(Forwarding.relay(before, messages, peer, env), sendWanted)
+  if (!Schedule.meets(before, env))
+    return andThen(Forwarding.relay(before, { values: messages }, peer, env), sendWanted)
   const group = groupOf(before, peer)
   const [state, merged, newlyListed = []] =
     group !== undefined || peer === before.repair.host

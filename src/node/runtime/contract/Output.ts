@@ -90,6 +90,12 @@ export interface Note {
    * @since 0.9.0
    */
   readonly endsTopic?: boolean
+  /**
+   * Makes the note the report of a defect. See {@link defect}.
+   *
+   * @since 0.11.0
+   */
+  readonly defect?: { readonly thrown: unknown }
 }
 
 /**
@@ -159,6 +165,15 @@ export const count = (metric: Metric.Counter<number>, by: number): Count => ({ _
  */
 export const note = (text: string, level?: Note["level"]): Note =>
   level === undefined ? { _tag: "Note", text } : { _tag: "Note", text, level }
+
+/**
+ * Reports an exception that a step has caught as a defect: the node logs it with its stack, and a test or a simulation
+ * fails. Unlike an exception that leaves the step, it does not undo the step. `what` names the code that has thrown.
+ *
+ * @category constructors
+ * @since 0.11.0
+ */
+export const defect = (what: string, thrown: unknown): Note => ({ _tag: "Note", text: what, defect: { thrown } })
 
 /**
  * Makes the function that encodes the body of an output. It throws if the body does not fit its schema.

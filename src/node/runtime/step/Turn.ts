@@ -11,7 +11,7 @@ import * as CallIds from "../../protocol/CallIds.ts"
 import type { Line } from "../../protocol/Lines.ts"
 import { ErrorReply, type MessageId, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
 import type { Answer, Header, Outgoing, Received } from "../../protocol/Wire.ts"
-import type { Defect } from "../diagnostics/Defect.ts"
+import { Defect } from "../diagnostics/Defect.ts"
 import * as Metrics from "../diagnostics/Metrics.ts"
 import * as Output from "../contract/Output.ts"
 import type { Calling, Part, Work } from "../contract/Registry.ts"
@@ -67,6 +67,9 @@ export interface Turn {
 export type PerStepRecords = ReadonlyMap<Part, ReadonlyArray<JournalRecord>>
 
 const countErrorReply = Output.count(Metrics.errorsReplied, 1)
+
+const actionOf = (note: Output.Note): Action =>
+  note.defect === undefined ? { level: "Debug", ...note, _tag: "Log" } : new Defect(note.text, note.defect.thrown)
 
 /** The `type` of an error reply. */
 export const errorType = ErrorReply.fields.type.schema.literal
@@ -139,7 +142,7 @@ export class Draft implements Turn {
     const src = header.to
     for (const output of outputs) {
       if (output._tag === "Count") this.counts.push(output)
-      else if (output._tag === "Note") this.actions.push({ level: "Debug", ...output, _tag: "Log" })
+      else if (output._tag === "Note") this.actions.push(actionOf(output))
       else if (output._tag === "Call") this.actions.push(output)
       else if (output._tag === "Send") {
         const { body, to: dest } = output
