@@ -5,6 +5,7 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
+import * as Struct from "effect/Struct"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Range from "../../node/text/Range.ts"
@@ -55,6 +56,8 @@ export const described = {
   ),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
+  zones: shared.zones,
+  zone_latency: shared.zone_latency,
   scatter: ScenarioFlags.numeric(
     "scatter",
     "The mean CPU time that a node needs to send, in ms. Nodes that send at the same moment queue for the CPU, as on one machine. Has no effect with --network ideal"
@@ -267,7 +270,8 @@ export const simulate = Command.make(
       }
       const { quiet, request_timeout } = defaults
       const base: Scenario.Scenario = {
-        ...given,
+        ...Struct.omit(given, ["zones", "zone_latency"]),
+        ...(yield* ScenarioFlags.zonesOf(given)),
         ...(publish && { publish }),
         ...(random_names && { random_names }),
         ...(failure_timeout !== FailureTimeout.defaultMs && { failure_timeout }),
@@ -303,7 +307,7 @@ export const simulate = Command.make(
         }
       }
       const note =
-        Option.isSome(script) && name === "broadcast"
+        Option.isSome(script) && name === "broadcast" && base.zones === undefined
           ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
           : Programs.note(name)
       yield* execute(job, execution, note)

@@ -60,6 +60,8 @@ const scenarioFlags = [
 const settingFlags = [
   "workload",
   ...scenarioFlags,
+  "zones",
+  "zone_latency",
   "concurrency",
   "consistency_models",
   "key_count",
@@ -90,6 +92,7 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Prog
   const scenario = {
     ...Scenario.defaults,
     ...Struct.pick(given, scenarioFlags),
+    ...(yield* ScenarioFlags.zonesOf(given)),
     node_count: nodes.length,
     quiet: Program.quietMs(workload)
   }

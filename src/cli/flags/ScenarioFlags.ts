@@ -10,6 +10,8 @@ import * as Flag from "effect/cli/Flag"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import { flagOf, msPerUnit } from "../../harness/playground/Flags.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as Validation from "../../harness/drivers/Validation.ts"
+import type * as Zones from "../../harness/history/Zones.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Range from "../../node/text/Range.ts"
 import { quote } from "../../node/text/Shell.ts"
@@ -34,6 +36,24 @@ export const numeric = (
   const unit = msPerUnit[name] ?? 1
   return Flags.numeric(flagOf(name), description, rangeOfFlag(name), defaultValue / unit, unit)
 }
+
+/** A numeric flag that parses to undefined if it is absent. `defaultText` tells the user what happens then. */
+export const optionalNumeric = (
+  name: string,
+  description: string,
+  range: Range.Range,
+  defaultText: string
+): Flags.Described<number | undefined> => ({
+  flag: `--${flagOf(name)}`,
+  description,
+  accepts: Range.describe(range),
+  defaultText,
+  parser: Flags.number(flagOf(name), range).pipe(
+    Flag.map((value) => value * (msPerUnit[name] ?? 1)),
+    Flag.withDefault(undefined),
+    Flag.withDescription(`${description}. ${Range.describe(range)} (${defaultText})`)
+  )
+})
 
 /** The flag for a setting with a fixed set of values. */
 export const choice = <const Names extends ReadonlyArray<string>>(
@@ -185,6 +205,13 @@ export const shared = {
     defaults.latency_dist,
     "The distribution of latencies; uniform ranges from 0 to twice --latency. With uniform and exponential, latencies are rounded down to whole ms"
   ),
+  zones: optionalNumeric(
+    "zones",
+    "The number of zones; node i is in zone i mod this number, and --latency applies within a zone",
+    ranges.node_count,
+    "no zones"
+  ),
+  zone_latency: optionalNumeric("zone_latency", "With --zones: the mean latency between zones in ms", ranges.latency, "none"),
   topology: choice("topology", Scenario.topologies, defaults.topology, "The topology that is suggested to the nodes"),
   nemesis_interval: nemesisInterval(),
   loss_rate: numeric("loss_rate", "With --nemesis loss: the fraction of messages that are dropped during the fault"),
@@ -203,6 +230,17 @@ export const shared = {
   json: Flags.toggle(
     "json",
     "Prints one JSON object per run, and then a summary object with the mean, minimum and maximum of each figure"
+  )
+}
+
+/** The settings of a scenario for `--zones` and `--zone-latency`. Fails if only one of the two is given. */
+export const zonesOf = ({
+  zone_latency,
+  zones
+}: Readonly<Record<keyof Zones.Zones, number | undefined>>): Effect.Effect<Zones.Zones, Process.UsageError> => {
+  const settings = { ...(zones !== undefined && { zones }), ...(zone_latency !== undefined && { zone_latency }) }
+  return Validation.validateZones(settings).pipe(
+    Effect.mapBoth({ onFailure: ({ message }) => new Process.UsageError({ message }), onSuccess: () => settings })
   )
 }
 

@@ -4,7 +4,6 @@
 import * as Flag from "effect/cli/Flag"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Faults from "../../harness/faults/Fault.ts"
-import { flagOf, msPerUnit } from "../../harness/playground/Flags.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as Flags from "./Flags.ts"
@@ -13,27 +12,9 @@ import * as TestFlags from "./TestFlags.ts"
 
 const { shared } = ScenarioFlags
 
-/** A numeric flag that parses to undefined if it is absent. `defaultText` tells the user what happens then. */
-const optionalNumber = (
-  name: string,
-  description: string,
-  range: Range.Range,
-  defaultText: string
-): Flags.Described<number | undefined> => ({
-  flag: `--${flagOf(name)}`,
-  description,
-  accepts: Range.describe(range),
-  defaultText,
-  parser: Flags.number(flagOf(name), range).pipe(
-    Flag.map((value) => value * (msPerUnit[name] ?? 1)),
-    Flag.withDefault(undefined),
-    Flag.withDescription(`${description}. ${Range.describe(range)} (${defaultText})`)
-  )
-})
-
 /** A numeric setting that is chosen at random for each run, unless its flag is given. */
 const drawn = (name: string, description: string, range: Range.Range) =>
-  optionalNumber(name, description, range, "drawn")
+  ScenarioFlags.optionalNumeric(name, description, range, "drawn")
 
 const drawnChoice = <const Names extends ReadonlyArray<string>>(name: string, description: string, names: Names) => ({
   ...Flags.describe(`--${name}`, description, Flags.last(Flag.Literals(name, names)).pipe(Flag.withDefault(undefined))),
@@ -56,14 +37,14 @@ export const described = {
   ),
   lockstep: Flags.toggle("lockstep", "The program speaks the lock-step protocol itself"),
   nemesis: ScenarioFlags.nemesis([...Faults.kinds, "kill"]),
-  budget: optionalNumber(
+  budget: ScenarioFlags.optionalNumeric(
     "budget",
     "How long to search, in seconds. Shrinking then gets the same time again, but at least 120 s, and more if the search ended early",
     Range.number(0, 1e9),
     "120, or no limit with --runs"
   ),
-  runs: optionalNumber("runs", "The most runs to try", Range.integer(1, 1e9), "no limit"),
-  jobs: optionalNumber(
+  runs: ScenarioFlags.optionalNumeric("runs", "The most runs to try", Range.integer(1, 1e9), "no limit"),
+  jobs: ScenarioFlags.optionalNumeric(
     "jobs",
     "The most runs at a time",
     Range.integer(1, 256),

@@ -119,6 +119,8 @@ export const described = {
   concurrency: concurrency("1n"),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
+  zones: shared.zones,
+  zone_latency: shared.zone_latency,
   topology: shared.topology,
   nemesis: ScenarioFlags.nemesis(lockstepKinds),
   nemesis_interval: shared.nemesis_interval,

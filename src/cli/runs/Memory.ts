@@ -11,6 +11,7 @@ import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import { number, size } from "../../node/text/Words.ts"
 import { UsageError } from "../Process.ts"
+import * as Zones from "../../harness/history/Zones.ts"
 
 /** Bytes per item, measured in broadcast runs with 5 to 2,000 nodes. */
 const bytesPer = { node: 60_000, request: 1000, message: 350, valueAtNode: 15 }
@@ -30,9 +31,12 @@ const forwardsPerValue = ({ fanout, meeting_ms }: Forwarding, nodes: number, lat
 
 /** A lower bound on the bytes that a run needs. `settings` is undefined if the nodes do not gossip. */
 export const estimateBytes = (
-  { latency, node_count, rate, time_limit }: Pick<Scenario.Scenario, "latency" | "node_count" | "rate" | "time_limit">,
+  scenario: Zones.Latencies & Pick<Scenario.Scenario, "node_count" | "rate" | "time_limit">,
   settings: Forwarding | undefined
 ): number => {
+  const { node_count, rate, time_limit } = scenario
+  // The slowest link allows the fewest hops, so the estimate stays a lower bound.
+  const latency = Zones.maxLatency(scenario)
   const workloadRequests = (rate * time_limit) / 1000
   const requests = workloadRequests + node_count
   const values = settings === undefined ? 0 : workloadRequests / 2

@@ -19,6 +19,8 @@ import * as Spread from "./propagation/Spread.ts"
 import * as StatusTexts from "./propagation/StatusTexts.ts"
 import * as Traceability from "./propagation/Traceability.ts"
 import * as Verdict from "./Verdict.ts"
+import * as Zones from "../history/Zones.ts"
+import { traffic } from "./Traffic.ts"
 
 export type { BroadcastOperation } from "./propagation/LastReads.ts"
 
@@ -33,6 +35,18 @@ export interface Circumstances {
   /** The mean latency between nodes in ms, and its distribution. */
   readonly latency: number
   readonly latency_dist: string
+  /**
+   * The number of zones. Default: no zones.
+   *
+   * @since 0.11.0
+   */
+  readonly zones?: number
+  /**
+   * The mean latency between zones in ms.
+   *
+   * @since 0.11.0
+   */
+  readonly zone_latency?: number
   /** Requests per second, over all clients. */
   readonly rate: number
   /** How long clients sent requests, in ms. */
@@ -128,6 +142,12 @@ export const isBroadcast = <Scenario extends Circumstances>(
   report: Report<Scenario>
 ): report is BroadcastReport<Scenario> => Predicate.hasProperty(report, "courses")
 
+const withZoneTraffic = <Judged extends Verdict.General>(verdict: Judged, zones: Zones.Zones, history: History): Judged => {
+  const isCrossing = Zones.crossesZones(zones, history.nodes)
+  const crossing = history.transmissions.filter(({ dest, src }) => isCrossing(src, dest))
+  return { ...verdict, net: { ...verdict.net, between_zones: traffic(crossing, verdict.ops) } }
+}
+
 /**
  * Checks the history of a run with its workload's checker, and returns the report.
  *
@@ -139,7 +159,8 @@ export const assess = <Scenario extends Circumstances, Op extends Operation, Jud
   checker: Verdict.Checker<Op, Judged>,
   history: History<Op>
 ): Report<Scenario, Judged, Op> => {
-  const strict = Verdict.judge(checker, history, scenario.availability)
+  const judged = Verdict.judge(checker, history, scenario.availability)
+  const strict = scenario.zones === undefined ? judged : withZoneTraffic(judged, scenario, history)
   const verdict = scenario.allow_inconclusive === true ? Inconclusive.allow(strict) : strict
   const ineffective = IneffectiveFaults.find(history, scenario)
   return {

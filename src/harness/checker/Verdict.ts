@@ -16,6 +16,7 @@ import type { Checker, Judgement } from "./Judgement.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { quietTimeOf } from "./QuietTime.ts"
+import { type Traffic, traffic } from "./Traffic.ts"
 import * as Unknown from "./Unknown.ts"
 import { expectedErrorsClause, explainNeverSucceeded, explainStuck } from "./Failures.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -24,8 +25,7 @@ import {
   type Defect,
   type Failure,
   type History,
-  type Operation,
-  type Transmission
+  type Operation
 } from "../history/History.ts"
 import { isTimedOut } from "../history/OperationCause.ts"
 import { number } from "../../node/text/Words.ts"
@@ -33,20 +33,7 @@ import { number } from "../../node/text/Words.ts"
 export type { Category, Finding, OperationRef } from "./Finding.ts"
 export type { IneffectiveFault } from "./IneffectiveFaults.ts"
 export type { Checker, Judgement } from "./Judgement.ts"
-
-/**
- * Message statistics for one class of traffic.
- *
- * @category models
- * @since 0.1.0
- */
-export interface Traffic {
-  readonly msg_count: number
-  /** The total size of the messages as lines of JSON, including line feeds. */
-  readonly bytes: number
-  /** Messages per client request, including the final requests. */
-  readonly msgs_per_op: number
-}
+export type { Traffic } from "./Traffic.ts"
 
 /**
  * The latencies of the requests that succeeded, in ms from request to reply.
@@ -133,8 +120,16 @@ export interface General {
    * @since 0.3.0
    */
   readonly latencies?: Latencies
-  /** `servers` counts the messages among nodes and services. `clients` counts the messages from and to clients. */
-  readonly net: { readonly all: Traffic; readonly clients: Traffic; readonly servers: Traffic }
+  /**
+   * `servers` counts the messages among nodes and services. `clients` counts the messages from and to clients. If the
+   * scenario has zones, `between_zones` counts the messages from a node to a node in another zone.
+   */
+  readonly net: {
+    readonly all: Traffic
+    readonly clients: Traffic
+    readonly servers: Traffic
+    readonly between_zones?: Traffic
+  }
   /** Messages among nodes and services in the quiet period: from 3 s after the last update until the final requests. */
   readonly quiet: { readonly server_messages: number }
   /** The number of messages sent of each type, by any sender. */
@@ -151,12 +146,6 @@ export type Verdict<Judged extends Judgement = Judgement> = Judged & General
 
 /** The most decimals of a percentage that a 64-bit float can hold. */
 const maxDecimals = 14
-
-const traffic = (transmissions: ReadonlyArray<Transmission>, ops: number): Traffic => {
-  let bytes = 0
-  for (const transmission of transmissions) bytes += transmission.bytes
-  return { msg_count: transmissions.length, bytes, msgs_per_op: ops === 0 ? 0 : transmissions.length / ops }
-}
 
 /**
  * The deduplication key of a defect: its location, its top stack frame, and its text without numbers and bracketed

@@ -27,6 +27,7 @@ import * as FinalPhases from "./FinalPhases.ts"
 import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
 import * as Snapshot from "./Snapshot.ts"
+import * as Zones from "../history/Zones.ts"
 
 /** A scenario whose nemesis may have any kind of fault, including `kill`, which only the `test` command offers. */
 export interface Scenario extends Omit<Scenarios.Scenario, "nemesis"> {
@@ -115,7 +116,7 @@ export const requestTimeoutMs = <Op extends Operation>({
 }: Pick<Options<Op>, "scenario" | "workload">): number =>
   workload.timeout === undefined || scenario.request_timeout !== Scenarios.defaults.request_timeout
     ? scenario.request_timeout
-    : workload.timeout(scenario.latency)
+    : workload.timeout(Zones.maxLatency(scenario))
 
 /** Rigs the RNG of `seq-kv`, so that the service picks the stalest state allowed while `isActive` returns true. */
 const withStaleReads = (service: Services.Startable, isActive: () => boolean): Services.Startable => {
@@ -183,9 +184,10 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     hasBroker: backend.hasBroker,
     defects: backend.defects ?? []
   })
+  const severity = { ...scenario, latency: Zones.maxLatency(scenario) }
   const nemeses = yield* Effect.forEach(new Set(scenario.nemesis), (kind) =>
     Effect.map(rng(`nemesis/${kind}`), (random) =>
-      Nemesis.plan({ kind, random, severity: scenario, nodes, workloadMs: scenario.time_limit })
+      Nemesis.plan({ kind, random, severity, nodes, workloadMs: scenario.time_limit })
     )
   )
   const pickSlot =

@@ -146,9 +146,22 @@ export const Scenario = Schema.Struct({
   concurrency: Schema.optionalKey(Range.schema(Range.integer(1, maxClients))),
   /** The duration of the workload. */
   time_limit: numbers.time_limit,
-  /** The mean latency between nodes. */
+  /** The mean latency between nodes. With `zones`, it is the latency within a zone. */
   latency: numbers.latency,
   latency_dist: Schema.Literals(latencyDistributions),
+  /**
+   * The number of zones: node i is in zone i mod `zones`. Clients and services are near every node. It needs
+   * `zone_latency`. Default: no zones.
+   *
+   * @since 0.11.0
+   */
+  zones: Schema.optionalKey(numbers.node_count),
+  /**
+   * The mean latency between nodes in different zones, with the distribution `latency_dist`. It needs `zones`.
+   *
+   * @since 0.11.0
+   */
+  zone_latency: Schema.optionalKey(numbers.latency),
   /**
    * The send delay from CPU contention: the mean time slice that a node needs on the shared machine to send. Nodes are
    * scheduled one at a time, so simultaneous sends are spread out. If `network` is `ideal`, each node has its own
@@ -167,7 +180,7 @@ export const Scenario = Schema.Struct({
   loss_rate: numbers.loss_rate,
   /** The fraction of messages that the fault `duplicate` delivers twice. */
   duplicate_rate: numbers.duplicate_rate,
-  /** The maximum delay that the fault `reorder` adds. Default: four times the latency, and at least 10. */
+  /** The maximum delay that the fault `reorder` adds. Default: four times the longest mean latency, at least 10. */
   reorder_jitter: Schema.optionalKey(Range.schema(time)),
   network: Schema.Literals(networks),
   /**

@@ -13,6 +13,7 @@ import { brokerKinds, descriptorOf } from "../faults/Fault.ts"
 import type { Fault, Operation } from "../history/History.ts"
 import * as Requests from "./Requests.ts"
 import type { ClientRequest, MessageFate, Scenario, TimedRequest } from "./Scenario.ts"
+import type * as Zones from "../history/Zones.ts"
 
 const refuse = (text: string) => new InvalidOptions({ message: text })
 
@@ -71,6 +72,14 @@ export const toAsked = <Op extends Operation>(
   )
 }
 
+/** Fails if a scenario has only one of the two settings for zones. */
+export const validateZones = ({ zone_latency, zones }: Zones.Zones): Effect.Effect<void, InvalidOptions> => {
+  if ((zones === undefined) === (zone_latency === undefined)) return Effect.void
+  return zones === undefined
+    ? refuse("a latency between zones needs zones; add --zones (zones)")
+    : refuse("zones need a latency between them; add --zone-latency (zone_latency)")
+}
+
 /**
  * Fails if a scripted fault names an unknown node, puts a node into two groups, has parameters out of range or does not
  * end after it begins, if a fault or request is scheduled after the run, or if the cluster cannot have a kind of fault.
@@ -79,6 +88,7 @@ export const validate = Effect.fnUntraced(function* (
   scenario: Omit<Scenario, "nemesis"> & { readonly nemesis?: ReadonlyArray<string> },
   nodes: ReadonlyArray<NodeId>
 ) {
+  yield* validateZones(scenario)
   for (const kind of faultKinds(scenario)) {
     const reason = unsupportedReason(kind, scenario)
     if (reason !== undefined) return yield* refuse(reason)

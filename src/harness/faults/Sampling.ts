@@ -6,6 +6,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 
 /** The scenario settings that determine how severe faults are. */
 export interface Severity {
+  /** The mean latency of the slowest link. */
   readonly latency: number
   readonly nemesis_interval: number
   readonly loss_rate: number

@@ -36,6 +36,7 @@ import { parts as registers } from "./examples/txn-rw-register.ts"
 import { parts as uniqueIds } from "./examples/unique-ids.ts"
 import * as LimitedMap from "./LimitedMap.ts"
 import { counter, gSet } from "./OnGossip.ts"
+import * as Zones from "../history/Zones.ts"
 
 /** The node names and the progress callback of a simulation. */
 type ProgressOptions = Pick<Simulation.Options<never, never, never>, "nodes" | "progress">
@@ -73,10 +74,9 @@ const maxWaitsInARow = 10
  * The map workload, with time limits that allow for the network, disks and timers of a scenario, and for the size of
  * its nodes' pull responses.
  */
-export const mapWorkload = (
-  { failure_timeout, latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario,
-  { profile = "default", settings }: Parts.Options
-) => {
+export const mapWorkload = (scenario: Scenario.Scenario, { profile = "default", settings }: Parts.Options) => {
+  const { failure_timeout, publish, sync_time = 0, timer_lateness } = scenario
+  const latency = Zones.maxLatency(scenario)
   const { message_values } = Pages.boundsOf(Settings.change(Settings.profiles[profile], settings))
   return MapWorkload.map({
     maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)),

@@ -12,7 +12,7 @@ import { nameOf } from "../checker/Finding.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
 import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Report from "../checker/Report.ts"
-import type { Judgement } from "../checker/Verdict.ts"
+import type { Judgement, Traffic } from "../checker/Verdict.ts"
 import { type Figure, format, formatLatency, type Unit } from "./Figure.ts"
 import * as LastReads from "./LastReads.ts"
 import * as Terminal from "./Terminal.ts"
@@ -107,6 +107,13 @@ const traffic = ({ history, verdict: { net, quiet } }: Report.Report): Entry => 
       (hasQuietTime ? `, ${number(quiet.server_messages)} of them in the quiet time at the end` : "")
   )
 }
+
+const zoneTraffic = ({ bytes, msg_count, msgs_per_op }: Traffic): Entry =>
+  captioned(
+    "between zones",
+    [figure("between zones per request", "ratio", msgs_per_op), figure("bytes between zones", "bytes", bytes)],
+    `messages per request (${number(msg_count)} in all, ${size(bytes)})`
+  )
 
 const meanings = new Map([
   ["stable", "shown by the newest reads"],
@@ -251,7 +258,7 @@ const afterStorm: Entry = {
 export const entries = memoize((report: Report.Report): ReadonlyArray<Entry> => {
   const { history, verdict } = report
   if (verdict.ops === 0 && verdict.failures !== undefined) return []
-  const general = [requests(report), ...Arr.fromNullishOr(verdict.latencies?.all).map(requestLatency), traffic(report)]
+  const general = [requests(report), ...Arr.fromNullishOr(verdict.latencies?.all).map(requestLatency), traffic(report), ...Arr.fromNullishOr(verdict.net.between_zones).map(zoneTraffic)]
   if (history.storm !== undefined) return [...general, afterStorm]
   return [...general, ...(Report.isBroadcast(report) ? broadcastEntries(report) : checkerEntries(verdict))]
 })

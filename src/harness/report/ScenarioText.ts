@@ -10,6 +10,7 @@ import type { Told } from "../drivers/Scenario.ts"
 import type { History } from "../history/History.ts"
 import { keyOf, type MessageFate } from "../history/Inputs.ts"
 import * as MessageType from "../history/MessageType.ts"
+import type * as Zones from "../history/Zones.ts"
 
 /** The settings of a run, with the lists of its script if it has a script. */
 type Scripted = Circumstances & Partial<Pick<Told, "client_requests" | "fates" | "requests">>
@@ -74,13 +75,32 @@ const formatFaults = (scenario: Told, history: History | undefined): string => {
   return all.length === 0 ? "no faults" : all.join(", ")
 }
 
-/** Describes a run in one line. Without a history, it describes the scenario that several runs share. */
-export const describeScenario = (scenario: Told, history?: History): string =>
+/** What follows the latency of a run that has zones, as in `, 80 ms between 3 zones`. */
+export const formatZones = ({ zone_latency = 0, zones = 1 }: Zones.Zones): string =>
+  zones === 1 ? "" : `, ${Range.format(zone_latency)} ms between ${number(zones)} zones`
+
+/** Describes the latency, as in `latency 50 ms constant`. */
+export const formatLatency = (scenario: Circumstances): string =>
+  `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}${formatZones(scenario)}`
+
+const clausesOf = (scenario: Told, history?: History): ReadonlyArray<string> =>
   [
     plural(scenario.node_count, "node", "nodes"),
     `${scenario.topology} topology`,
     `${scenario.network} network`,
-    `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}`,
+    formatLatency(scenario),
     formatLoad(scenario, history),
     formatFaults(scenario, history)
-  ].join(" · ")
+  ]
+
+const separator = " · "
+
+/** Describes a run in one line. Without a history, it describes the scenario that several runs share. */
+export const describeScenario = (scenario: Told, history?: History): string =>
+  clausesOf(scenario, history).join(separator)
+
+/** Describes what several scenarios have in common, in one line. */
+export const describeCommon = (scenarios: ReadonlyArray<Told>): string => {
+  const [first = [], ...others] = scenarios.map((scenario) => clausesOf(scenario))
+  return first.filter((clause) => others.every((clauses) => clauses.includes(clause))).join(separator)
+}

@@ -26,6 +26,7 @@ import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as Traced from "./Traced.ts"
 import * as ValueText from "./ValueText.ts"
+import * as Zones from "../history/Zones.ts"
 
 const { entry } = Terminal
 const { number, plural, seconds } = Words
@@ -80,7 +81,7 @@ const propagationTable = (report: Report.BroadcastReport, { flags = false }: Opt
       lessons.size < history.nodes.length || [...lessons.values()].some(({ at }) => Math.round(at - start) > 0)
   )
   const atOnce = all.length - values.length
-  const hint = flags && scenario.latency === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
+  const hint = flags && Zones.maxLatency(scenario) === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
   if (values.length === 0) {
     return atOnce === 0 ? [] : [`every node ${had} ${plural(atOnce, "value", "values")} at once${hint}`, ""]
   }
@@ -198,7 +199,7 @@ const whyUnknown = ({ history, scenario, verdict }: Report.Report, shown: Readon
 const heading = ({ history, scenario }: Report.Report): string =>
   [
     plural(scenario.node_count, "node", "nodes"),
-    `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}`,
+    ScenarioText.formatLatency(scenario),
     ScenarioText.formatLoad(scenario, history),
     ...ScenarioText.formatFateCounts(ScenarioText.appliedFates(scenario, history)),
     `seed ${scenario.seed}`

@@ -11,6 +11,7 @@ import * as Edits from "./Edits.ts"
 import type { Script } from "./Script.ts"
 import * as Timing from "./Timing.ts"
 import type { Failure } from "./Trial.ts"
+import * as Zones from "../history/Zones.ts"
 
 /** Yields candidates, receives the failure of each that is accepted, and returns the smallest. */
 export type Steps = Generator<Script, Failure, Failure | undefined>
@@ -254,13 +255,14 @@ export const guessStaleReads: Pass = firstOf((script, best) => {
   return best.usesSeqKv ? [{ ...brief, stale_reads: true }, ...reseeded] : []
 })
 
-/** Removes the noise in timing, and then the latency. */
+/** Removes the noise in timing, and then the latency and the zones. */
 export const simplifyTiming: Pass = sequence(
   firstOf((script) => [{ ...script, scatter: 0, timer_lateness: 0 }]),
   firstOf((script) => {
     const constant = Struct.omit(script, ["latency_dist"])
-    return [Struct.omit(constant, ["latency"]), constant]
-  })
+    return [Struct.omit(constant, ["latency", ...Zones.settingNames]), constant]
+  }),
+  firstOf((script) => (script.zones === undefined ? [] : [Struct.omit(script, Zones.settingNames)]))
 )
 
 /** Removes all nodes without requests, or else one node: with its requests, or after moving them to another node. */
@@ -342,7 +344,7 @@ const withPinned = (pin: Pass): Pass =>
   })
 
 const pinnings = (script: Script, timing: Timing.Timing): ReadonlyArray<Script> =>
-  (script.latency ?? 0) === 0 ? [] : [Timing.pin(script, timing)]
+  Zones.maxLatency(script) === 0 ? [] : [Timing.pin(script, timing)]
 
 /** Pins the latencies of a run, to remove requests that only delay others. */
 export const pinTiming: Pass = withPinned(firstOf((script, { timing }) => pinnings(script, timing)))

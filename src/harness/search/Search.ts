@@ -24,6 +24,7 @@ import * as Shrinker from "./Shrinker.ts"
 import * as Swarm from "./Swarm.ts"
 import { type Failure, isConfirmed, outcomeOf } from "./Trial.ts"
 import * as Validation from "./Validation.ts"
+import * as Zones from "../history/Zones.ts"
 
 export type { Tally } from "./Exploration.ts"
 
@@ -54,7 +55,7 @@ export interface Options<A, E, R, Op extends Operation> extends Subject<A, E, R,
   /** The seed of the first run. Each further run takes the next integer. Default: 1. */
   readonly seed?: number
   /** Settings that are the same in all runs, and not chosen at random, such as `{ node_count: 3 }`. Default: none. */
-  readonly fixed?: Partial<Omit<typeof Scenario.Scenario.Type, "nemesis" | "seed">>
+  readonly fixed?: Partial<Omit<typeof Scenario.Scenario.Type, "nemesis" | "seed" | "zones" | "zone_latency">>
   /** The limit on the number of runs that are made to shrink a failing run. Default: 1,000. */
   readonly shrinkRuns?: number
 }
@@ -125,6 +126,10 @@ export const search: <A, E, R, Op extends Operation>(
     const { fixed = {}, nemesis = [], runs = 100, seed = Scenario.defaults.seed, workload } = options
     if (!(Number.isInteger(runs) && runs > 0)) {
       return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
+    }
+    if (Zones.settingNames.some((name) => name in fixed)) {
+      const message = "fixed: a search has no zones, because it chooses the latencies itself; use Simulation.simulate"
+      return yield* new InvalidOptions({ message })
     }
     const trial = trialOf(options)
     const state = yield* Exploration.explore({

@@ -5,13 +5,14 @@ import * as Range from "../../node/text/Range.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import { formatFate, formatFateCounts } from "../report/ScenarioText.ts"
+import { formatFate, formatFateCounts, formatZones } from "../report/ScenarioText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import * as Caveats from "./Caveats.ts"
 import type { State } from "./Exploration.ts"
 import type { Script } from "./Script.ts"
 import type { Ending, Shrunk } from "./Shrinker.ts"
 import type { Failure } from "./Trial.ts"
+import * as Zones from "../history/Zones.ts"
 
 const { number, plural } = Words
 
@@ -66,8 +67,11 @@ const formatEvents = ({
 
 /** A failing run: its size, and what happens in it. */
 export const formatRun = (failure: Failure): ReadonlyArray<string> => {
-  const { latency = 0, latency_dist } = failure.script
-  const network = latency === 0 ? "" : `, ${latency_dist ?? "constant"} latency of ${Range.format(latency)} ms`
+  const { latency = 0, latency_dist = "constant" } = failure.script
+  const network =
+    Zones.maxLatency(failure.script) === 0
+      ? ""
+      : `, ${latency_dist} latency of ${Range.format(latency)} ms${formatZones(failure.script)}`
   return [...Terminal.paragraph(`${formatSize(failure.script)}${network}:`), ...formatEvents(failure)]
 }
 

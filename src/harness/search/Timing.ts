@@ -13,6 +13,7 @@ import type { History, Transmission } from "../history/History.ts"
 import { type Cause, defaultId, keyOf, type MessageFate, type TimedFault } from "../history/Inputs.ts"
 import { durationOf, excerpt, idOf } from "./Edits.ts"
 import type { Script } from "./Script.ts"
+import * as Zones from "../history/Zones.ts"
 
 /** When the messages of a run arrived. */
 export interface Timing {
@@ -85,7 +86,7 @@ export const pin = (script: Script, { arrivals, fates }: Timing): Script => {
     return { ...request, id, at: arrivals.get(id) ?? at }
   })
   return {
-    ...Struct.omit(script, ["latency", "latency_dist"]),
+    ...Struct.omit(script, ["latency", "latency_dist", ...Zones.settingNames]),
     // A request may have arrived after the end of the workload.
     time_limit: requests.reduce((endMs, { at }) => Math.max(endMs, Math.floor(at) + 1), durationOf(script)),
     scatter: 0,

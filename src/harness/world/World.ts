@@ -117,7 +117,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
   } = options
   const isNode = new Set(names)
   const messageNames = new MessageNames(time, names, settings)
-  const fates = new Fates(settings, messageNames.rng("network"))
+  const fates = new Fates(settings, names, messageNames.rng("network"))
   const scatter = Scatter.make(settings, messageNames.rng("scatter"))
   const send = (frame: Frame) => network.send(frame)
   const services = yield* Services.make({

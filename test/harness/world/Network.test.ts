@@ -25,7 +25,7 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
     time,
     servers: new Map(["n0", "n1", "n2"].map((node) => [node, node])),
     queue: settings.network === "ideal" ? (router) => new Ideal(router) : Inboxes.make,
-    transits: new Fates(settings, () => random).transits,
+    transits: new Fates(settings, [], () => random).transits,
     isClient: (name) => name !== "nobody",
     receive: ({ dest, text }) => {
       delivered.push([text, time.now])

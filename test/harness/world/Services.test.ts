@@ -33,7 +33,7 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
     time,
     servers: new Map([...services.colocations, ...nodes.map((node) => [node, node] as const)]),
     queue: Inboxes.make,
-    transits: new Fates(settings, () => random).transits,
+    transits: new Fates(settings, [], () => random).transits,
     receive: (transmission) => {
       if (services.colocations.has(transmission.dest)) services.receive(transmission)
       else received.push({ at: time.now, ...Result.getOrThrow(Wire.envelope(transmission.text)) })

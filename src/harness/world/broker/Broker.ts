@@ -19,6 +19,7 @@ import { nodeSeed, type Seeds } from "../network/MessageNames.ts"
 import type { DeliveryQueue, Router } from "../network/Network.ts"
 import { KeyedRng } from "../Rng.ts"
 import type { Time } from "../time/Time.ts"
+import * as Zones from "../../history/Zones.ts"
 
 /** A node's interest in a subject, whose last token may be the wildcard `*`. */
 export interface Subscription {
@@ -31,7 +32,7 @@ export interface Subscription {
 export interface Options {
   readonly nodes: ReadonlyArray<NodeId>
   readonly time: Time
-  readonly settings: Seeds & { readonly latency: number }
+  readonly settings: Seeds & Zones.Latencies
   /** The network faults that are active. */
   readonly conditions: Conditions
 }
@@ -56,6 +57,7 @@ export class Broker implements BrokerControl {
   readonly #splits = new Set<Cut>()
   readonly #seeds: ReadonlyMap<NodeId, number>
   readonly #random: KeyedRng
+  readonly #meanLatency: Zones.MeanLatency
 
   constructor(options: Options) {
     const { nodes, settings, time } = options
@@ -65,6 +67,7 @@ export class Broker implements BrokerControl {
     this.#links = new Map(nodes.map((node) => [node, new BrokerLink(time, () => this.#lanes.unblock())]))
     this.#seeds = new Map(nodes.map((node, index) => [node, nodeSeed(settings, index)]))
     this.#random = new KeyedRng(settings.seed, "broker")
+    this.#meanLatency = Zones.meanLatency(settings, nodes)
   }
 
   /** Whether this is the name of a node, rather than that of a client or a service. */
@@ -220,6 +223,6 @@ export class Broker implements BrokerControl {
     const release = this.#lanes.enter(src, dest)
     const sessions = this.#sessionsOf(src, dest)
     const arrive = () => (this.#isIntact(dest, sessions) ? onArrival() : undefined)
-    this.time.after(this.#options.settings.latency, () => release(() => this.#backlogs.pass(src, dest, arrive)))
+    this.time.after(this.#meanLatency(src, dest), () => release(() => this.#backlogs.pass(src, dest, arrive)))
   }
 }

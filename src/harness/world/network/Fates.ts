@@ -4,10 +4,12 @@
  */
 import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Conditions } from "../../faults/Injector.ts"
 import { keyOf, type MessageFate, type MessageName } from "../../history/Inputs.ts"
 import * as Latency from "./Latency.ts"
 import type { Frame, Transit } from "./Network.ts"
+import * as Zones from "../../history/Zones.ts"
 
 /**
  * Decides at random whether the active faults lose, delay or duplicate a message. It always consumes five random
@@ -44,12 +46,14 @@ const applyFates = (fates: ReadonlyArray<MessageFate>, originalMs: number, copyM
 export class Fates {
   /** The per-message faults applied so far, in send order. A lost duplicate has no effect, so it is left out. */
   readonly applied: Array<MessageFate> = []
-  readonly #latency: Latency.Latency
+  readonly #meanLatency: Zones.MeanLatency
+  readonly #distribution: Latency.Latency["latency_dist"]
   readonly #rngOf: (message: Frame) => Random.Random
   #scripted = new Map<string, ReadonlyArray<MessageFate>>()
 
-  constructor(latency: Latency.Latency, rngOf: (message: Frame) => Random.Random) {
-    this.#latency = latency
+  constructor(latency: Latency.Latency, nodes: ReadonlyArray<NodeId>, rngOf: (message: Frame) => Random.Random) {
+    this.#meanLatency = Zones.meanLatency(latency, nodes)
+    this.#distribution = latency.latency_dist
     this.#rngOf = rngOf
   }
 
@@ -64,11 +68,12 @@ export class Fates {
    */
   readonly transits = (message: Frame, conditions: Conditions, isExposed: boolean): ReadonlyArray<Transit> => {
     const random = this.#rngOf(message)
-    const originalMs = Latency.draw(this.#latency, random)
+    const meanMs = this.#meanLatency(message.src, message.dest)
+    const originalMs = Latency.draw(meanMs, this.#distribution, random)
     const isFaulty = isExposed && conditions.loss + conditions.duplication + conditions.jitter > 0
     if (!isFaulty && this.#scripted.size === 0) return [{ latencyMs: originalMs }]
 
-    const copyMs = Latency.draw(this.#latency, random)
+    const copyMs = Latency.draw(meanMs, this.#distribution, random)
     const { cause = "timer", dest, nth = 1, src, type } = message
     const name = { cause, src, dest, type, nth }
     const scripted = this.#scripted.size === 0 ? undefined : this.#scripted.get(keyOf(name))
