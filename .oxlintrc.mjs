@@ -57,6 +57,7 @@ const layers = {
     "protocol"
   ],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
+  "harness/comparison": ["report", "drivers", "workload", "checker", "world", "history", "runtime", "text"],
   "harness/search": [
     "report",
     "drivers",

@@ -19,6 +19,7 @@ const bundle = (options: esbuild.BuildOptions) =>
 const page = bundle({
   entryPoints: [
     "src/harness/report/page/browser/Charts.ts",
+    "src/harness/report/page/browser/Plots.ts",
     "src/harness/report/page/browser/Sorting.ts",
     "src/harness/report/page/browser/View.ts",
     "src/harness/report/page/browser/Style.css"

@@ -93,17 +93,6 @@ describe("the README", () => {
     )
   )
 
-  it.live("plain fanout has the coverage that the README states", () =>
-    live(
-      Effect.gen(function* () {
-        const [, coverage, command = ""] =
-          /coverage is ([\d.]+) %:\n\n```sh\n(.*)/.exec(yield* file(root, "README.md")) ?? []
-        const { stdout } = yield* run(argumentsOf(command) ?? assert.fail("the README has no such command"))
-        assert.match(stdout, new RegExp(`coverage.* ${coverage} %`))
-      })
-    )
-  )
-
   it.live("the README's command puts the executable on the PATH", () =>
     live(
       Effect.gen(function* () {

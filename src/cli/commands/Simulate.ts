@@ -1,6 +1,7 @@
 /**
  * `simulate`: simulates a cluster under a scenario, and checks the history.
  */
+import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -34,6 +35,8 @@ import * as Script from "../../harness/search/Script.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
 import * as NodeNames from "../../harness/world/nodes/NodeNames.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
+import * as Vary from "../flags/Vary.ts"
+import type { Series } from "../runs/Printer.ts"
 
 const { defaults } = Scenario
 const { builtInNodeDefaults, nodeDefaults, nodeFlagsOf } = SimulatedSubject
@@ -98,6 +101,7 @@ export const described = {
   availability: shared.availability,
   seed: shared.seed,
   runs: shared.runs,
+  vary: Vary.described("a flag without its dashes"),
   jobs: Flags.numeric("jobs", "How many runs are simulated in parallel, one per core", Range.integer(1, 256), 1),
   explain: Flags.describe(
     "--explain VALUE",
@@ -127,6 +131,8 @@ export const described = {
 }
 
 const flags = { node: NodeFlags.options, ...Flags.parsers(described) }
+
+type ParsedFlags = Command.Command.Config.Infer<typeof flags>
 
 /** The flags that reproduce a run. Defaults are omitted, unless an environment variable overrides them here. */
 const flagsOf = (
@@ -165,153 +171,132 @@ const fragmentOf = (scenario: Scenario.Scenario, node: Node.Options, script: Rea
   })
 }
 
-/** The flags that say how runs are executed and shown. */
-interface Execution {
-  readonly runs: number
-  readonly jobs: number
-  readonly shrink: boolean
-  readonly folder: string | undefined
-  readonly force: boolean
-  readonly json: boolean
+/** The runs of one command line, and the lines to print before them. */
+interface Planned extends Series<Job> {
+  readonly note: ReadonlyArray<string>
 }
 
-/** Executes and prints the runs, or with `--shrink` the first that fails. */
-const execute = Effect.fnUntraced(function* (
-  job: (index: number) => Job,
-  execution: Execution,
-  note: ReadonlyArray<string>
+const refuse = (message: string): Process.UsageError => new Process.UsageError({ message })
+
+/** The flags that determine a run, apart from those of its nodes. */
+const settingsOf = (given: ParsedFlags) =>
+  Struct.omit(given, ["node", "vary", "jobs", "explain", "script", "shrink", "out", "force", "json"])
+
+/** The run of a JSON script. */
+const fromScript = Effect.fnUntraced(function* (
+  given: ParsedFlags,
+  folder: string | undefined,
+  path: string,
+  { script, workload }: { readonly script: Script.Script; readonly workload: Programs.WorkloadName }
 ) {
-  const { folder, force, jobs, json, runs, shrink } = execution
-  const { command, node, workload } = job(0)
+  yield* ScenarioFlags.refuseBesideScript(yield* ScenarioFlags.changed(described, settingsOf(given)), workload)
+  const scenario = yield* Effect.mapError(toSimulated(script), ({ message }) => refuse(`--script: ${message}`))
+  yield* Memory.ensureEnough(scenario, undefined)
+  const { replayCommand } = yield* SimulatedSubject.make(workload, given.node)
+  const job: Job = {
+    ...SimulatedSubject.jobOf(workload, given.node, scenario, script.nodes),
+    command: replayCommand(path),
+    explain: Option.toArray(given.explain),
+    folder
+  }
+  const planned: Planned = { jobOf: () => job, command: job.command, folder, note: Programs.note(workload) }
+  return planned
+})
+
+/** The runs that the flags describe, with consecutive seeds. `--script` may add a list of actions. */
+const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
+  const { explain, node, script } = given
+  const { failure_timeout, publish, random_names, runs, workload, zone_latency, zones, ...settings } = settingsOf(given)
+  if (Option.isSome(explain) && workload !== "broadcast") {
+    return yield* refuse(`--explain: works only with the workload broadcast, not with ${workload}`)
+  }
+  if (Option.isSome(script) && workload !== "broadcast" && workload !== "map") {
+    return yield* refuse(`--script: works only with the workloads broadcast and map, not with ${workload}`)
+  }
+  const { quiet, request_timeout } = defaults
+  const base: Scenario.Scenario = {
+    ...settings,
+    ...(yield* ScenarioFlags.zonesOf({ zones, zone_latency })),
+    ...(publish && { publish }),
+    ...(random_names && { random_names }),
+    ...(failure_timeout !== FailureTimeout.defaultMs && { failure_timeout }),
+    request_timeout,
+    quiet,
+    faults: []
+  }
+  const lines = Option.isSome(script) ? yield* ScriptFile.read(script.value) : []
+  const scripted = yield* Effect.mapError(applyScript(base, lines), ({ message }) => refuse(`--script: ${message}`))
+  if (workload !== "broadcast" && (scripted.requests ?? []).length > 0) {
+    return yield* refuse(`--script: the workload ${workload} has no broadcast`)
+  }
+  yield* Effect.mapError(Validation.validate(scripted, NodeNames.of(scripted)), ({ message }) => refuse(message))
+  const gossipSettings = Settings.change(Settings.profiles[node.profile], node.settings)
+  yield* Memory.ensureEnough(base, workload === "broadcast" ? gossipSettings : undefined)
+  const localDefaults = yield* nodeDefaults
+  const extraFlags = Option.toArray(script).map((path) => ["script", path] as const)
+  const jobOf = (index: number): Job => {
+    const scenario = { ...scripted, seed: given.seed + index }
+    return {
+      workload,
+      scenario,
+      node: publish ? { ...node, publish } : node,
+      command: reproCommand(scenario, node, workload, localDefaults, extraFlags),
+      explain: Option.toArray(explain),
+      folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, scenario.seed)
+    }
+  }
+  // The playground has no zones.
+  const note =
+    Option.isSome(script) && workload === "broadcast" && zones === undefined
+      ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
+      : Programs.note(workload)
+  const planned: Planned = { jobOf, command: `${jobOf(0).command} --runs ${runs}`, folder, note }
+  return planned
+})
+
+/** Validates a command line, and plans its runs. They write their files into `folder`. */
+const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
+  const path = Option.getOrUndefined(given.script)
+  const recorded = path === undefined ? undefined : yield* ScriptFile.readJson(path, Programs.workloads)
+  return yield* path === undefined || recorded === undefined
+    ? fromFlags(given, folder)
+    : fromScript(given, folder, path, recorded)
+})
+
+const docs = [...Object.values(described), NodeFlags.profile, NodeFlags.peers, ...Object.values(NodeFlags.settings)]
+
+/** Executes and prints the runs, or with `--shrink` the first that fails. */
+const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
+  const { force, jobs, json: isJson, runs, shrink, vary } = given
+  const folder = Option.getOrUndefined(given.out)
+  const { all, comparisonCommand } = yield* Vary.plan(
+    { command: "simulate", config: flags, docs, given, vary, args: [], runs, folder },
+    plan
+  )
+  const { jobOf, note } = Arr.getUnsafe(all, 0)
   if (folder !== undefined) yield* Folder.prepare(folder, force)
+  const { node, workload } = jobOf(0)
   if (shrink) {
     const subject = yield* SimulatedSubject.make(workload, node)
-    const scriptOf = (index: number) => Script.fromScenario(workload, job(index).scenario, job(index).nodes)
-    yield* Searches.shrinkFirstFailure(subject, { folder, isJson: json, jobs, runs, scriptOf })
+    const scriptOf = (index: number) => Script.fromScenario(workload, jobOf(index).scenario, jobOf(index).nodes)
+    yield* Searches.shrinkFirstFailure(subject, { folder, isJson, jobs, runs, scriptOf })
   }
   const { start } = yield* Simulator
-  yield* Runs.execute(job, {
+  yield* Runs.execute(all, {
     runs,
     start,
     threads: jobs,
     time: "virtual",
-    note,
-    isJson: json,
+    note: comparisonCommand === undefined ? note : Programs.note(workload),
+    isJson,
     folder,
-    command: `${command} --runs ${runs}`
+    comparisonCommand
   })
 })
 
-/** Replays a JSON script. */
-const replay = Effect.fnUntraced(function* (
-  path: string,
-  { script, workload }: { readonly script: Script.Script; readonly workload: Programs.WorkloadName },
-  { explain, node }: Pick<Job, "explain" | "node">,
-  execution: Execution
-) {
-  const scenario = yield* Effect.mapError(
-    toSimulated(script),
-    ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
-  )
-  yield* Memory.ensureEnough(scenario, undefined)
-  const { replayCommand } = yield* SimulatedSubject.make(workload, node)
-  const job: Job = {
-    ...SimulatedSubject.jobOf(workload, node, scenario, script.nodes),
-    command: replayCommand(path),
-    explain,
-    folder: execution.folder
-  }
-  yield* execute(() => job, execution, Programs.note(workload))
-})
-
 /** The subcommand. */
-export const simulate = Command.make(
-  "simulate",
-  flags,
-  Effect.fnUntraced(
-    function* ({
-      explain,
-      force,
-      jobs,
-      json,
-      node,
-      out,
-      failure_timeout,
-      publish,
-      random_names,
-      runs,
-      script,
-      shrink,
-      workload: name,
-      ...given
-    }) {
-      const folder = Option.getOrUndefined(out)
-      const execution = { folder, force, jobs, json, runs, shrink }
-      const recorded = Option.isSome(script) ? yield* ScriptFile.readJson(script.value, Programs.workloads) : undefined
-      if (Option.isSome(script) && recorded !== undefined) {
-        const changed = yield* ScenarioFlags.changed(described, {
-          workload: name,
-          ...given,
-          failure_timeout,
-          publish,
-          random_names,
-          runs
-        })
-        yield* ScenarioFlags.refuseBesideScript(changed, recorded.workload)
-        return yield* replay(script.value, recorded, { explain: Option.toArray(explain), node }, execution)
-      }
-      if (Option.isSome(explain) && name !== "broadcast") {
-        const message = `--explain: works only with the workload broadcast, not with ${name}`
-        return yield* new Process.UsageError({ message })
-      }
-      if (Option.isSome(script) && name !== "broadcast" && name !== "map") {
-        const message = `--script: works only with the workloads broadcast and map, not with ${name}`
-        return yield* new Process.UsageError({ message })
-      }
-      const { quiet, request_timeout } = defaults
-      const base: Scenario.Scenario = {
-        ...Struct.omit(given, ["zones", "zone_latency"]),
-        ...(yield* ScenarioFlags.zonesOf(given)),
-        ...(publish && { publish }),
-        ...(random_names && { random_names }),
-        ...(failure_timeout !== FailureTimeout.defaultMs && { failure_timeout }),
-        request_timeout,
-        quiet,
-        faults: []
-      }
-      const lines = Option.isSome(script) ? yield* ScriptFile.read(script.value) : []
-      const scripted = yield* Effect.mapError(
-        applyScript(base, lines),
-        ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
-      )
-      if (name !== "broadcast" && (scripted.requests ?? []).length > 0) {
-        return yield* new Process.UsageError({ message: `--script: the workload ${name} has no broadcast` })
-      }
-      yield* Effect.mapError(
-        Validation.validate(scripted, NodeNames.of(scripted)),
-        ({ message }) => new Process.UsageError({ message })
-      )
-      const settings = Settings.change(Settings.profiles[node.profile], node.settings)
-      yield* Memory.ensureEnough(base, name === "broadcast" ? settings : undefined)
-      const localDefaults = yield* nodeDefaults
-      const extraFlags = Option.toArray(script).map((path) => ["script", path] as const)
-      const job = (index: number): Job => {
-        const scenario = { ...scripted, seed: given.seed + index }
-        return {
-          workload: name,
-          scenario,
-          node: publish ? { ...node, publish } : node,
-          command: reproCommand(scenario, node, name, localDefaults, extraFlags),
-          explain: Option.toArray(explain),
-          folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, scenario.seed)
-        }
-      }
-      const note =
-        Option.isSome(script) && name === "broadcast" && base.zones === undefined
-          ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
-          : Programs.note(name)
-      yield* execute(job, execution, note)
-    },
+export const simulate = Command.make("simulate", flags, (given) =>
+  execute(given).pipe(
     Effect.tapErrorTag(["NotWritten", "NotFinished"], ({ message }) => Console.error(`maelstrom-gossip: ${message}`))
   )
 ).pipe(
@@ -327,6 +312,10 @@ export const simulate = Command.make(
     {
       command: `${Process.executablePath()} simulate --latency 50 --runs 20 --jobs 4`,
       description: "Twenty seeds in a table, on four cores"
+    },
+    {
+      command: `${Process.executablePath()} simulate --latency 50 --vary fanout=1,2,3 --runs 10`,
+      description: "Three values of K, compared on the same ten seeds"
     }
   ])
 )

@@ -1,6 +1,7 @@
 /**
  * `test`: runs executables in any language as a cluster, and checks the history.
  */
+import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -29,6 +30,9 @@ import * as Program from "../runs/Program.ts"
 import * as ProgramSubject from "../runs/ProgramSubject.ts"
 import * as Runs from "../runs/Runs.ts"
 import * as Searches from "../runs/Searches.ts"
+import * as Vary from "../flags/Vary.ts"
+import type * as Printer from "../runs/Printer.ts"
+import { quote } from "../../node/text/Shell.ts"
 
 const flags = {
   ...Flags.parsers(TestFlags.described),
@@ -135,6 +139,7 @@ const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Pro
 
 /** One run of a series, and what to show and keep of it. */
 interface ProgramJob extends Program.Run, Pick<Job.Spec, "command" | "folder"> {
+  readonly program: Program.Program
   /** Whether virtual time runs it twice, to check that the nodes are deterministic. */
   readonly isRepeated: boolean
 }
@@ -145,12 +150,8 @@ const maxQuicklyJudged = 50_000
 const killableIf = <A, E, R>(condition: boolean, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   condition ? Process.withDefaultSignals(work) : work
 
-const perform = Effect.fnUntraced(function* (
-  given: ParsedFlags,
-  program: Program.Program,
-  job: ProgramJob,
-  progress: Job.OnProgress
-) {
+const perform = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob, progress: Job.OnProgress) {
+  const { program } = job
   const toNotWritten = Effect.mapError((error: PlatformError.PlatformError) =>
     Folder.notWritten(job.folder ?? "", error)
   )
@@ -161,7 +162,7 @@ const perform = Effect.fnUntraced(function* (
   // Judging blocks the event loop, so a signal handler could not run. Let a signal kill the process instead. The nodes
   // have already ended, so at worst the summary of earlier runs is missing, and unfinished files stay behind.
   const isLong = history.transmissions.length > maxQuicklyJudged
-  const report = yield* killableIf(isLong || given.runs === 1, Effect.sync(assess))
+  const report = yield* killableIf(isLong || (given.runs === 1 && given.vary.texts.length === 0), Effect.sync(assess))
   const done = yield* killableIf(isLong, Job.finish(report, { ...job, hasScript: true }, { evidence: true }))
   const files = [...done.files, ...(yield* toNotWritten(logs.written))]
   return divergence === undefined
@@ -170,63 +171,98 @@ const perform = Effect.fnUntraced(function* (
 }, Effect.scoped)
 
 /** Performs a job until it fails, at most `--tries` times. Only the last try is shown and kept. */
-const performUntilFailed = Effect.fnUntraced(function* (
-  given: ParsedFlags,
-  program: Program.Program,
-  job: ProgramJob,
-  progress: Job.OnProgress
-) {
+const performUntilFailed = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob, progress: Job.OnProgress) {
   for (let count = 1; ; count++) {
-    const done = yield* perform(given, program, job, progress)
+    const done = yield* perform(given, job, progress)
     const hasPassed = done.outline.valid === true && done.outline.complete
     if (given.tries > 1) yield* Console.error(`Try ${count} of ${given.tries} ${hasPassed ? "passes" : "fails"}.`)
     if (!hasPassed || count === given.tries) return done
   }
 })
 
-/** Prints a hint if the nodes of a run never got a request, and the command line may be the reason. */
-const hintAtStart = Effect.fnUntraced(function* (
-  program: Program.Program,
-  { outline: { failures = [], ops } }: Job.Result
-) {
-  const hint = failures.length > 0 && ops === 0 ? yield* Bin.adviseOnStart(program) : undefined
+/** Prints a hint for a program whose nodes never got a request, if the command line may be the reason. */
+const hintAtStart = Effect.fnUntraced(function* (program: Program.Program) {
+  const hint = yield* Bin.adviseOnStart(program)
   if (hint !== undefined) yield* Console.error(`hint: ${hint}`)
 })
 
-/** Executes and prints the runs, or with `--shrink` the first that fails. */
-const execute = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program, { command, runAt }: Series) {
-  const { json: isJson, runs } = given
-  const folder = Option.getOrUndefined(given.out)
-  if (folder !== undefined) yield* Folder.prepare(folder, given.force)
-  if (given.shrink) {
-    const scriptOf = (index: number) => {
-      const { clients, nodes, scenario, workload } = runAt(index)
-      return Script.fromScenario(workload, { ...scenario, concurrency: clients }, nodes)
-    }
-    const subject = ProgramSubject.make(program, runAt(0))
-    const jobs = program.launch === undefined ? LoadGuard.defaultJobs() : 1
-    yield* Searches.shrinkFirstFailure(subject, {
-      folder,
-      isJson,
-      jobs,
-      searchJobs: 1,
-      runs: runs * given.tries,
-      scriptOf
-    })
-  }
+/** The program of `--bin`, prepared for real or for virtual time until the scope closes. */
+const prepareProgram = Effect.fnUntraced(function* ({ args, bin, lockstep, nemesis, virtual_time }: ParsedFlags) {
+  if (bin === undefined)
+    return yield* refuse("--bin: is missing; it names the program that each node runs (see --help)")
+  const isVirtual = virtual_time || lockstep
+  if (!isVirtual && nemesis.includes("clock")) return yield* refuse(`--nemesis: has clock, ${needsVirtualTime}`)
+  const located = yield* Program.locate(bin, args)
+  if (!isVirtual) return yield* Effect.as(Program.checkForRealTime(located), located)
+  return yield* Effect.mapError(
+    Program.inVirtualTime(located, lockstep),
+    ({ message }) => new Process.NoResult({ message })
+  )
+})
+
+/** Validates a command line, and plans its runs. They write their files into `folder`. */
+const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
+  const { runs, script, tries } = given
+  if (tries > 1 && script === undefined) return yield* refuse("--tries: is for --script; --runs tries several seeds")
+  const program = yield* prepareProgram(given)
+  const { command, runAt } = yield* script === undefined
+    ? fromFlags(given, program)
+    : fromScript(given, program, script)
   const jobOf = (index: number): ProgramJob => {
     const run = runAt(index)
     return {
       ...run,
+      program,
       folder: folder && Folder.pathOfRun(folder, runs === 1, run.scenario.seed),
       isRepeated: index === 0
     }
   }
-  let last: Job.Result | undefined
+  const series: Printer.Series<ProgramJob> = { jobOf, command, folder }
+  return series
+})
+
+/** A single run reports a missing program itself. A comparison would do so only after the runs of other variants. */
+const checkExists = Effect.fnUntraced(function* ({ bin }: Program.Program) {
+  if (!(yield* Bin.isFile(bin))) return yield* refuse(`--bin: there is no such file as ${quote(bin)}`)
+})
+
+const shrinkFirstFailure = (given: ParsedFlags, { folder, jobOf }: Printer.Series<ProgramJob>) => {
+  const scriptOf = (index: number) => {
+    const { clients, nodes, scenario, workload } = jobOf(index)
+    return Script.fromScenario(workload, { ...scenario, concurrency: clients }, nodes)
+  }
+  const { program } = jobOf(0)
+  return Searches.shrinkFirstFailure(ProgramSubject.make(program, jobOf(0)), {
+    folder,
+    isJson: given.json,
+    jobs: program.launch === undefined ? LoadGuard.defaultJobs() : 1,
+    searchJobs: 1,
+    runs: given.runs * given.tries,
+    scriptOf
+  })
+}
+
+const docs = Object.values(TestFlags.described)
+
+/** Executes and prints the runs, or with `--shrink` the first that fails. */
+const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
+  const { args, json: isJson, runs, vary } = given
+  const folder = Option.getOrUndefined(given.out)
+  const { all, comparisonCommand } = yield* Vary.plan(
+    { command: "test", config: flags, docs, given, vary, args, runs, folder },
+    plan
+  )
+  const programs = all.map(({ jobOf }) => jobOf(0).program)
+  if (comparisonCommand !== undefined) yield* Effect.forEach(programs, checkExists)
+  if (folder !== undefined) yield* Folder.prepare(folder, given.force)
+  if (given.shrink) yield* shrinkFirstFailure(given, Arr.getUnsafe(all, 0))
+  let notStarted: Program.Program | undefined
   const run = (job: ProgramJob, progress: Job.OnProgress) =>
-    Effect.tap(performUntilFailed(given, program, job, progress), (done) => Effect.sync(() => (last = done)))
-  yield* Runs.execute(jobOf, {
-    command,
+    Effect.tap(performUntilFailed(given, job, progress), ({ outline: { failures = [], ops } }) =>
+      Effect.sync(() => (notStarted ??= failures.length > 0 && ops === 0 ? job.program : undefined))
+    )
+  yield* Runs.execute(all, {
+    comparisonCommand,
     folder,
     isJson,
     note: [],
@@ -234,35 +270,17 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags, program: Progra
     start: () => Effect.succeed(run),
     threads: 1,
     showsFirstFailure: true,
-    time: program.launch === undefined ? "real" : "virtual"
+    time: programs.some(({ launch }) => launch === undefined) ? "real" : "virtual"
   }).pipe(
-    Effect.tapErrorTag(["NotRun", "RunFailed"], () => (last === undefined ? Effect.void : hintAtStart(program, last)))
+    Effect.tapErrorTag(["NotRun", "RunFailed"], () =>
+      notStarted === undefined ? Effect.void : hintAtStart(notStarted)
+    )
   )
 })
 
 /** The subcommand. */
-export const test = Command.make(
-  "test",
-  flags,
-  Effect.fnUntraced(
-    function* (given) {
-      const { lockstep, script } = given
-      const isVirtual = given.virtual_time || lockstep
-      if (!isVirtual && given.nemesis.includes("clock"))
-        return yield* refuse(`--nemesis: has clock, ${needsVirtualTime}`)
-      if (given.tries > 1 && script === undefined)
-        return yield* refuse("--tries: is for --script; --runs tries several seeds")
-      const located = yield* Program.locate(given.bin, given.args)
-      if (!isVirtual) yield* Program.checkForRealTime(located)
-      const program = isVirtual
-        ? yield* Effect.mapError(
-            Program.inVirtualTime(located, lockstep),
-            ({ message }) => new Process.NoResult({ message })
-          )
-        : located
-      const series = yield* script === undefined ? fromFlags(given, program) : fromScript(given, program, script)
-      yield* execute(given, program, series)
-    },
+export const test = Command.make("test", flags, (given) =>
+  execute(given).pipe(
     Effect.tapErrorTag("NotWritten", ({ message }) => Console.error(`maelstrom-gossip: ${message}`)),
     Effect.scoped
   )
@@ -284,6 +302,10 @@ export const test = Command.make(
     {
       command: `${Process.executablePath()} test -w g-set --bin ./node -- --loud`,
       description: "Arguments after -- go to the nodes"
+    },
+    {
+      command: `${Process.executablePath()} test -w broadcast --vary bin=./old,./new --vary k=2,4 -- --fanout {k}`,
+      description: "Two programs, each with two values of its own flag, compared on the same requests"
     }
   ])
 )

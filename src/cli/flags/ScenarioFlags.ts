@@ -195,6 +195,9 @@ export const consistencyModels = Flags.last(Flag.String("consistency-models")).p
   )
 )
 
+/** The most runs that one command makes. */
+export const maxRuns = 1_000_000
+
 /** The flags that `simulate` and `test` share. */
 export const shared = {
   rate: numeric("rate", "Client requests per second, in total; in the broadcast workload, half of them are reads"),
@@ -211,7 +214,12 @@ export const shared = {
     ranges.node_count,
     "no zones"
   ),
-  zone_latency: optionalNumeric("zone_latency", "With --zones: the mean latency between zones in ms", ranges.latency, "none"),
+  zone_latency: optionalNumeric(
+    "zone_latency",
+    "With --zones: the mean latency between zones in ms",
+    ranges.latency,
+    "none"
+  ),
   topology: choice("topology", Scenario.topologies, defaults.topology, "The topology that is suggested to the nodes"),
   nemesis_interval: nemesisInterval(),
   loss_rate: numeric("loss_rate", "With --nemesis loss: the fraction of messages that are dropped during the fault"),
@@ -225,7 +233,7 @@ export const shared = {
   ),
   availability: availability(),
   seed: numeric("seed", "The random seed"),
-  runs: Flags.numeric("runs", "The number of runs, with consecutive seeds", Range.integer(1, 1_000_000), 1),
+  runs: Flags.numeric("runs", "The number of runs, with consecutive seeds", Range.integer(1, maxRuns), 1),
   force: Flags.toggle("force", "Overwrites earlier runs in the output folder"),
   json: Flags.toggle(
     "json",

@@ -11,6 +11,7 @@ import * as Range from "../../node/text/Range.ts"
 import * as Flags from "./Flags.ts"
 import * as NodeNameFlags from "./NodeNameFlags.ts"
 import * as ScenarioFlags from "./ScenarioFlags.ts"
+import * as Vary from "./Vary.ts"
 
 const { defaults } = Scenario
 const { shared } = ScenarioFlags
@@ -96,11 +97,7 @@ const unlimited = Range.number(0, 1e9)
 /** The flags, as the documentation shows them. */
 export const described = {
   workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
-  bin: Flags.describe(
-    "--bin FILE",
-    "The program that each node runs",
-    Flags.last(Flag.String("bin")).pipe(Flag.withMetavar("file"))
-  ),
+  bin: Flags.describe("--bin FILE", "The program that each node runs; required", Flags.optionalText("bin", "file")),
   virtual_time: Flags.toggle(
     "virtual-time",
     "Runs Node.js, Python or Go nodes in virtual time, which is faster and repeatable, and allows --nemesis clock"
@@ -149,6 +146,7 @@ export const described = {
     flag: "--runs, --test-count",
     parser: Flag.withAlias(shared.runs.parser, "test-count")
   },
+  vary: Vary.described("a flag without its dashes, or occurs as {NAME} in the arguments for the nodes"),
   log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node's name"),
   log_net_send: Flags.toggle("log-net-send", "Shows every message on standard error when it is sent"),
   log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),

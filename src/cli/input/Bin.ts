@@ -14,7 +14,8 @@ import * as BuildTools from "./BuildTools.ts"
 
 const exists = (path: string) => FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.exists(path), () => false))
 
-const isFile = (path: string) =>
+/** Whether a path leads to a file. */
+export const isFile = (path: string) =>
   FileSystem.FileSystem.use((fs) => fs.stat(path)).pipe(
     Effect.map(({ type }) => type === "File"),
     Effect.orElseSucceed(() => false)

@@ -28,6 +28,23 @@ export interface Written {
 export const pathOfRun = (folder: string, isOnly: boolean, seed: number): string =>
   isOnly ? folder : `${folder}/seed-${seed}`
 
+/** The folder of the variant with this index. It has a number, because a value such as `../a.py` is no safe name. */
+export const pathOfVariant = (folder: string, index: number): string => `${folder}/${RunFiles.variantFolder(index)}`
+
+const isSubfolder = (name: string): boolean => /^(seed|variant)-\d+$/.test(name)
+
+/** Removes the files of all runs in a folder and its subfolders, and nothing else. */
+const discardRuns: (
+  folder: string,
+  keepsFolder: boolean
+) => Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> = Effect.fnUntraced(
+  function* (folder, keepsFolder) {
+    const present = yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(folder))
+    for (const name of present.filter(isSubfolder)) yield* discardRuns(`${folder}/${name}`, false)
+    yield* RunFiles.discard(folder, keepsFolder)
+  }
+)
+
 /** Converts a file system error into a message about `--out`. */
 export const notWritten = (folder: string, { reason }: PlatformError.PlatformError): NotWritten => {
   const why = Predicate.isError(reason.cause) ? reason.cause.message : reason.message
@@ -46,15 +63,11 @@ export const prepare = Effect.fnUntraced(function* (folder: string, isForced: bo
     Effect.andThen(fs.readDirectory(folder)),
     Effect.mapError((error) => notWritten(folder, error))
   )
-  const seeds = present.filter((name) => /^seed-\d+$/.test(name))
-  if (seeds.length === 0 && !present.includes("index.html") && !present.includes(RunFiles.scriptFile)) return
+  if (!present.some((name) => isSubfolder(name) || name === "index.html" || name === RunFiles.scriptFile)) return
   if (!isForced) {
     return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
   }
-  yield* RunFiles.discard(folder, true).pipe(
-    Effect.andThen(Effect.forEach(seeds, (name) => RunFiles.discard(`${folder}/${name}`, false))),
-    Effect.mapError((error) => notWritten(folder, error))
-  )
+  yield* Effect.mapError(discardRuns(folder, true), (error) => notWritten(folder, error))
 })
 
 const sizeOf = (files: ReadonlyArray<Written>): string => Words.size(files.reduce((sum, { size }) => sum + size, 0n))

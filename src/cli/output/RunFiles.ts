@@ -21,6 +21,8 @@ import * as NodeLogs from "./NodeLogs.ts"
 import type { Report } from "../../harness/checker/Report.ts"
 import { outline } from "../../harness/report/Summary.ts"
 import type { Told } from "../../harness/drivers/Scenario.ts"
+import * as ComparisonPage from "../../harness/comparison/Page.ts"
+import type { Comparison } from "../../harness/comparison/Rows.ts"
 
 /** Lines are serialized in chunks, because all lines of a long run would exceed the maximum string length. */
 const linesPerChunk = 100
@@ -136,5 +138,16 @@ export const writeOverview = Effect.fnUntraced(function* (
       numbers: columns.map(({ numbers }) => numbers[index])
     }))
   })
+  yield* fs.writeFileString(path.join(folder, "index.html"), html)
+})
+
+/** The name of the folder of the variant with this index, from 0. */
+export const variantFolder = (index: number): string => `variant-${index + 1}`
+
+/** Writes the page of a comparison into the parent folder of its variants. `command` reproduces all of them. */
+export const writeComparison = Effect.fnUntraced(function* (folder: string, comparison: Comparison, command: string) {
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const html = ComparisonPage.render(comparison, { command, pageOf: (index) => `${variantFolder(index)}/index.html` })
   yield* fs.writeFileString(path.join(folder, "index.html"), html)
 })

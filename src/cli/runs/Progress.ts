@@ -53,15 +53,16 @@ const formatTimeLeft = (elapsedMs: number, done: number): string => {
 export const formatLine = (
   { active, done }: State,
   runs: number,
-  times: Times,
+  timesOf: (index: number) => Times,
   elapsedMs: number,
   time: Time = "virtual"
 ): string => {
-  const fractions = [...active.values()].map((progress) => fractionDone(progress, times, time))
+  const fractions = [...active].map(([index, progress]) => fractionDone(progress, timesOf(index), time))
   const total = (done + fractions.reduce((sum, one) => sum + one, 0)) / runs
   const [first] = [...active].toSorted(([a], [b]) => a - b)
   if (first === undefined) return ""
   const [index, { at, messages }] = first
+  const times = timesOf(index)
   return [
     runs === 1 ? "" : `run ${Words.number(index + 1)} of ${Words.number(runs)}: `,
     `${Words.seconds(at)} of ${Words.seconds(times.time_limit + times.quiet)} s${time === "virtual" ? " simulated" : ""}, `,
@@ -99,12 +100,16 @@ export const showOrLogLine = Effect.fnUntraced(function* (line: Effect.Effect<st
 })
 
 /** Shows the progress of runs until the scope closes. */
-export const make = Effect.fnUntraced(function* (runs: number, times: Times, time: Time = "virtual") {
+export const make = Effect.fnUntraced(function* (
+  runs: number,
+  timesOf: (index: number) => Times,
+  time: Time = "virtual"
+) {
   const startedAt = yield* Clock.currentTimeMillis
   const state = yield* Ref.make<State>({ done: 0, active: new Map() })
   const { clear } = yield* showLine(
     Effect.zipWith(Ref.get(state), Clock.currentTimeMillis, (latest, now) =>
-      formatLine(latest, runs, times, now - startedAt, time)
+      formatLine(latest, runs, timesOf, now - startedAt, time)
     )
   )
   return {

@@ -142,7 +142,11 @@ export const isBroadcast = <Scenario extends Circumstances>(
   report: Report<Scenario>
 ): report is BroadcastReport<Scenario> => Predicate.hasProperty(report, "courses")
 
-const withZoneTraffic = <Judged extends Verdict.General>(verdict: Judged, zones: Zones.Zones, history: History): Judged => {
+const withZoneTraffic = <Judged extends Verdict.General>(
+  verdict: Judged,
+  zones: Zones.Zones,
+  history: History
+): Judged => {
   const isCrossing = Zones.crossesZones(zones, history.nodes)
   const crossing = history.transmissions.filter(({ dest, src }) => isCrossing(src, dest))
   return { ...verdict, net: { ...verdict.net, between_zones: traffic(crossing, verdict.ops) } }

@@ -20,13 +20,7 @@ import { type Traffic, traffic } from "./Traffic.ts"
 import * as Unknown from "./Unknown.ts"
 import { expectedErrorsClause, explainNeverSucceeded, explainStuck } from "./Failures.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import {
-  betweenServers,
-  type Defect,
-  type Failure,
-  type History,
-  type Operation
-} from "../history/History.ts"
+import { betweenServers, type Defect, type Failure, type History, type Operation } from "../history/History.ts"
 import { isTimedOut } from "../history/OperationCause.ts"
 import { number } from "../../node/text/Words.ts"
 

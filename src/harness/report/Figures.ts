@@ -258,7 +258,12 @@ const afterStorm: Entry = {
 export const entries = memoize((report: Report.Report): ReadonlyArray<Entry> => {
   const { history, verdict } = report
   if (verdict.ops === 0 && verdict.failures !== undefined) return []
-  const general = [requests(report), ...Arr.fromNullishOr(verdict.latencies?.all).map(requestLatency), traffic(report), ...Arr.fromNullishOr(verdict.net.between_zones).map(zoneTraffic)]
+  const general = [
+    requests(report),
+    ...Arr.fromNullishOr(verdict.latencies?.all).map(requestLatency),
+    traffic(report),
+    ...Arr.fromNullishOr(verdict.net.between_zones).map(zoneTraffic)
+  ]
   if (history.storm !== undefined) return [...general, afterStorm]
   return [...general, ...(Report.isBroadcast(report) ? broadcastEntries(report) : checkerEntries(verdict))]
 })

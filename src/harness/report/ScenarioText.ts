@@ -83,15 +83,14 @@ export const formatZones = ({ zone_latency = 0, zones = 1 }: Zones.Zones): strin
 export const formatLatency = (scenario: Circumstances): string =>
   `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}${formatZones(scenario)}`
 
-const clausesOf = (scenario: Told, history?: History): ReadonlyArray<string> =>
-  [
-    plural(scenario.node_count, "node", "nodes"),
-    `${scenario.topology} topology`,
-    `${scenario.network} network`,
-    formatLatency(scenario),
-    formatLoad(scenario, history),
-    formatFaults(scenario, history)
-  ]
+const clausesOf = (scenario: Told, history?: History): ReadonlyArray<string> => [
+  plural(scenario.node_count, "node", "nodes"),
+  `${scenario.topology} topology`,
+  `${scenario.network} network`,
+  formatLatency(scenario),
+  formatLoad(scenario, history),
+  formatFaults(scenario, history)
+]
 
 const separator = " · "
 

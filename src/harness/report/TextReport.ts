@@ -5,7 +5,6 @@
  * @since 0.2.0
  */
 import * as Columns from "../../node/text/Columns.ts"
-import * as Range from "../../node/text/Range.ts"
 import { key } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
 import * as Failures from "../checker/Failures.ts"
@@ -81,7 +80,8 @@ const propagationTable = (report: Report.BroadcastReport, { flags = false }: Opt
       lessons.size < history.nodes.length || [...lessons.values()].some(({ at }) => Math.round(at - start) > 0)
   )
   const atOnce = all.length - values.length
-  const hint = flags && Zones.maxLatency(scenario) === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
+  const hint =
+    flags && Zones.maxLatency(scenario) === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
   if (values.length === 0) {
     return atOnce === 0 ? [] : [`every node ${had} ${plural(atOnce, "value", "values")} at once${hint}`, ""]
   }

@@ -16,7 +16,14 @@ const times = { time_limit: 20_000, quiet: 10_000 }
 describe("the progress line", () => {
   it("the progress line shows virtual time, messages, the percentage done and the time left", () => {
     const state: Progress.State = { done: 0, active: new Map([[0, { at: 10_000, messages: 12_345 }]]) }
-    assertMentions(Progress.formatLine(state, 1, times, 38_000), "10.0", "30.0 s", "12,345", "38 %", "62 s")
+    assertMentions(
+      Progress.formatLine(state, 1, () => times, 38_000),
+      "10.0",
+      "30.0 s",
+      "12,345",
+      "38 %",
+      "62 s"
+    )
   })
 
   it("the progress line shows the earliest unfinished run, and the percentage of all runs", () => {
@@ -27,17 +34,35 @@ describe("the progress line", () => {
         [2, { at: 0, messages: 5 }]
       ])
     }
-    assertMentions(Progress.formatLine(state, 4, times, 3_600_000), "3 of 4", "0.0", "30.0 s", "5", "71 %", "25 min")
+    assertMentions(
+      Progress.formatLine(state, 4, () => times, 3_600_000),
+      "3 of 4",
+      "0.0",
+      "30.0 s",
+      "5",
+      "71 %",
+      "25 min"
+    )
   })
 
   it("the progress line of real processes is linear in real time", () => {
     const state: Progress.State = { done: 0, active: new Map([[0, { at: 15_000, messages: 60 }]]) }
-    assertMentions(Progress.formatLine(state, 1, times, 15_000, "real"), "15.0", "30.0 s,", "60", "50 %", "15 s")
+    assertMentions(
+      Progress.formatLine(state, 1, () => times, 15_000, "real"),
+      "15.0",
+      "30.0 s,",
+      "60",
+      "50 %",
+      "15 s"
+    )
   })
 
   it("the progress line gives no time estimate at the very start", () => {
     const state: Progress.State = { done: 0, active: new Map([[0, { at: 100, messages: 3 }]]) }
-    assert.match(Progress.formatLine(state, 1, times, 10), / 0 % \w+$/)
+    assert.match(
+      Progress.formatLine(state, 1, () => times, 10),
+      / 0 % \w+$/
+    )
   })
 })
 
@@ -50,7 +75,7 @@ const shown = (isTerminal: boolean) =>
       stderr: () => Sink.forEach((text) => Ref.update(written, (before) => before + String(text)))
     })
     yield* Effect.gen(function* () {
-      const progress = yield* Progress.make(1, times)
+      const progress = yield* Progress.make(1, () => times)
       yield* progress.advance(0, { at: 5000, messages: 7 })
       yield* TestClock.adjust("1 second")
     }).pipe(Effect.scoped, Effect.provide(stdio))

@@ -176,13 +176,13 @@ describe("what a policy decides", () => {
 const nested = (depth: number): unknown => (depth === 0 ? 0 : [nested(depth - 1)])
 const throwing = Schema.Int.check(Schema.makeFilter(() => assert.fail("a broken schema")))
 
-it.effect.each<[string, Policy<any>["header"], () => Decision<unknown>, string]>([
+it.effect.each<[string, Schema.Top | undefined, () => Decision<unknown>, string]>([
   ["throws", undefined, () => assert.fail("a slip"), "a slip"],
   ["returns a negative number", undefined, () => ({ peers: -0.5 }), "-0.5"],
   ["returns NaN", undefined, () => ({ peers: Number.NaN }), "NaN"],
   ["returns a name instead of a list", undefined, () => ({ peers: "n3" as never }), "string"],
   ["returns a header that does not fit", Schema.Int, () => ({ peers: 1, header: 1.5 }), "header"],
-  ["returns a header that JSON cannot hold", Schema.Number, () => ({ peers: 1, header: Number.NaN }), "NaN"],
+  ["returns a header that JSON cannot hold", Schema.Unknown, () => ({ peers: 1, header: Number.NaN }), "NaN"],
   ["returns a header that is too deep", Schema.Unknown, () => ({ peers: 1, header: nested(1001) }), "1000"],
   ["returns a header, but has no schema", undefined, () => ({ peers: 1, header: 1 }), "schema"],
   ["has a schema that throws", throwing, () => ({ peers: 1, header: 1 }), "a broken schema"]
@@ -190,8 +190,8 @@ it.effect.each<[string, Policy<any>["header"], () => Decision<unknown>, string]>
   "a policy that %s is a defect, but the value is stored, and the other values are forwarded",
   ([, header, bad, fact]) => {
     const log: Array<string> = []
-    const policy: Policy<any> = {
-      ...(header && { header }),
+    const policy: Policy<unknown> = {
+      ...(header && { header: header as Schema.Codec<unknown> }),
       forward: ({ value }) => (value === 0 ? { peers: 1 } : bad())
     }
     return Effect.gen(function* () {
@@ -275,7 +275,7 @@ it.effect("at the end of input, a value that the policy has kept back is brought
 )
 
 describe("on a link", () => {
-  const linked = (policy: Policy<any>, link = {}) => {
+  const linked = <Header>(policy: Policy<Header>, link = {}) => {
     const wire = Effect.runSync(Effect.provide(Effect.service(Forwarding), Forwarding.layer(policy)))
     return caughtUp({ settings: plain, options: { publishes: false, policy: wire } }, link)
   }
@@ -381,8 +381,8 @@ describe("in a simulation", () => {
       const bodies = history.transmissions.map(({ text }) => JSON.parse(text).body)
       // A published value travels as a list, which has `wait`.
       const isPublished = (body: RawBody) => "wait" in body
-      const withValues = (all: ReadonlyArray<any>) => all.filter((body) => body?.messages?.length > 0)
-      const [firstOfMap] = withValues(bodies.filter(({ type }) => type === "gossip_map").map(({ message }) => message))
+      const withValues = (all: typeof bodies) => all.filter((body) => body?.messages?.length > 0)
+      const [firstOfMap] = withValues(bodies.filter(({ type }) => type === "gossip_map").map((body) => body.message))
       assert.isTrue(isPublished(firstOfMap))
       assert.isFalse(isPublished(withValues(bodies.filter(({ type }) => type === "gossip"))[0]))
     })

@@ -77,18 +77,28 @@ const distribution = (column: Column, numbers: ReadonlyArray<number>, runCount: 
 <svg class="histogram" viewBox="0 0 ${bars * barWidth} ${height}" role="img" aria-label="${escape(label)}">${drawn.join("")}</svg></div>`
 }
 
-// Sorting uses `data-value`. Missing figures sort last.
-const cell = (content: string, value: number | undefined): string =>
+/** A cell of a {@link sortableTable}: HTML, and the number by which it is sorted. A cell without a number sorts last. */
+export const sortableCell = (content: string, value: number | undefined): string =>
   `<td class="number" data-value="${value ?? "Infinity"}">${content}</td>`
 
-const row = ({ isComplete, isValid, numbers, page, seed }: Row, columns: ReadonlyArray<Column>): string => {
+/** The table that the script `Sorting.ts` sorts. A page can have one. */
+export const sortableTable = (heads: ReadonlyArray<string>, rows: ReadonlyArray<ReadonlyArray<string>>): string =>
+  `<div class="rows"><table id="runs"><thead><tr>${heads.map((head) => `<th><button>${escape(head)}</button></th>`).join("")}</tr></thead><tbody>
+${rows.map((cells) => `<tr>${cells.join("")}</tr>`).join("\n")}
+</tbody></table></div>`
+
+const row = (
+  { isComplete, isValid, numbers, page, seed }: Row,
+  columns: ReadonlyArray<Column>
+): ReadonlyArray<string> => {
   const isGood = isValid === true && isComplete
   const verdict = `${isValid === true ? "valid" : isValid === false ? "not valid" : "validity unknown"}, ${isComplete ? "complete" : "not complete"}`
   const cells = columns.map((column, index) => {
     const value = numbers[index]
-    return cell(value === undefined ? "—" : column.text(value), value)
+    return sortableCell(value === undefined ? "—" : column.text(value), value)
   })
-  return `<tr>${cell(`<a href="${escape(page)}">${seed}</a>`, seed)}<td data-value="${isGood ? 1 : 0}">${badge(isGood, verdict)}</td>${cells.join("")}</tr>`
+  const link = sortableCell(`<a href="${escape(page)}">${seed}</a>`, seed)
+  return [link, `<td data-value="${isGood ? 1 : 0}">${badge(isGood, verdict)}</td>`, ...cells]
 }
 
 /** The page as HTML. */
@@ -115,9 +125,10 @@ ${columns
   .join("\n")}
 </dl>
 <section><h2>Runs</h2><p>Click a column header to sort by it. A seed links to the page of its run. ${escape(legend)}</p>
-<div class="rows"><table id="runs"><thead><tr>${heads.map((head) => `<th><button>${escape(head)}</button></th>`).join("")}</tr></thead><tbody>
-${rows.map((one) => row(one, columns)).join("\n")}
-</tbody></table></div></section>`,
+${sortableTable(
+  heads,
+  rows.map((one) => row(one, columns))
+)}</section>`,
     { programs: [program] }
   )
 }

@@ -82,6 +82,15 @@ const loop = Effect.gen(function* () {
 export type Provided = Registry | NodeState | Self | Rpc.Rpc
 
 /**
+ * The type of a node's `parts`: any layer that needs only what the node provides. `E` is the error with which the layer
+ * may fail, and `R` has the further services that it needs.
+ *
+ * @category models
+ * @since 0.11.0
+ */
+export type Parts<E = never, R = never> = Layer.Layer<never, E, Provided | R>
+
+/**
  * The layer of the {@link Provided} services, for a node that starts with the given state.
  *
  * @category layers

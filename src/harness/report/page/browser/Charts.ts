@@ -5,25 +5,14 @@
  */
 import uPlot from "uplot"
 import type { Charts, Curves, Traffic } from "../PageData.ts"
+import { axis, colour, onChange, seriesColours } from "./Theme.ts"
 import * as Zoom from "./Zoom.ts"
 
-const colour = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name)
-const seriesColours = 5
-
-const font = "13px system-ui, sans-serif"
 const chartHeight = 300
 
 const number = (value: number): string => value.toLocaleString("en-US", { maximumFractionDigits: 0 })
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`
 const milliseconds = (time: number): string => `${number(time)} ms`
-const axis = (label: string): uPlot.Axis => ({
-  label,
-  font,
-  labelFont: font,
-  stroke: colour("--text"),
-  grid: { stroke: colour("--line"), width: 1 },
-  ticks: { stroke: colour("--line"), width: 1 }
-})
 
 /** A vertical axis from 0 to 100 %. */
 const shareAxis = (label: string): uPlot.Axis => ({
@@ -264,10 +253,4 @@ const drawAll = (): void => {
 }
 
 more?.addEventListener("toggle", drawAll)
-let width = innerWidth
-addEventListener("resize", () => {
-  // A phone changes its height whenever it hides the address bar.
-  if (innerWidth !== width) drawAll()
-  width = innerWidth
-})
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", drawAll)
+onChange(drawAll)

@@ -1,0 +1,135 @@
+/**
+ * `--vary` of `simulate` and `test`.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import { assertMentions } from "../../Mentions.ts"
+import { assertRefused, emptyFolder, file, live } from "../../process/Executable.ts"
+import { brief, run, simulate } from "../CommandLine.ts"
+
+const plain = `${brief} --node-count 8 --meeting-ms 0 --repair-interval-ms 0`
+const parse = ({ lines }: { readonly lines: ReadonlyArray<string> }) => lines.map((line) => JSON.parse(line))
+
+describe("simulate", () => {
+  it.live("every variant of a grid has the runs and the summary of its single command", () =>
+    live(
+      Effect.gen(function* () {
+        const all = parse(yield* simulate(`${plain} --runs 2 --json --vary fanout=1,7 --vary network=ideal,maelstrom`))
+        assert.deepStrictEqual(
+          all.slice(0, 4).map(({ seed, variant }) => [variant.fanout, variant.network, seed]),
+          [
+            [1, "ideal", 1],
+            [1, "ideal", 2],
+            [1, "maelstrom", 1],
+            [1, "maelstrom", 2]
+          ]
+        )
+        assert.deepStrictEqual(
+          all.flatMap(({ variant, ...rest }) => (variant.fanout === 7 && variant.network === "ideal" ? [rest] : [])),
+          parse(yield* simulate(`${plain} --runs 2 --json --fanout 7 --network ideal`))
+        )
+      })
+    )
+  )
+
+  it.live("the table has a row for each variant, and the repeat command runs the first failure alone", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, lines, stderr } = yield* simulate(`${plain} --runs 2 --vary fanout=7,1`)
+        assert.match(lines.find((line) => line.startsWith("7 ")) ?? "", /2\/2 +2\/2 +100\.0 %/)
+        assert.match(lines.find((line) => line.startsWith("1 ")) ?? "", / 0\/2 /)
+        assertMentions(stderr, "2 of 4", "--fanout 1", "--seed 1")
+        assert.notInclude(stderr, "--vary")
+        assert.strictEqual(exitCode, 1)
+        assert.strictEqual((yield* simulate(`${plain} --vary fanout=6,7`)).exitCode, 0)
+      })
+    )
+  )
+
+  it.live("a switch can vary, and a varied flag wins over its variable", () =>
+    live(
+      Effect.gen(function* () {
+        const args = `simulate ${plain} --json --vary fanout=7 --vary random-names=false,true`.split(" ")
+        const [first, second] = parse(yield* run(args, { MAELSTROM_GOSSIP_FANOUT: "1" }))
+        assert.isTrue(first.complete)
+        assert.isAbove(second.net.servers.bytes, first.net.servers.bytes)
+      })
+    )
+  )
+
+  it.live("the page's command repeats the comparison, and --force removes the runs of an earlier one", () =>
+    live(
+      Effect.gen(function* () {
+        const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+        const { stdout } = yield* simulate(`${brief} --runs 2 --vary latency=1,2,3 --out ${folder}`)
+        const [, flags = ""] = /<pre>.* simulate (.*)<\/pre>/.exec(yield* file(folder, "index.html")) ?? []
+        assert.strictEqual((yield* simulate(flags)).stdout, stdout)
+        assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 3)
+        yield* fs.writeFileString(`${folder}/variant-2/notes.txt`, "mine")
+        yield* simulate(`${brief} --vary latency=1 --out ${folder} --force`)
+        assert.sameMembers(yield* fs.readDirectory(folder), ["index.html", "variant-1", "variant-2"])
+        assert.deepStrictEqual(yield* fs.readDirectory(`${folder}/variant-2`), ["notes.txt"])
+        // The variants replay one script, and differ in a flag of the node.
+        const replay = `--script ${folder}/variant-1/script.json`
+        assert.lengthOf((yield* simulate(`${replay} --json --vary fanout=1,2`)).lines, 4)
+        assertRefused(yield* simulate(`${replay} --vary latency=0,5`), "--latency", "script")
+      })
+    )
+  )
+
+  it.live.each([
+    ["--vary fanuot=1,2", "fanuot"],
+    ["--vary meeting_ms=1,2", "meeting-ms"],
+    ["--vary fanout", "latency=10,100"],
+    ["--vary fanout=1,-2", "-2"],
+    ["--vary fanout=1,,2", "empty"],
+    ["--vary fanout=1,2,1", "twice"],
+    ["--vary fanout=1 --vary fanout=2", "twice"],
+    ["--vary latency=1,2 --latency 0", "--latency"],
+    ["--vary nemesis=none,join", "nemesis=join"],
+    ["--vary fanout=1,2 --runs 500001", "1,000,002"],
+    ["--vary fanout=1,2 --shrink", "--shrink"],
+    ...["seed", "runs", "jobs", "workload", "script", "shrink", "out", "json"].map((name) => [
+      `--vary ${name}=1,2`,
+      `--${name}`
+    ])
+  ])("%s is refused before the first run", ([flags = "", fact = ""]) =>
+    live(Effect.map(simulate(flags), (result) => assertRefused(result, fact)))
+  )
+})
+
+describe("test", () => {
+  const script = "test/harness/drivers/process/nodes/shell.sh"
+  const test = (flags: string) => run(`test -w lin-kv -n a --time-limit 0 ${flags}`.split(" "))
+
+  it.live("each program gets each value as it was written, and a path leads no file out of --out", () =>
+    live(
+      Effect.gen(function* () {
+        const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+        for (const name of ["old", "new"]) {
+          const text = `#!/bin/sh\necho ${name} "$@" >>${folder}/started\nexec ${process.cwd()}/${script}\n`
+          yield* fs.writeFileString(`${folder}/${name}`, text, { mode: 0o755 })
+        }
+        const vary = `--vary bin=${folder}/old,${folder}/new --vary k=0.50,../{k}`
+        const { exitCode } = yield* test(`${vary} --out ${folder}/out -- --k={k} {other}`)
+        assert.strictEqual(exitCode, 0)
+        assert.strictEqual(
+          yield* file(folder, "started"),
+          ["old", "new"].map((name) => `${name} --k=0.50 {other}\n${name} --k=../{k} {other}\n`).join("")
+        )
+        assert.sameMembers(yield* fs.readDirectory(folder), ["old", "new", "started", "out"])
+      })
+    )
+  )
+
+  it.live.each([
+    [`--bin ${script} --vary k=1,2`, "{k}"],
+    [`--vary bin=${script},./no-such-node`, "no-such-node"],
+    ["--vary latency=1,2", "--bin"],
+    [`--bin ${script} --vary node=b,c`, "--node"],
+    [`--bin ${script} --vary test-count=1,2`, "--test-count"]
+  ])("%s is refused before the first run", ([flags = "", fact = ""]) =>
+    live(Effect.map(test(flags), (result) => assertRefused(result, fact)))
+  )
+})
