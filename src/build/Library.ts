@@ -35,8 +35,8 @@ const inline = (module: string, platform: esbuild.Platform) =>
 
 const page = Effect.promise(() =>
   esbuild.build({
-    entryPoints: ["dist/lib/harness/report/page/*.js"],
-    outdir: "dist/lib/harness/report/page",
+    entryPoints: ["dist/lib/harness/report/page/*.js", "dist/lib/harness/comparison/Page.js"],
+    outdir: "dist/lib/harness",
     allowOverwrite: true,
     bundle: true,
     external: ["*.js"],

@@ -8,6 +8,7 @@ import plotting from "../../../build/page/Plots.js.txt"
 import sorting from "../../../build/page/Sorting.js.txt"
 import { printable } from "../../node/text/Untrusted.ts"
 import { capitalize } from "../../node/text/Words.ts"
+import { chartCredit } from "../report/page/Credit.ts"
 import { badge, document, escape, json, sentence } from "../report/page/Html.ts"
 import { sortableCell, sortableTable } from "../report/page/Overview.ts"
 import type { Plot, PlotData } from "../report/page/PlotData.ts"
@@ -99,7 +100,7 @@ ${warnings.map((warning) => `<p><strong>Warning:</strong> ${escape(warning)}.</p
 <section><h2>Variants</h2><p>Click a column header to sort by it. ${origin === undefined ? "" : "The first cell of a row links to its runs. "}${escape(Rows.legend(comparison, columns))}</p>
 ${tableOf(comparison, columns, origin)}</section>
 <div class="plots">${columns.map(chartOf).join("\n")}</div>
-<footer><p>A vertical bar is the range over the runs. Charts by uPlot, © Leon Sorokin.</p></footer>
+<footer><p>A vertical bar is the range over the runs.</p>${chartCredit}</footer>
 <script type="application/json" id="data">${json(plotDataOf(comparison, columns))}</script>`,
     { programs: [sorting, plotting] }
   )

@@ -2,9 +2,9 @@
  * Renders the page of a run: one self-contained HTML file with its scripts, style and data inline.
  */
 import charting from "../../../../build/page/Charts.js.txt"
-import licences from "../../../../build/page/Licences.txt"
 import viewing from "../../../../build/page/View.js.txt"
 import * as Arr from "effect/Array"
+import { chartCredit } from "./Credit.ts"
 import { format, formatLatency } from "../Figure.ts"
 import type { Entry } from "../Figures.ts"
 import * as Kinds from "../Kinds.ts"
@@ -215,8 +215,7 @@ ${more(data)}
 </details>
 <footer>
 ${command === "" ? "" : `<p>This command runs it again:</p>\n<pre>${escape(command)}</pre>`}
-<p>Charts by uPlot, © Leon Sorokin.</p>
-<details><summary>Licence</summary><pre>${escape(licences)}</pre></details>
+${chartCredit}
 </footer>
 <script type="application/json" id="data">${json(charts)}</script>`,
     { programs: diagrams === undefined ? [charting] : [viewing, charting] }
