@@ -18,9 +18,10 @@ import { Fingerprints } from "../../service/client/Fingerprints.ts"
 import { limits } from "../../service/http/Limits.ts"
 import { Put } from "../../service/map/Messages.ts"
 import * as Cluster from "../client/Cluster.ts"
+import { cached } from "../client/import/Cache.ts"
 import { check, refuseCompressed, type Rules } from "../client/import/Check.ts"
 import * as Entries from "../client/import/Entries.ts"
-import type { Pass, Placed } from "../client/import/Findings.ts"
+import type { Finding, Pass, Placed } from "../client/import/Findings.ts"
 import type { Query } from "../client/import/List.ts"
 import { Notes, print } from "../client/import/Notes.ts"
 import * as Source from "../client/import/Source.ts"
@@ -47,13 +48,19 @@ const batchesOf = (pass: Pass, { file, skipsInvalid }: Options): Stream.Stream<R
   Stream.suspend(() => {
     const batch: Array<Placed> = []
     let bytes = 0
-    const add = (entry: Placed): ReadonlyArray<ReadonlyArray<Placed>> => {
-      bytes += HeapSize.of(entry.value)
-      if (batch.push(entry) < maxBatch.entries && bytes < maxBatch.bytes) return []
-      bytes = 0
-      return [batch.splice(0)]
+    /** Returns the batches that are now full. */
+    const add = (findings: ReadonlyArray<Finding>): ReadonlyArray<ReadonlyArray<Placed>> => {
+      const full: Array<ReadonlyArray<Placed>> = []
+      for (const finding of findings) {
+        if (finding._tag !== "Entry") continue
+        bytes += HeapSize.of(finding.entry.value)
+        if (batch.push(finding.entry) < maxBatch.entries && bytes < maxBatch.bytes) continue
+        bytes = 0
+        full.push(batch.splice(0))
+      }
+      return full
     }
-    const onInvalid = (message: string): Effect.Effect<void, Process.Failed> =>
+    const onInvalid = ({ message }: { readonly message: string }): Effect.Effect<void, Process.Failed> =>
       skipsInvalid
         ? Output.note(`skipped ${message}`)
         : Effect.fail(new Process.Failed({ message: `${file} has changed during the import: ${message}` }))
@@ -61,11 +68,11 @@ const batchesOf = (pass: Pass, { file, skipsInvalid }: Options): Stream.Stream<R
       Stream.mapError(({ message }) => new Process.Failed({ message })),
       Stream.tap((findings) =>
         Effect.forEach(
-          findings.flatMap((finding) => (finding._tag === "Invalid" ? finding.message : [])),
+          findings.filter((finding) => finding._tag === "Invalid"),
           onInvalid
         )
       ),
-      Stream.map((findings) => findings.flatMap((finding) => (finding._tag === "Entry" ? add(finding.entry) : []))),
+      Stream.map(add),
       Stream.flattenIterable,
       Stream.concat(Stream.sync(() => batch))
     )
@@ -105,7 +112,9 @@ class Selection {
 const openInput = Effect.fnUntraced(function* (options: Options, limit: Client["limit"]) {
   const source = yield* Source.open(options.file)
   yield* refuseCompressed(source, options)
-  return yield* Entries.recognise(source, limit, options.template, options.query)
+  const { query, template } = options
+  const input = yield* Entries.recognise(source, limit, template, query)
+  return template === undefined ? input : { ...input, pass: cached(input.pass, template.value) }
 })
 
 /** Checks an input as an import does, and prints each of its keys once. */
@@ -117,7 +126,10 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
   if (options.keepsExisting) yield* Output.note("warning: --dry-run asks no node, so it also prints keys that exist")
   const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
   const takeNewKeys = (batch: ReadonlyArray<Placed>): ReadonlyArray<string> =>
-    selection.select(batch).flatMap(({ key }) => (printed.add(key) ? key : []))
+    selection
+      .select(batch)
+      .map(({ key }) => key)
+      .filter((key) => printed.add(key))
   // The summary is printed only if the stream ends. If `head` closes the pipe early, the count would be too low.
   const summary = Effect.suspend(() =>
     Effect.andThen(selection.printSkipped(), Output.note(`would import ${keys(printed.size)}; nothing was written`))
@@ -144,7 +156,9 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
   /** Returns whether to go on. */
   const send = Effect.fnUntraced(function* (batch: ReadonlyArray<Placed>) {
     unsent -= batch.length
-    const writes = selection.select(batch).map((entry) => ({ ...entry, ttlMs: entry.ttl_ms ?? ttlMs }))
+    const writes = selection
+      .select(batch)
+      .map(({ key, place, ttl_ms, value }) => ({ key, place, value, ttlMs: ttl_ms ?? ttlMs }))
     const outcomes = yield* puts.putAll(writes)
     for (const [index, { key, place }] of writes.entries()) {
       const outcome = outcomes[index]

@@ -33,13 +33,16 @@ export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): R
   const outcome = Forms.read(line, layout)
   const own = cellsOf(line, outcome)
   const further = Semicolons.cellsOf(line, layout)
-  const unread = ["", ...own.slice(1), ...further.map((cell) => (Semicolons.isSpamhausField(cell) ? "" : cell))]
+  const cells = further.length === 0 ? own : own.concat(further)
+  const unread = cells.map((cell, at) =>
+    at === 0 || (at >= own.length && Semicolons.isSpamhausField(cell)) ? "" : cell
+  )
   const isDueToHeader = further.some(Boolean) && !Semicolons.beginsColumn(line)
   const semicolonHeaderLine = isDueToHeader ? layout.semicolonHeaderLine : undefined
   const read: Row["read"] = () =>
     Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeaderLine }))
   const [{ text }, isHeader] = [line, line.number === layout.header?.number]
-  return findSection(text, place) ?? { _tag: "Row", place, text, isHeader, cells: own.concat(further), read }
+  return findSection(text, place) ?? { _tag: "Row", place, text, isHeader, cells, read }
 }
 
 /** The rows of a text. */

@@ -117,10 +117,12 @@ const decodeKey = Schema.decodeResult(Key)
 const toEntries = (place: string, reading: Reading, { prefix, value }: Template): ReadonlyArray<Finding> => {
   const { addresses, warning } = reading
   const findings: Array<Finding> = addresses.length === 0 ? [] : [{ _tag: "ChosenRow", reading }]
-  for (const address of addresses.flatMap(expand)) {
-    const key = decodeKey(prefix + address)
-    if (Result.isSuccess(key)) findings.push({ _tag: "Entry", entry: { place, key: key.success, value } })
-    else findings.push(invalid(place, Issue.format(key.failure.issue, ["key"])))
+  for (const written of addresses) {
+    for (const address of expand(written)) {
+      const key = decodeKey(prefix + address)
+      if (Result.isSuccess(key)) findings.push({ _tag: "Entry", entry: { place, key: key.success, value } })
+      else findings.push(invalid(place, Issue.format(key.failure.issue, ["key"])))
+    }
   }
   if (warning !== undefined) findings.push({ _tag: "Warning", message: `${place}: ${warning}` })
   return findings
@@ -156,8 +158,15 @@ export const read = (list: List, template: Template): Pass =>
       const reason = Where.explainNearMiss(conditions, row.cells, shape)
       return reason === undefined ? [] : [invalid(row.place, reason)]
     }
+    const readChunk = (chunk: ReadonlyArray<Row | Finding>): ReadonlyArray<Finding> => {
+      // A plain loop, because `flatMap` takes as long as reading the rows.
+      const findings: Array<Finding> = []
+      for (const row of chunk)
+        for (const finding of row._tag === "Row" ? findingsOf(row) : [row]) findings.push(finding)
+      return findings
+    }
     return Stream.concat(
-      Stream.map(rows, (chunk) => chunk.flatMap((row) => (row._tag === "Row" ? findingsOf(row) : row))),
+      Stream.map(rows, readChunk),
       Stream.sync(() => matches.describe(shape))
     )
   })

@@ -11,15 +11,26 @@ const widthBitsOf = (address: string): number => (address.includes(":") ? 128 : 
 
 /** Whether a text is an IP address or a CIDR network. */
 export const isNetwork = (text: string): boolean => {
-  const [, address = text, bits = "0"] = /^(.*)\/(0|[1-9]\d*)$/.exec(text) ?? []
-  return isIP(address) !== 0 && Number(bits) <= widthBitsOf(address)
+  const slash = text.indexOf("/")
+  if (slash === -1) return isIP(text) !== 0
+  const [address, bits] = [text.slice(0, slash), text.slice(slash + 1)]
+  return /^(?:0|[1-9]\d*)$/.test(bits) && isIP(address) !== 0 && Number(bits) <= widthBitsOf(address)
 }
 
+/** The hexadecimal digits of some groups of an IPv6 address. The last group may be an IPv4 address. */
+const toHex = (groups: string): string => {
+  let hex = ""
+  for (const group of groups === "" ? [] : groups.split(":")) {
+    hex += group.includes(".") ? toInteger(group).toString(16).padStart(8, "0") : group.padStart(4, "0")
+  }
+  return hex
+}
+
+/** The bits of a valid address. ipaddr.js takes several times as long, since it checks the address again. */
 const toInteger = (address: string): bigint => {
   if (widthBitsOf(address) === 32) return BigInt(address.split(".").reduce((sum, byte) => 256 * sum + Number(byte), 0))
-  // ipaddr.js refuses some zones, such as `%eth0.7`, and would take `::192.0.2.7` for `::ffff:192.0.2.7`.
-  const { parts } = ipaddr.IPv6.parse(address.replace(/%.*/, "").replace(/^::(?=\d+\.)/, "0::"))
-  return parts.reduce((sum, part) => (sum << 16n) | BigInt(part), 0n)
+  const [head = "", tail = ""] = address.replace(/%.*/, "").split("::").map(toHex)
+  return BigInt(`0x${head}${tail.padStart(32 - head.length, "0")}`)
 }
 
 const toAddress = (integer: bigint, widthBits: number): string => {
@@ -34,6 +45,7 @@ const toAddress = (integer: bigint, widthBits: number): string => {
  * has no `/32`.
  */
 export const networksIn = (range: string): ReadonlyArray<string> => {
+  if (!range.includes("-")) return []
   const [, first = "", last = ""] = /^([\da-f.:]+)-([\da-f.:]+)$/i.exec(range) ?? []
   if (isIP(first) === 0 || isIP(first) !== isIP(last)) return []
   const [widthBits, end] = [widthBitsOf(first), toInteger(last) + 1n]
@@ -73,8 +85,8 @@ const spanOf = (network: string): Span => {
  * other valid address.
  */
 export const clearHostBits = (valid: string): string | undefined => {
+  if (!valid.includes("/")) return undefined
   const [address = "", prefixBits] = valid.split("/")
-  if (prefixBits === undefined) return undefined
   const [widthBits, written] = [widthBitsOf(address), toInteger(address)]
   const hostBits = BigInt.asUintN(widthBits - Number(prefixBits), written)
   return hostBits === 0n ? undefined : `${toAddress(written - hostBits, widthBits)}/${prefixBits}`
@@ -96,9 +108,12 @@ const localSpans: ReadonlyArray<Span> = [
   ["169.254.0.0/16", "fe80::/10"]
 ].flatMap((networks) => networks.map(spanOf))
 
+/** Matches the first byte or group of each of the `localSpans`, and a network so wide that it may begin elsewhere. */
+const mayBeLocal = /^(?:1(?:00?|27|69|72|92)\.|[0:]|f[c-e])|\/\d$/i
+
 /** Whether a text is an address or a network with any loopback, private or link-local address in it. */
 export const isLocal = (text: string): boolean => {
-  if (!isNetwork(text)) return false
+  if (!mayBeLocal.test(text) || !isNetwork(text)) return false
   const { first, last } = spanOf(text)
   return localSpans.some((local) => first <= local.last && local.first <= last)
 }

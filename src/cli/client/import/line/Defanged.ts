@@ -10,6 +10,7 @@ const defangedMark = / ?[[({] ?([.:@]|dot|at|(?<=\w.)::) ?[\])}] ?/gi
 /** Whether a text has an address or a URL that is defanged, such as `a[.]example` or `hxxp://`. */
 export const hasDefanged = (text: string): boolean => {
   if (/\bhxxps?:|\[:(?:\]\/\/|\/\/\])/i.test(text)) return true
+  if (!/[[({]/.test(text)) return false
   const restored = text.replaceAll(defangedMark, (_, mark: string) => mark.replace(/dot/i, ".").replace(/at/i, "@"))
   const count = (words: string): number => words.split(/[\s,;|"'/]|\b\^|(?<=\.\w{1,63}):/).filter(isAddress).length
   return restored !== text && count(restored) > count(text)

@@ -190,13 +190,16 @@ export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 const fragment = /^[^\s,;|]+(?:\s*[\s,;|]["']?\/ ?\d{1,3}| +(?:[-–—]|\.\.) ?[\da-f]{1,4}(?:[.:][\da-f]+)*)$/
 
 const readAnyForm = (line: Line, layout: Layout): Outcome => {
-  const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
+  const { fields, raw, text } = line
+  const [first = "", ...remark] = fields
   // Refuse every line of these formats, even a line that happens to be just an address.
   if (layout.format === "html") return refuse(text, "HTML")
   if (layout.format === "apache") return refuse(text, "part of Apache's access rules")
   if (raw.length > maxLineLength) return refuse(text, "longer than 1 MiB; put each address on a line of its own")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
   if (line.number === layout.header?.number) return leaveOut(remark.filter(mayBeAddress), "is in the header")
+  // Most lines of most lists are just an address, which none of the forms would claim.
+  if (layout.format === "plain" && text === first && isAddress(text)) return accept(fields)
   for (const form of forms) {
     const outcome = form(line, layout)
     if (outcome !== undefined) return outcome

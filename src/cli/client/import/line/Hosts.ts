@@ -36,8 +36,10 @@ export const isForeign = (name: string): boolean => !ownName.test(name) && !sink
 export type Role = "block" | "csvBlock" | "own" | "mapping"
 
 /** Undefined if the line gives no name to an address. */
-export const roleOf = ({ fields: [address = "", ...names], text }: Line): Role | undefined => {
-  if (names.length === 0 || (isIP(address) === 0 && !sink.test(address))) return undefined
+export const roleOf = ({ fields, text }: Line): Role | undefined => {
+  if (fields.length < 2) return undefined
+  const [address = "", ...names] = fields
+  if (isIP(address) === 0 && !sink.test(address)) return undefined
   const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
   const isBlock = sink.test(address) && kindOf(name ?? "") === "domain"
   // `127.0.0.1,a.example` may be an address with a remark rather than a hosts line. That reading is ruled out if the

@@ -28,11 +28,13 @@ export const separators: ReadonlyArray<string> = [",", ";", "|", "\t"]
 export const columnSeparator = new RegExp(`[${separators.join("")}]`)
 
 /** The words of all columns, without their quotes. The first is empty if the text begins with a separator. */
-export const fieldsOf = (text: string): ReadonlyArray<string> =>
-  text
+export const fieldsOf = (text: string): ReadonlyArray<string> => {
+  if (!/[\s,;|"']/.test(text)) return [text]
+  return text
     .split(/[\s,;|]+/)
     .map((field) => (/["']/.test(field) ? field.replaceAll(/^["']|["']$/g, "") : field))
     .filter((field, index) => index === 0 || field !== "")
+}
 
 /** The rest of a text after its first `count` fields, from the next field on. */
 export const dropFields = (text: string, count: number): string => {
@@ -95,7 +97,9 @@ export const readRaw = (text: Text): Stream.Stream<ReadonlyArray<string>, Proces
 export const read = (text: Text): Stream.Stream<ReadonlyArray<Line>, Process.UsageError> =>
   Stream.suspend(() => {
     let lineCount = 0
-    return Stream.map(readRaw(text), (lines) => lines.flatMap((line) => parse(line, ++lineCount) ?? []))
+    return Stream.map(readRaw(text), (lines) =>
+      lines.map((line) => parse(line, ++lineCount)).filter((line) => line !== undefined)
+    )
   })
 
 /** The first lines of a list, from which its kind is judged. */
