@@ -44,8 +44,10 @@ export interface Options extends Omit<Connection.Options, "name"> {
   /** The name of this node, unique among the live nodes of the cluster. Default: the host name. */
   readonly node?: string | undefined
   /**
-   * Whether the node fails to start if no NATS server answers. If false, the node starts anyway, and connects in the
-   * background. Default: true.
+   * What a starting node does if no NATS server answers. If true, it waits for one attempt at each server, and then
+   * fails. If false, it starts within about a second, and keeps trying in the background, as a test needs that starts
+   * its server at the same time. Default: true, but false for a service or `join` with a journal, whose node can answer
+   * from its disk.
    *
    * @since 0.3.0
    */

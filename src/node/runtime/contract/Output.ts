@@ -84,8 +84,9 @@ export interface Note {
    */
   readonly topic?: string
   /**
-   * Whether the note says that the condition is over of which notes with its `topic` have warned. Such a note is logged
-   * only after a warning, and at a level that the log shows. Default: false.
+   * Notes with a `topic` often warn of a fault that lasts, such as "the queue is full". Set this on the note that says
+   * that the fault is over, such as "the queue has room again", and give it the same topic. The node logs that note
+   * only if it has logged a warning on the topic, and then even if the log shows only warnings. Default: false.
    *
    * @since 0.9.0
    */
