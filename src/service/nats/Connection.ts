@@ -153,6 +153,7 @@ const pause = { minMs: 500, excusedMs: 5000 }
 
 /** How a connection begins. */
 interface Startup {
+  /** Whether `open` fails if no server answers. Default: true. */
   readonly waitForServer?: boolean | undefined
   /**
    * Whether a connection with a single URL dials the advertised servers, to warn if it could fail over to none of them.
@@ -198,7 +199,7 @@ export const open = Effect.fnUntraced(function* (
       isTransientServerError: Client.isTransientServerError(error)
     })
     const onAddressError = (error: unknown): void => {
-      if (!state.hasLoggedOutage) addressFailures.push(toFailure(error))
+      if (!state.outage.holds()) addressFailures.push(toFailure(error))
     }
     const opened = Effect.tryPromise({
       try: (signal) => Client.open(endpoint, options, signal, onAddressError),
@@ -232,8 +233,8 @@ export const open = Effect.fnUntraced(function* (
     yield* Fiber.interrupt(loop)
     return yield* failure?.isMisconfiguration ? new AccessDenied({ message }) : new NatsError({ message })
   }
-  state.hasLoggedOutage = true
-  if (failure !== undefined) state.loggedFailures.add(Reconnect.describe(failure))
-  yield* Effect.logWarning(`${message}; retrying in the background`)
+  yield* state.outage.warn(`${message}; retrying in the background`, {
+    oncePer: failure && Reconnect.describe(failure)
+  })
   return fromState(state)
 })

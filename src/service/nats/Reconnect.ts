@@ -38,10 +38,8 @@ export interface State {
   active: Active | undefined
   maxBytes: number
   connects: number
-  /** Whether an outage was logged yet. Until then, failed attempts are reported by `open` rather than logged. */
-  hasLoggedOutage: boolean
-  /** The failures that were logged since the last session, as `describe` gives them. */
-  readonly loggedFailures: Set<string>
+  /** Logs each failure once, as `describe` gives it. Before the first outage, `open` reports the failures instead. */
+  readonly outage: ConditionLog.ConditionLog
   /** Each subscription, with the function that cancels it in the current session. */
   readonly subscriptions: Map<Subscription, () => void>
   /** Open while there is a session. */
@@ -56,8 +54,7 @@ export const makeState: Effect.Effect<State> = Effect.gen(function* () {
     active: undefined,
     maxBytes: defaultMaxBytes,
     connects: 0,
-    hasLoggedOutage: false,
-    loggedFailures: new Set<string>(),
+    outage: ConditionLog.make(),
     subscriptions: new Map(),
     connected: yield* Latch.make(),
     changes: yield* PubSub.sliding<void>({ capacity: 1, replay: 1 }),
@@ -133,17 +130,14 @@ export const run = Effect.fnUntraced(function* (
   const logOnce = (failure: Failure) => {
     const text = describe(failure)
     // An unreachable server is not logged, because the warning about the outage says as much.
-    if (!state.hasLoggedOutage || !failure.hasKnownCause || state.loggedFailures.has(text)) return Effect.void
-    state.loggedFailures.add(text)
-    return Effect.logWarning(text)
+    return state.outage.holds() && failure.hasKnownCause ? state.outage.warn(text, { oncePer: text }) : Effect.void
   }
   const connectOnce = Effect.gen(function* () {
     const [endpoint, session] = yield* Dialer.dial(endpoints, (one) =>
       Effect.all([Effect.succeed(one), Effect.tapError(attempt(one), logOnce)])
     )
     const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
-    if (state.hasLoggedOutage) yield* ConditionLog.logEnd(`connected to NATS at ${endpoint.address}`)
-    state.loggedFailures.clear()
+    yield* state.outage.end(`connected to NATS at ${endpoint.address}`)
     const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised, endpoints)
     const infos = yield* Queue.sliding<void>(1)
     if (checksFailover && configured.length === 1) {
@@ -157,8 +151,7 @@ export const run = Effect.fnUntraced(function* (
   })
   for (;;) {
     const spacing = yield* Effect.scoped(connectOnce)
-    state.hasLoggedOutage = true
-    yield* Effect.logWarning("there is no connection to NATS until a server is back")
+    yield* state.outage.warn("there is no connection to NATS until a server is back")
     yield* Fiber.join(spacing)
   }
 })

@@ -12,8 +12,10 @@ import * as LogLevel from "effect/LogLevel"
 export const logEnd = (text: string): Effect.Effect<void> =>
   Effect.flatMap(LogLevel.isEnabled("Info"), (isShown) => (isShown ? Effect.logInfo(text) : Effect.logWarning(text)))
 
-/** Limits how often a condition that lasts is logged again. */
-export interface Repeats {
+/** How a warning is logged, and how often while its condition lasts. */
+export interface Options {
+  /** Default: `Warn`. */
+  readonly level?: LogLevel.Severity
   /** The least time since the last warning, unless the condition has ended in between. Default: 0. */
   readonly intervalMs?: number
   /** The kind of the warning, such as its reason. Each kind is logged once until the condition ends. Default: none. */
@@ -23,7 +25,9 @@ export interface Repeats {
 /** The log of one condition. */
 export interface ConditionLog {
   /** Warns that the condition holds. */
-  readonly warn: (text: string, repeats?: Repeats) => Effect.Effect<void>
+  readonly warn: (text: string, options?: Options) => Effect.Effect<void>
+  /** Whether there has been a warning since the last end. */
+  readonly holds: () => boolean
   /** Logs that the condition is over, if there has been a warning since its last end. */
   readonly end: (text: string) => Effect.Effect<void>
 }
@@ -33,14 +37,15 @@ export const make = (): ConditionLog => {
   let lastMs: number | undefined
   const kinds = new Set<unknown>()
   return {
-    warn: (text, { intervalMs = 0, oncePer } = {}) =>
+    warn: (text, { intervalMs = 0, level = "Warn", oncePer } = {}) =>
       Effect.clockWith((clock) => {
         const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
         if (kinds.has(oncePer) || nowMs - (lastMs ?? -Infinity) < intervalMs) return Effect.void
         if (oncePer !== undefined) kinds.add(oncePer)
         lastMs = nowMs
-        return Effect.logWarning(text)
+        return Effect.logWithLevel(level)(text)
       }),
+    holds: () => lastMs !== undefined,
     end: (text) =>
       Effect.suspend(() => {
         if (lastMs === undefined) return Effect.void

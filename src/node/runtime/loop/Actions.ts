@@ -1,13 +1,12 @@
 /** Performs the actions of a step: it writes log lines, starts handlers and calls, and hands replies to callers. */
 import * as Cause from "effect/Cause"
-import type * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import type { RawBody } from "../../protocol/Wire.ts"
 import { BadReply, type CallError } from "../contract/CallError.ts"
 import type { Calling } from "../contract/Registry.ts"
-import { logEnd } from "../diagnostics/ConditionLog.ts"
+import * as ConditionLog from "../diagnostics/ConditionLog.ts"
 import { Defect, textOf } from "../diagnostics/Defect.ts"
 import * as SetupLog from "../diagnostics/SetupLog.ts"
 import type { Input } from "../step/Step.ts"
@@ -24,17 +23,14 @@ export type Perform = (action: Action) => Effect.Effect<unknown>
 /** The minimum time between two log lines with the same topic. */
 const topicIntervalMs = 10_000
 
-/** Makes the function that writes a line to the log of `context`, unless the line's topic was logged recently. */
-const makeLogger = (nowMs: () => number, context: Context.Context<never>): ((line: Log) => Effect.Effect<void>) => {
-  /** When each topic was last logged, unless it has ended since. */
-  const loggedMs = new Map<string, number>()
+/** Makes the function that writes a line to the log. Each topic is a condition. */
+const makeLogger = (): ((line: Log) => Effect.Effect<void>) => {
+  const topics = new Map<string, ConditionLog.ConditionLog>()
   return ({ endsTopic, level, text, topic }) => {
-    if (topic !== undefined) {
-      if (endsTopic === true) return loggedMs.delete(topic) ? Effect.provideContext(logEnd(text), context) : Effect.void
-      if (nowMs() - (loggedMs.get(topic) ?? -Infinity) < topicIntervalMs) return Effect.void
-      loggedMs.set(topic, nowMs())
-    }
-    return Effect.provideContext(Effect.logWithLevel(level)(text), context)
+    if (topic === undefined) return Effect.logWithLevel(level)(text)
+    const log = topics.get(topic) ?? ConditionLog.make()
+    topics.set(topic, log)
+    return endsTopic === true ? log.end(text) : log.warn(text, { intervalMs: topicIntervalMs, level })
   }
 }
 
@@ -60,13 +56,13 @@ const returnCall = (
 
 /** Makes the function that performs the actions of a node. `dispatch` gets the results of the calls. */
 export const make = Effect.fnUntraced(function* (
-  { nowMs, supervise }: Stepper,
+  { supervise }: Stepper,
   tasks: Tasks,
   dispatch: Dispatch
 ): Effect.fn.Return<Perform, never, Rpc> {
   const { ask } = yield* Rpc
   const context = yield* Effect.context<never>()
-  const log = makeLogger(nowMs, context)
+  const log = makeLogger()
   const call = (calling: Calling): Effect.Effect<void> =>
     Effect.flatMap(Effect.result(ask(calling.to, calling.body, calling.timeout)), (result) =>
       returnCall(dispatch, calling, result)
@@ -75,7 +71,7 @@ export const make = Effect.fnUntraced(function* (
   return (action) => {
     switch (action._tag) {
       case "Log":
-        return log(action)
+        return Effect.provideContext(log(action), context)
       case "SetupWarning":
         return Effect.provideContext(SetupLog.warn(action.text), context)
       case "Defect":
