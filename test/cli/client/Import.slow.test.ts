@@ -7,7 +7,7 @@ import * as Stream from "effect/Stream"
 import { assertMentions } from "../../Mentions.ts"
 import { emptyFolder, live, root, run } from "../../process/Executable.ts"
 import { standalone } from "../../service/http/Sidecar.ts"
-import { ask, outputOf } from "./Ask.ts"
+import { ask, jsonLines, outputOf } from "./Ask.ts"
 import { addresses, keysOf, read, template } from "./ImportReader.ts"
 
 const env = { NODE_OPTIONS: "--max-old-space-size=64" }
@@ -103,6 +103,28 @@ it.live("--skip-invalid imports the valid lines and reports the invalid ones, bu
       assertMentions(stdout, "20 keys")
       assertMentions(stderr, "host.example", ...Array.from({ length: 12 }, (_, at) => `line ${21 + at}`))
       assert.strictEqual((yield* ask(url, ["import", "--skip-invalid", "-"])).exitCode, 2)
+    })
+  )
+)
+
+it.live("import sorts its writes, but the later of two duplicates wins, and refusals keep the order of the input", () =>
+  live(
+    Effect.gen(function* () {
+      const { get, url } = yield* standalone()
+      const large = "é".repeat(600_000)
+      const input = jsonLines(
+        ...[
+          ["z", large],
+          ["m", 1],
+          ["a", large],
+          ["m", 2],
+          ["b", 3]
+        ].map(([key, value]) => ({ key, value }))
+      )
+      const { stderr, stdout } = yield* ask(url, ["import", "-"], { input })
+      assertMentions(stdout, "2 keys")
+      assert.match(stderr, /line 1: "z".*line 3: "a"/s)
+      assert.strictEqual((yield* get("/v1/keys/m")).text, "2")
     })
   )
 )
