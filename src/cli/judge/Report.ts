@@ -1,6 +1,7 @@
 /**
  * The work of `judge`: reads a history, runs its workload's checker, and formats the verdict.
  */
+import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import type * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
@@ -8,7 +9,8 @@ import { isAbortedEarly } from "../../harness/checker/Failures.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import { hasGarbageRead } from "../../harness/checker/txn/Transactions.ts"
 import * as NodeFailures from "../../harness/checker/NodeFailures.ts"
-import * as Unknown from "../../harness/checker/Unknown.ts"
+import * as Finding from "../../harness/checker/Finding.ts"
+import { isAnomaly } from "../../harness/checker/Problems.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
 import * as ErrorSummary from "../../harness/report/ErrorSummary.ts"
 import * as EvidenceText from "../../harness/report/EvidenceText.ts"
@@ -93,7 +95,7 @@ const toHistory = (loaded: Operations.Loaded): History & ExpectedErrors.Policy &
     services: [],
     transmissions: [],
     faults: [],
-    defects: [],
+    defects: run?.defects ?? [],
     lastRequestsAt: 0
   }
   // Only such a run has saved the codes of all its expected errors.
@@ -111,53 +113,36 @@ const check = (loaded: Operations.Loaded, history: History, consistencyModels: R
   return { ...judgement, complete: false, problems: [...judgement.problems, problem] }
 }
 
-/** The problem and the kind of finding for an abort that only the open requests in a history show. */
-const abort = {
-  kind: "aborted",
-  problem: "the history has requests that were open when its run was aborted, and such a run is never valid"
-}
+const toFinding = (kind: string, text: string) => Finding.report(kind, [text], () => ({ text }))
 
-const showsOnlyAbort = ({ failures = [], pending = [] }: History): boolean =>
-  pending.length > 0 && failures.length === 0
-
-/** What makes a run invalid whatever its checker says, such as a request type that never succeeded. */
-const findTroubles = (history: History, { availability, crash, defectCount }: Run): ReadonlyArray<string> => {
-  const defects = `the run had ${Words.plural(defectCount, "defect", "defects")}, which results.json lists`
-  return [
-    ...(crash === undefined ? [] : [`${JepsenCrash.describe(crash)}, as jepsen.log says`]),
-    ...Verdict.troubles(history, availability),
-    ...(defectCount === 0 ? [] : [defects])
-  ]
-}
-
-/**
- * The kinds of the findings that fail the history. For a run folder, they include the run's recorded defects, node
- * failures and availability.
- */
-const findKinds = (history: History, judgement: Verdict.Judgement, run: Run | undefined): ReadonlyArray<string> => {
-  if (run === undefined) return Diagnosis.signatureOf(Diagnosis.ofChecker(history, judgement))
-  const withDefects = { ...history, defects: run.defects }
-  const { signature = [] } = Verdict.judge({ name: "saved", check: () => judgement }, withDefects, run.availability)
-  if (run.crash === undefined) return signature
+/** The failures that only the saved files show: an abort or defects without details, and a crash under Maelstrom. */
+const findSavedFailures = ({ failures = [], pending = [] }: History, run: Run | undefined) => [
+  ...(pending.length > 0 && failures.length === 0
+    ? toFinding(
+        "aborted",
+        "the history has requests that were open when its run was aborted, and such a run is never valid"
+      )
+    : []),
+  ...(run !== undefined && run.defectCount > 0 && run.defects.length === 0
+    ? toFinding("defect", `the run had ${Words.plural(run.defectCount, "defect", "defects")}, as results.json says`)
+    : []),
   // The kind is that of an exit under `test`, also for a status such as 139, which may or may not mean a signal.
-  return [...signature, NodeFailures.kindOf(`exited with code ${run.crash.status}`, [])]
-}
+  ...Arr.fromNullishOr(run?.crash).flatMap((crash) =>
+    toFinding(
+      NodeFailures.kindOf(`exited with code ${crash.status}`, []),
+      `${JepsenCrash.describe(crash)}, as jepsen.log says`
+    )
+  )
+]
 
 /** Adds the rules of the run, if it is known, to the result of the checker. */
-const decide = (
-  history: History,
-  judgement: Verdict.Judgement,
-  run: Run | undefined
-): Verdict.Judgement & Pick<Verdict.General, "signature"> => {
-  const aborts = showsOnlyAbort(history) ? [abort] : []
-  const troubles = [...aborts.map(({ problem }) => problem), ...(run === undefined ? [] : findTroubles(history, run))]
-  return Unknown.withReason({
-    ...judgement,
-    valid: troubles.length > 0 ? false : judgement.valid,
-    ...(run?.isUnsupported === true && { valid: "unknown", unknown_reason: Unknown.unsupported }),
-    problems: [...troubles, ...judgement.problems],
-    signature: [...aborts.map(({ kind }) => kind), ...findKinds(history, judgement, run)].toSorted()
-  })
+const decide = (history: History, judgement: Verdict.Judgement, run: Run | undefined): Verdict.Judgement => {
+  const diagnosis =
+    run === undefined
+      ? { causes: [], checked: Diagnosis.ofChecker(history, judgement), others: [] }
+      : Diagnosis.ofRun(history, judgement, run.availability)
+  const causes = [...findSavedFailures(history, run), ...diagnosis.causes]
+  return Diagnosis.decide(judgement, { ...diagnosis, causes }, run?.isUnsupported === true)
 }
 
 const verdicts = new Map<Verdict.Judgement["valid"], string>([
@@ -177,7 +162,7 @@ const formatReport = (
     ...Figures.formatLines(Figures.checkerEntries(verdict)),
     ...ProblemText.formatNotChecked(verdict),
     ...ErrorSummary.format(history, errors),
-    ...ProblemText.format(ProblemText.select(ProblemText.withoutAnomalies(verdict), history, verdict, shown)),
+    ...ProblemText.format(ProblemText.select(verdict, shown, (finding) => isAnomaly(verdict, finding))),
     ...EvidenceText.format(shown),
     "",
     ...Terminal.entry("verdict       ", `${verdicts.get(verdict.valid)}${ProblemText.whyUnknown(verdict, shown)}`)

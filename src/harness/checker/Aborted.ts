@@ -11,7 +11,7 @@ import * as Anomaly from "./Anomaly.ts"
 import { isAbortedEarly, noFinalRead } from "./Failures.ts"
 import type { Finding } from "./Finding.ts"
 import type { Checker, Judgement } from "./Judgement.ts"
-import { formatProblems } from "./set/SetFindings.ts"
+import * as Problems from "./Problems.ts"
 import type { SetJudgement } from "./set/SetFull.ts"
 
 /** The findings that only say that the run ended too soon to have the requests that the checker needs. */
@@ -34,13 +34,6 @@ const isPremature = (kind: string, category: Finding["category"]): boolean =>
 
 const undecided = { valid: "unknown", unknown_reason: "the run was aborted before it had enough results" } as const
 
-/** The problems that belong to these findings: the checker's sentences for an anomaly, or else the findings' texts. */
-const problemsOf = (findings: ReadonlyArray<Finding>, { problems }: Judgement): ReadonlyArray<string> =>
-  Object.values(Arr.groupBy(findings, ({ kind }) => kind)).flatMap((same) => {
-    const own = problems.filter((problem) => problem.startsWith(`${same[0].kind}: `))
-    return own.length > 0 ? own : same.map(({ text }) => text)
-  })
-
 /**
  * Removes the premature findings, with their anomalies. Nothing says which of a checker's sentences belongs to which
  * finding, so the problems are rebuilt from the findings that stay.
@@ -59,7 +52,7 @@ const withoutPremature = <Judged extends Judgement>(judgement: Judged): Judged =
     ...judgement,
     ...(valid === false && !hasWrongAnswer && (isInconclusive ? undecided : { valid: true })),
     findings,
-    problems: problemsOf(findings, judgement),
+    problems: Problems.of({ ...judgement, findings }),
     ...(kept && { anomalies: kept }),
     ...(kept && "anomalies" in figures && { figures: { ...figures, anomalies: anomalyCount } })
   }
@@ -74,15 +67,13 @@ const isSetJudgement = (judgement: Judgement): judgement is SetJudgement => hasS
 
 /** Removes the lost and the missing values from the result of the set checker. */
 const withoutLostValues = <Judged extends SetJudgement>(judgement: Judged): Judged => {
-  const { figures, findings = [] } = judgement
   const set = { ...judgement.set, lost_count: 0, lost: [], incomplete_count: 0, incomplete: [] }
-  const others = findings.filter(({ kind }) => kind !== "duplicated" && kind !== "unexpected")
   return {
     ...judgement,
     ...(judgement.valid === true && set.stable_count === 0 && undecided),
     set,
-    figures: { ...figures, lost: 0 },
-    problems: formatProblems(set, problemsOf(others, judgement))
+    figures: { ...judgement.figures, lost: 0 },
+    problems: Problems.of(judgement)
   }
 }
 

@@ -87,18 +87,14 @@ const formatOperation = (operation: Operation, content: string, sentence: string
  */
 export const formatOperations = (
   all: ReadonlyArray<Operation>,
-  contentOf = formatContent,
-  sentence = ""
+  contentOf: (operation: Operation) => string,
+  sentence: string
 ): ReadonlyArray<string> => [
   ...all
     .slice(0, maxOperations)
     .map((request, index) => `#${index + 1} ${formatOperation(request, contentOf(request), sentence)}`),
   ...(all.length > maxOperations ? [`and ${Words.number(all.length - maxOperations)} more`] : [])
 ]
-
-/** Formats an anomaly and its operations as one line. */
-const formatAnomaly = (anomaly: Anomaly): string =>
-  [`${anomaly.name}: ${anomaly.text}`, ...formatOperations(anomaly.requests)].join("; ")
 
 /** Reports the first anomalies of each name as findings of that kind. */
 export const toFindings = (
@@ -117,19 +113,8 @@ export const toFindings = (
     })
   )
 
-/**
- * Builds the `anomalies`, `findings` and `problems` of a verdict. Each lists only the first few anomalies of each name.
- * `problems` also says how many were left out.
- */
-export const summarize = (all: ReadonlyArray<Anomaly>, defaultCategory?: Finding.Category) => {
-  const { maxPerKind } = Finding
-  const groups = Object.values(Arr.groupBy(all, ({ name }) => name))
-  return {
-    anomalies: groups.flatMap((same) => same.slice(0, maxPerKind)),
-    findings: toFindings(all, defaultCategory),
-    problems: groups.flatMap((same) => [
-      ...same.slice(0, maxPerKind).map(formatAnomaly),
-      ...(same.length > maxPerKind ? [`${same[0].name}: ${Words.number(same.length - maxPerKind)} more`] : [])
-    ])
-  }
-}
+/** Builds the `anomalies` and the `findings` of a result. Each lists only the first few anomalies of each name. */
+export const summarize = (all: ReadonlyArray<Anomaly>, defaultCategory?: Finding.Category) => ({
+  anomalies: Object.values(Arr.groupBy(all, ({ name }) => name)).flatMap((same) => same.slice(0, Finding.maxPerKind)),
+  findings: toFindings(all, defaultCategory)
+})

@@ -14,14 +14,6 @@ const firstLine = ({ text }: Defect): string => text.split("\n", 1)[0] ?? ""
 const formatDefect = (defect: Defect): string =>
   `at ${defect.node} after ${number(defect.at)} ms, ${formatLocation(defect)}: ${firstLine(defect)}`
 
-/** Formats the number of defects and the first of them. */
-export const explain = (defects: ReadonlyArray<Defect>): ReadonlyArray<string> => {
-  const [first] = defects
-  if (first === undefined) return []
-  const many = defects.length === 1 ? "a defect" : `${number(defects.length)} defects; the first is`
-  return [`the program has ${many} ${formatDefect(first)}`]
-}
-
 /** Reports the first defect of each kind. */
 export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding> => {
   const patternOf = Finding.patternFor(nodes)
@@ -36,3 +28,6 @@ export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding
     1
   )
 }
+
+/** Whether a finding is a defect. */
+export const isDefect = (finding: Finding.Finding): boolean => Finding.nameOf(finding) === "defect"

@@ -28,7 +28,8 @@ export const describe = (operation: Operation): string => {
   return `#1, ${f} to ${node} at ${ms(invoked)}, ${outcome[causeOf(operation)]}`
 }
 
-const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Operation> =>
+/** The operations that did not succeed. */
+export const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Operation> =>
   operations.filter(({ ending }) => ending !== "ok")
 
 /** Whether a run was aborted before its final reads had completed, or was aborted and has no final reads. */
@@ -59,13 +60,6 @@ const mistakeClause = (history: Exchanges, operation: Operation): string => {
   return instead === undefined ? "" : `; ${operation.node} ${instead}`
 }
 
-const formatNeverSucceeded = ({ f, node, reason }: Operation): string =>
-  `no request ${f} succeeded; the first, to ${node}: ${reason}`
-
-/** For each request type that never succeeded, explains the outcome of its first operation. */
-export const explainNeverSucceeded = (history: History): ReadonlyArray<string> =>
-  neverSucceeded(history).map(([first]) => `${formatNeverSucceeded(first)}${mistakeClause(history, first)}`)
-
 /** Finds the request types that never succeeded. */
 export const findNeverSucceeded = (history: History): ReadonlyArray<Finding.Finding> =>
   neverSucceeded(history).flatMap((same) =>
@@ -81,28 +75,6 @@ export const findNeverSucceeded = (history: History): ReadonlyArray<Finding.Find
       1
     )
   )
-
-/** A clause to append if the run misses the demanded availability only because of expected errors; otherwise empty. */
-export const expectedErrorsClause = (history: Exchanges, demanded: number): string => {
-  const { operations } = history
-  const { size } = ExpectedErrors.find(history)
-  const answered = operations.length - unsuccessful(operations).length + size
-  return size > 0 && answered >= demanded * operations.length
-    ? `; the run falls short only because Maelstrom's availability counts expected errors as failures, such as a missing key or a failed cas (${Words.number(size)} here)`
-    : ""
-}
-
-/** Finds the first requests that count against the availability, for each cause. */
-export const findUnavailable = (history: Exchanges, demanded: number): ReadonlyArray<Finding.Finding> => {
-  const clause = expectedErrorsClause(history, demanded)
-  const expected = ExpectedErrors.find(history)
-  // Name the requests that matter: the expected errors if they alone are the reason, and otherwise the others.
-  return Finding.reportByKind(
-    unsuccessful(history.operations).filter((one) => expected.has(one) === (clause !== "")),
-    (one) => `unavailable: ${causeOf(one)}`,
-    (one) => ({ category: "availability", text: `${describe(one)}${clause}`, operations: [one] })
-  )
-}
 
 /** The kind of finding for a cluster that does not answer again after its faults. */
 export const stuck = "stuck"
@@ -126,12 +98,6 @@ export const findStuck = (history: History): ReadonlyArray<Finding.Finding> => {
     operations: first === undefined ? [probe] : [probe, first]
   }))
 }
-
-/** The sentence for a cluster that is stuck after its faults have ended; an empty list if it is not stuck. */
-export const explainStuck = ({ recovery }: History): ReadonlyArray<string> =>
-  (recovery?.hanging ?? [])
-    .slice(0, 1)
-    .map(({ f, node, reason }) => `${node} is stuck: it no longer answers ${f} (${reason})`)
 
 /** Finds malformed replies to request types that succeeded at other times. The network never causes them. */
 export const findMalformedReplies = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> => {
@@ -178,55 +144,31 @@ export const findLateReply = (history: History): ReadonlyArray<Finding.Finding> 
   }))
 }
 
-/** Explains why the final reads of these nodes did not succeed, one line per reason. */
-export const explainFailedFinalReads = (
-  nodes: ReadonlyArray<string>,
-  operations: ReadonlyArray<Operation>
-): ReadonlyArray<string> => {
-  const reasons = new Map(operations.flatMap(({ final, node, reason }) => (final ? [[node, reason] as const] : [])))
-  const same = Arr.groupBy(nodes, (node) => reasons.get(node) ?? "it was never made")
-  return Words.truncateLines(
-    Object.entries(same).map(
-      ([reason, names]) => `the last read of ${Words.shortList(names)} did not succeed: ${reason}`
-    ),
-    "reasons why last reads did not succeed"
-  )
-}
-
 /** The kind of finding for a node that was never sent its final read, or whose final read was open at an abort. */
 export const noFinalRead = "no-final-read"
 
 /** The name of the findings for final reads that did not succeed. Their kinds add the cause. */
 export const finalReadFailed = "final-read-failed"
 
-/** Reports that the final reads of these nodes did not succeed. */
+/** Reports that the final reads of these nodes did not succeed, once for each reason. */
 export const findFailedFinalReads = (
   nodes: ReadonlyArray<string>,
   operations: ReadonlyArray<Operation>
 ): ReadonlyArray<Finding.Finding> => {
   const finals = new Map(operations.flatMap((one) => (one.final && !isPending(one) ? [[one.node, one] as const] : [])))
+  const groups = Object.values(Arr.groupBy(nodes, (node) => `reason ${finals.get(node)?.reason}`))
   return Finding.reportByKind(
-    nodes.map((node) => ({ node, read: finals.get(node) })),
+    groups.map((same) => ({ names: Words.shortList(same), read: finals.get(same[0]) })),
     ({ read }) => (read === undefined ? noFinalRead : `${finalReadFailed}: ${causeOf(read)}`),
-    ({ node, read }) =>
+    ({ names, read }) =>
       read === undefined
-        ? { text: `the last read of ${node} was never made` }
+        ? { text: `the last read of ${names} was never made` }
         : {
             category: "liveness",
-            text: `the last read of ${node} did not succeed: ${describe(read)}`,
+            text: `the last read of ${names} did not succeed: ${describe(read)}`,
             operations: [read]
           }
   )
-}
-
-/**
- * Whether a problem only says in other words what a finding of this module says. `operation` is the finding's #1. A
- * problem about the final reads of several nodes says more than a finding, which is about one node.
- */
-export const restates = (problem: string, finding: Finding.Finding, operation: Operation): boolean => {
-  const name = Finding.nameOf(finding)
-  if (name === "never-succeeded") return problem.startsWith(formatNeverSucceeded(operation))
-  return name === finalReadFailed && explainFailedFinalReads([operation.node], [operation]).includes(problem)
 }
 
 /** The nodes whose final read did not succeed, so that their contents are unknown. */

@@ -32,5 +32,7 @@ export const lagOf = (judgement: Judgement, nodeCount: number): number | undefin
   if (judgement.valid !== false && judgement.complete) return undefined
   if (isOfSet(judgement)) return sum(judgement.set.incomplete.map(({ nodes }) => nodes.length))
   if (isOfCounter(judgement)) return counterLag(judgement, nodeCount)
-  return judgement.problems.length
+  // A checker reports only the first findings of each kind, but counts them all.
+  const counts = new Map(judgement.findings?.flatMap(({ count, fails, kind }) => (fails ? [[kind, count]] : [])))
+  return judgement.problems.length + sum([...counts.values()])
 }

@@ -9,7 +9,7 @@ import * as Finding from "./Finding.ts"
 import * as MessageType from "../history/MessageType.ts"
 
 /** Formats a node failure that aborted the run. */
-export const formatFailure = ({ at, node, text }: Failure): string => `${node} ${text} (at ${number(at)} ms)`
+const formatFailure = ({ at, node, text }: Failure): string => `${node} ${text} (at ${number(at)} ms)`
 
 /**
  * Classifies a node failure. An overloaded machine can keep a process from starting or get it killed, so those failures
@@ -50,7 +50,7 @@ const abandonedRequest = (operations: History["operations"], { dest }: Silence):
   operations.findLast(({ client, ending }) => client === dest && ending !== "ok")
 
 /** Formats a message to an unknown destination or from an unknown source, after which its node was no longer read. */
-export const formatSilence = (operations: History["operations"], silence: Silence): string => {
+const formatSilence = (operations: History["operations"], silence: Silence): string => {
   const { at, dest, line, node, src, type } = silence
   const unanswered = abandonedRequest(operations, silence)
   const whom =

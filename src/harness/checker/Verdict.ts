@@ -7,22 +7,19 @@
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
 import * as Aborted from "./Aborted.ts"
-import * as Defects from "./Defects.ts"
+import * as Availability from "./Availability.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
 import type { Finding } from "./Finding.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import type { Checker, Judgement } from "./Judgement.ts"
-import { formatFailure, formatSilence } from "./NodeFailures.ts"
+import * as Problems from "./Problems.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { quietTimeOf } from "./QuietTime.ts"
 import { type Traffic, traffic } from "./Traffic.ts"
-import * as Unknown from "./Unknown.ts"
-import { expectedErrorsClause, explainNeverSucceeded, explainStuck } from "./Failures.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { betweenServers, type Defect, type Failure, type History, type Operation } from "../history/History.ts"
 import { isTimedOut } from "../history/OperationCause.ts"
-import { number } from "../../node/text/Words.ts"
 
 export type { Category, Finding, OperationRef } from "./Finding.ts"
 export type { IneffectiveFault } from "./IneffectiveFaults.ts"
@@ -67,8 +64,8 @@ export interface General {
    */
   readonly valid: boolean | "unknown"
   /**
-   * Every problem, one sentence each: request types that never succeeded and why, the checker's problems, too low an
-   * availability, and defects.
+   * The problems, one sentence each: node failures, defects, request types that never succeeded and why, the checker's
+   * problems, and too low an availability. Of many problems of one kind, only the first few are listed.
    */
   readonly problems: ReadonlyArray<string>
   /**
@@ -138,9 +135,6 @@ export interface General {
  */
 export type Verdict<Judged extends Judgement = Judgement> = Judged & General
 
-/** The most decimals of a percentage that a 64-bit float can hold. */
-const maxDecimals = 14
-
 /**
  * The deduplication key of a defect: its location, its top stack frame, and its text without numbers and bracketed
  * data.
@@ -152,12 +146,6 @@ const dedupKey = ({ stack, text, where }: Defect): string =>
 const deduplicate = (defects: ReadonlyArray<Defect>): ReadonlyArray<DistinctDefect> =>
   Object.values(Arr.groupBy(defects, dedupKey)).map((same) => ({ ...same[0], count: same.length }))
 
-/** Formats two different fractions with as many decimals as it takes to tell them apart. */
-const distinctPercents = (low: number, high: number, decimals = 1): ReadonlyArray<string> => {
-  const texts = [low, high].map((fraction) => `${number(100 * fraction, decimals)} %`)
-  return texts[0] === texts[1] && decimals < maxDecimals ? distinctPercents(low, high, decimals + 1) : texts
-}
-
 /**
  * Checks the availability. Returns one problem if the fraction of successful requests is below `demanded`, and
  * otherwise an empty list.
@@ -168,15 +156,8 @@ const distinctPercents = (low: number, high: number, decimals = 1): ReadonlyArra
 export const unavailability = (
   { availability, ops }: Pick<General, "availability" | "ops">,
   demanded: number
-): ReadonlyArray<string> => {
-  if (availability >= demanded) return []
-  const [reached, wanted] = distinctPercents(availability, demanded)
-  return [`${number(availability * ops)} of ${number(ops)} requests succeeded, ${reached}, but ${wanted} must`]
-}
-
-/** The share of requests that succeeded. */
-const successRate = (operations: ReadonlyArray<Operation>): number =>
-  operations.length === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / operations.length
+): ReadonlyArray<string> =>
+  availability >= demanded ? [] : [Availability.formatShortfall(ops, availability, demanded)]
 
 const latenciesOf = (operations: ReadonlyArray<Operation>): Latencies => {
   const succeeded = operations.filter(({ ending }) => ending === "ok")
@@ -186,18 +167,6 @@ const latenciesOf = (operations: ReadonlyArray<Operation>): Latencies => {
   return { all: measure(succeeded), by_type: Record.map(byType, measure) }
 }
 
-/** The problems of requests that did not succeed. */
-const explainUnsuccessful = (history: History, demanded: number): ReadonlyArray<string> => [
-  ...explainNeverSucceeded(history),
-  ...explainStuck(history),
-  ...unavailability({ ops: history.operations.length, availability: successRate(history.operations) }, demanded).map(
-    (problem) => `${problem}${expectedErrorsClause(history, demanded)}`
-  )
-]
-
-const formatSilences = ({ operations, silences = [] }: History): ReadonlyArray<string> =>
-  silences.map((silence) => formatSilence(operations, silence))
-
 /**
  * Lists the problems that do not depend on the workload, except defects: nodes that failed, nodes that were ignored
  * after they wrote to an unknown destination, and requests that did not succeed. `demanded` is the fraction of requests
@@ -206,11 +175,11 @@ const formatSilences = ({ operations, silences = [] }: History): ReadonlyArray<s
  * @category validation
  * @since 0.2.0
  */
-export const troubles = (history: History, demanded: number): ReadonlyArray<string> => [
-  ...(history.failures ?? []).map(formatFailure),
-  ...explainUnsuccessful(history, demanded),
-  ...formatSilences(history)
-]
+export const troubles = (history: History, demanded: number): ReadonlyArray<string> => {
+  const passed = { valid: true, complete: true, problems: [], figures: {} }
+  const { causes, others } = Diagnosis.ofRun({ ...history, defects: [] }, passed, demanded)
+  return Problems.of({ findings: [...causes, ...others] })
+}
 
 /** The log tails of the nodes that failed or did not reply. */
 const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: History) => {
@@ -243,43 +212,25 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   const servers = transmissions.filter(isBetweenServers)
   const clients = transmissions.filter((transmission) => !isBetweenServers(transmission))
   const ops = operations.length
-  const availability = successRate(operations)
-  const withPolicy = ExpectedErrors.withPolicy(history, checker)
-  const unsuccessful = explainUnsuccessful(withPolicy, demanded)
   const quiet = quietTimeOf(history)
   const byType = new Map<string, number>()
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
-  const findings = Diagnosis.ofRun(withPolicy, judgement, availability >= demanded ? undefined : demanded)
-  return Unknown.withReason<Verdict<Judged>>({
-    ...judgement,
-    ...(isUnsupported && { unknown_reason: Unknown.unsupported }),
-    valid: isUnsupported
-      ? "unknown"
-      : defects.length + failures.length + unsuccessful.length > 0
-        ? false
-        : judgement.valid,
+  const diagnosis = Diagnosis.ofRun(ExpectedErrors.withPolicy(history, checker), judgement, demanded)
+  return {
+    ...Diagnosis.decide(judgement, diagnosis, isUnsupported),
     complete: judgement.complete && failures.length === 0,
-    problems: [
-      ...failures.map(formatFailure),
-      ...unsuccessful,
-      ...judgement.problems,
-      ...formatSilences(history),
-      ...Defects.explain(defects)
-    ],
-    findings,
-    signature: Diagnosis.signatureOf(findings),
     ...(failures.length === 0 ? {} : { failures }),
     ...logsOf(history),
     defect_count: defects.length,
     defects: deduplicate(defects),
     ops,
-    availability,
+    availability: Availability.successRate(operations),
     latencies: latenciesOf(operations),
     net: { all: traffic(transmissions, ops), clients: traffic(clients, ops), servers: traffic(servers, ops) },
     quiet: {
       server_messages: servers.filter(({ sent }) => quiet !== undefined && sent >= quiet.from && sent < quiet.to).length
     },
     by_type: Object.fromEntries(byType)
-  })
+  }
 }

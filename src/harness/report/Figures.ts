@@ -82,7 +82,7 @@ const requests = (report: Report.Report): Entry => {
       (count === 0 ? "none" : `${formatTypes(report)}, ${percent(share)} succeeded`) +
       (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`) +
       (report.verdict.failures === undefined ? "" : "; requests that were open at the abort are not counted"),
-    caption: `of ${plural(count, "request", "requests")} succeeded`
+    caption: `of ${plural(count, "request", "requests")} succeeded: ${formatTypes(report)}`
   }
 }
 
@@ -251,7 +251,7 @@ const broadcastEntries = (report: Report.BroadcastReport): ReadonlyArray<Entry> 
 const afterStorm: Entry = {
   heading: "left out",
   figures: [],
-  text: "the figures on the workload: after a message storm, they only show how far the nodes happened to get"
+  text: "the figures on the workload: after the storm, they only show how far the nodes happened to get"
 }
 
 /** The figures of a run, with their wording. It has none if a node failed before the first request was answered. */

@@ -3,8 +3,7 @@
  */
 import * as Arr from "effect/Array"
 import { number, plural, shortList } from "../../node/text/Words.ts"
-import * as Defects from "../checker/Defects.ts"
-import * as Failures from "../checker/Failures.ts"
+import * as Problems from "../checker/Problems.ts"
 import type { Report } from "../checker/Report.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import type { Finding, Judgement } from "../checker/Verdict.ts"
@@ -19,25 +18,29 @@ const maxProblems = 25
 /** How many failures get evidence, unless there are more kinds than that. */
 const maxEvidence = 3
 
-/** Whether the evidence for a finding says all that a problem says. */
-const isToldBy = (problem: string, { finding, operations: [first] }: Evidence.Evidence): boolean =>
-  shortenSentence(problem) === finding.text || (first !== undefined && Failures.restates(problem, finding, first))
-
-const isUntold = (problem: string, shown: ReadonlyArray<Evidence.Evidence>): boolean =>
-  !shown.some((one) => isToldBy(problem, one))
-
 /**
- * The problems that a report has to list, each once. A problem is left out if the report has it elsewhere: in the
- * evidence that is `shown`, among the defects, or as the reason of the verdict "unknown".
+ * The sentences that a report need not list, because it shows their findings elsewhere: as evidence, or as `isShown`
+ * says. A finding's own text counts too, because a sentence of a user's checker becomes the text of its finding.
  */
+const sentencesShown = (
+  verdict: Judgement,
+  evidence: ReadonlyArray<Evidence.Evidence>,
+  isShown: (finding: Finding) => boolean
+): ReadonlySet<string> => {
+  const hasEvidence = ({ kind, text }: Finding) =>
+    evidence.some(({ finding }) => finding.kind === kind && finding.text === shortenSentence(text))
+  const findings = (verdict.findings ?? []).filter((finding) => isShown(finding) || hasEvidence(finding))
+  return new Set(findings.flatMap((finding) => [finding.text, Problems.format(verdict, finding)]))
+}
+
+/** The problems that a report has to list, each once. The reason of the verdict "unknown" follows the verdict instead. */
 export const select = (
-  problems: ReadonlyArray<string>,
-  { defects }: History,
-  { unknown_reason }: Judgement,
-  shown: ReadonlyArray<Evidence.Evidence>
+  verdict: Judgement,
+  evidence: ReadonlyArray<Evidence.Evidence>,
+  isShown: (finding: Finding) => boolean
 ): ReadonlyArray<string> => {
-  const elsewhere = new Set([unknown_reason, ...Defects.explain(defects)])
-  return [...new Set(problems)].filter((problem) => !elsewhere.has(problem) && isUntold(problem, shown))
+  const shown = sentencesShown(verdict, evidence, isShown)
+  return [...new Set(verdict.problems)].filter((problem) => problem !== verdict.unknown_reason && !shown.has(problem))
 }
 
 /** Formats the first problems, and a count of the rest. A user's checker may report one for every request. */
@@ -123,26 +126,17 @@ export const logs = (
   ].map(Terminal.line)
 }
 
-/** The problems that are not anomalies. Anomalies are shown with their evidence instead. */
-export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): ReadonlyArray<string> => {
-  const prefixes = [...new Set(anomalies.map(({ name }) => `${name}: `))]
-  return problems.filter((problem) => !prefixes.some((prefix) => problem.startsWith(prefix)))
-}
-
 /** The clause that follows the verdict "unknown" with its reason. Empty if the evidence has given that reason. */
-export const whyUnknown = (verdict: Judgement, shown: ReadonlyArray<Evidence.Evidence>): string => {
-  const reasons = withoutAnomalies({ ...verdict, problems: Arr.fromNullishOr(verdict.unknown_reason) })
-  const reason = reasons.find((one) => isUntold(one, shown))
-  return reason === undefined ? "" : `: ${shortenSentence(reason)}`
+export const whyUnknown = (verdict: Judgement, evidence: ReadonlyArray<Evidence.Evidence>): string => {
+  const { unknown_reason: reason } = verdict
+  return reason === undefined || sentencesShown(verdict, evidence, () => false).has(reason)
+    ? ""
+    : `: ${shortenSentence(reason)}`
 }
-
-/** Whether a finding is one of the checker's anomalies. */
-export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boolean =>
-  anomalies.some(({ name }) => name === kind)
 
 /** Whether evidence adds anything to the sentence of its finding, which the list of problems already shows. */
 export const isWorthShowing = (judgement: Judgement, { finding, notes, requests, steps }: Evidence.Evidence): boolean =>
-  isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
+  Problems.isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
 
 /** The evidence that a text report shows: that for the first findings. */
 export const selectEvidence = (history: History, judgement: Judgement): ReadonlyArray<Evidence.Evidence> =>

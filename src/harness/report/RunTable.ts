@@ -207,9 +207,9 @@ const formatWarnings = ({ complete, findings = [], valid }: Outline): ReadonlyAr
 export const notes = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
   const all = outlines.flatMap((outline) => {
     const { ineffective_faults = [], seed, unknown_reason: reason } = outline
-    const isUntold = reason !== undefined && reason !== shown?.unknown_reason
+    const isNewReason = reason !== undefined && reason !== shown?.unknown_reason
     const texts = [
-      ...(isUntold ? [`the validity is unknown: ${shortenSentence(reason)}`] : []),
+      ...(isNewReason ? [`the validity is unknown: ${shortenSentence(reason)}`] : []),
       ...formatWarnings(outline),
       ...ineffective_faults.map(({ text }) => text)
     ]

@@ -7,10 +7,10 @@
 import * as Columns from "../../node/text/Columns.ts"
 import { key } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
-import * as Failures from "../checker/Failures.ts"
+import { isAnomaly } from "../checker/Problems.ts"
+import { isWrongValue } from "../checker/set/SetFindings.ts"
 import * as Report from "../checker/Report.ts"
 import { isAbortedByStorm } from "../checker/NodeFailures.ts"
-import * as Verdict from "../checker/Verdict.ts"
 import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
 import { shortenSentence } from "./PlainText.ts"
@@ -20,7 +20,7 @@ import * as EvidenceText from "./EvidenceText.ts"
 import * as Figures from "./Figures.ts"
 import * as LastReads from "./LastReads.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import { formatLocation } from "../checker/Defects.ts"
+import { formatLocation, isDefect } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as Traced from "./Traced.ts"
@@ -137,30 +137,27 @@ const selectEvidence = ({ history, verdict }: Report.Report, options: Options): 
   const all = (verdict.findings ?? []).filter(({ category }) => !isAborted || category !== "message-limit")
   if (options.evidence === true) return ProblemText.selectEvidence(history, { ...verdict, findings: all })
   // An aborted run has no list of problems, so its wrong answers would otherwise appear nowhere.
-  const findings = all.filter((finding) => isAborted || ProblemText.isAnomaly(verdict, finding))
+  const findings = all.filter((finding) => isAborted || isAnomaly(verdict, finding))
   return ProblemText.selectEvidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
 }
 
-/** The problems of a broadcast run that its own lines do not cover. */
-const broadcastProblems = ({ history, scenario, verdict }: Report.BroadcastReport): ReadonlyArray<string> => [
-  ...(verdict.failures === undefined
-    ? Failures.explainFailedFinalReads(Failures.nodesWithoutFinalRead(history), history.operations)
-    : []),
-  ...Verdict.troubles(history, scenario.availability)
-]
+/** The lines that follow the figures. */
+const outcome = (report: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
+  const { history } = report
+  if (isAbortedByStorm(history)) return ["aborted       by the message storm"]
+  return [...(ValueText.isListed(report) ? ValueText.formatWrong(report, flags) : []), ...ErrorSummary.format(history)]
+}
 
-/** The lines that follow the figures, and the problems to list below them. Anomalies are shown with their evidence. */
-const outcomeOf = (
-  report: Report.Report,
-  { flags = false }: Options
-): readonly [lines: ReadonlyArray<string>, problems: ReadonlyArray<string>] => {
+/** The problems that no other part of the report shows. */
+const problems = (report: Report.Report, evidence: ReadonlyArray<Evidence>): ReadonlyArray<string> => {
   const { history, verdict } = report
   // If a storm has aborted the run, what the checker found in half a run says nothing.
-  if (isAbortedByStorm(history)) return [["aborted       by the message storm"], []]
-  const errors = ErrorSummary.format(history)
-  return Report.isBroadcast(report) && history.storm === undefined
-    ? [[...ValueText.formatWrong(report, flags), ...errors], broadcastProblems(report)]
-    : [errors, ProblemText.withoutAnomalies(verdict)]
+  if (isAbortedByStorm(history) && verdict.ops > 0) return []
+  return ProblemText.select(
+    verdict,
+    evidence,
+    (one) => isDefect(one) || isAnomaly(verdict, one) || (ValueText.isListed(report) && isWrongValue(one))
+  )
 }
 
 const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
@@ -218,7 +215,6 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { storm } = history
   const tracedReport = Traced.ifMeasurable(report)
   const shown = selectEvidence(report, options)
-  const [outcome, problems] = outcomeOf(report, options)
   const figures = Figures.entries(report)
   const hasBegun = figures.length > 0
   const lines = [
@@ -227,8 +223,8 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(storm === undefined ? [] : [...entry("message storm ", storm), ""]),
     ...(tracedReport === undefined ? [] : propagationTable(tracedReport, options)),
     ...faults(report),
-    ...(hasBegun ? [...Figures.formatLines(figures), ...outcome] : []),
-    ...ProblemText.format(ProblemText.select(hasBegun ? problems : verdict.problems, history, verdict, shown)),
+    ...(hasBegun ? [...Figures.formatLines(figures), ...outcome(report, options)] : []),
+    ...ProblemText.format(problems(report, shown)),
     ...(hasBegun || (history.pending ?? []).length > 0 ? ProblemText.formatNotChecked(verdict) : []),
     ...defects(report, options),
     ...EvidenceText.format(shown),

@@ -5,7 +5,7 @@ import * as Schema from "effect/Schema"
 import { Broadcast } from "../../node/protocol/Broadcast.ts"
 import { key, type Value } from "../../node/protocol/Value.ts"
 import { abbreviate, maxListed, number, plural, shortList } from "../../node/text/Words.ts"
-import type { BroadcastReport } from "../checker/Report.ts"
+import { type BroadcastReport, isBroadcast as isBroadcastReport, type Report } from "../checker/Report.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
 import { provenLost } from "../checker/set/SetFindings.ts"
 import type { Judgement } from "../checker/Verdict.ts"
@@ -14,6 +14,10 @@ import { shortenSentence } from "./PlainText.ts"
 import { entry, paragraph } from "./Terminal.ts"
 
 const isBroadcast = Schema.is(Broadcast)
+
+/** Whether reports list the values of a run. After a message storm, they only show how far the nodes happened to get. */
+export const isListed = (report: Report): report is BroadcastReport =>
+  isBroadcastReport(report) && report.history.storm === undefined
 
 /** The values that were neither acknowledged nor read. Those whose broadcast was open at an abort do not count. */
 export const unansweredValues = ({ history: { pending = [] }, verdict }: BroadcastReport): ReadonlyArray<Value> => {

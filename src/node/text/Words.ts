@@ -45,9 +45,3 @@ export const shortList = (words: ReadonlyArray<string>, conjunction: "and" | "or
   words.length > maxListed
     ? `${words.slice(0, maxListed).join(", ")} ${conjunction} ${number(words.length - maxListed)} more`
     : list(words, conjunction)
-
-/** Keeps at most {@link maxListed} lines, followed by a line with a count of the rest. */
-export const truncateLines = (sentences: ReadonlyArray<string>, what: string): ReadonlyArray<string> =>
-  sentences.length > maxListed
-    ? [...sentences.slice(0, maxListed), `and ${number(sentences.length - maxListed)} more ${what}`]
-    : sentences

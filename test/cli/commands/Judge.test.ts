@@ -183,7 +183,7 @@ describe("judge on large integers", () => {
     live(
       Effect.gen(function* () {
         const history = ids("1798223268526000001", "1798223268526000001")
-        assert.match((yield* judge("", history)).stdout, /(?<!["\d])1798223268526000001 was generated/)
+        assert.match((yield* judge("", history)).stdout, /same id[^"]*\s1798223268526000001\n/)
         assert.include((yield* judge("--json", history)).stdout, '"id":1798223268526000001,')
       })
     )
@@ -395,7 +395,7 @@ describe("judge on folders", () => {
           "judge",
           yield* folderWith({ "operations.jsonl": right, "results.json": results })
         ])
-        assertMentions(stdout, "n1 exited", "2 defects", "NOT VALID")
+        assertMentions(stdout, "2 defects", "n1 exited", "NOT VALID")
       })
     )
   )

@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Failures from "../../../src/harness/checker/Failures.ts"
+import * as Problems from "../../../src/harness/checker/Problems.ts"
 import { unavailability } from "../../../src/harness/checker/Verdict.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
@@ -51,18 +52,18 @@ describe("requests that did not succeed", () => {
       unanswered(add, "info", { node: "n2" }),
       unanswered(add, "info", { node: "n1" })
     ]
-    assertEachMentions(Failures.explainNeverSucceeded({ ...history([]), operations }), [
+    assertEachMentions(Problems.of({ findings: Failures.findNeverSucceeded({ ...history([]), operations }) }), [
       "add",
       "n2",
-      "no answer in time"
+      "no reply"
     ])
   })
 
   it("final reads that failed for the same reason are reported in one sentence", () => {
     const failed = ["n0", "n1"].map((node) => unanswered({ type: "read" }, "fail", { node, final: true }))
     assertEachMentions(
-      Failures.explainFailedFinalReads(["n0", "n1", "n2"], failed),
-      ["n0 and n1", "no answer in time"],
+      Problems.of({ findings: Failures.findFailedFinalReads(["n0", "n1", "n2"], failed) }),
+      ["n0 and n1", "no reply"],
       ["n2", "never made"]
     )
   })

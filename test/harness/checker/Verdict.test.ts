@@ -348,7 +348,7 @@ describe("defects", () => {
     assert.strictEqual(without?.valid, valid)
     assert.strictEqual(withDefect?.valid, false)
     assertMentions(
-      withDefect?.problems.at(-1),
+      withDefect?.problems[0],
       "defect",
       "n1",
       "100 ms",

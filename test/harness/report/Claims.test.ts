@@ -111,7 +111,7 @@ it("a node that generates the same id twice is named once", () => {
     reason: undefined
   } as const
   const { problems } = UniqueIds.check({ ...history([]), operations: [generated, generated] })
-  assert.deepStrictEqual(problems.join().match(/n0/g), ["n0"])
+  assert.match(problems.join(), /same id from n0: 7$/)
 })
 
 it.each([

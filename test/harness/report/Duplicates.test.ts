@@ -35,7 +35,8 @@ it("a value is missing only at the nodes that lack it, not at those that list it
   assert.deepStrictEqual(pageData(run, "").values?.problems[0]?.nodes, ["n1"])
   for (const lines of [account(run), run.verdict.problems]) {
     const line = lines.find((one) => one.includes("missing"))
-    assert.deepStrictEqual(line?.match(/n\d/g), ["n1"])
+    // A problem goes on after a colon with the requests that prove it.
+    assert.deepStrictEqual(line?.split(":")[0]?.match(/n\d/g), ["n1"])
   }
 })
 

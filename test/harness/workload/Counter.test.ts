@@ -98,7 +98,7 @@ describe("the judgement on a counter", () => {
   it("a counter is not valid if a final read shows another sum, and the judgement says what it should be", () => {
     const { complete, problems, valid } = judge([added(3), added(4)], 7, 3)
     assert.deepStrictEqual([valid, complete], [false, false])
-    assertEachMentions(problems, ["n1", "3", "7"], ["n1", "n0", "3", "7"])
+    assertEachMentions(problems, ["n1", "3", "7"], ["7", "n0", "3", "n1"])
   })
 
   it.each([
@@ -123,13 +123,13 @@ describe("the judgement on a counter", () => {
   it("a counter is valid but not complete if only some nodes have applied an indeterminate addition", () => {
     const { complete, problems, valid } = judge([added(7), inDoubt(2)], 7, 9)
     assert.deepStrictEqual([valid, complete], [true, false])
-    assertEachMentions(problems, ["n1", "n0", "9", "7"])
+    assertEachMentions(problems, ["7", "n0", "9", "n1"])
   })
 
   it("a counter is not complete if the final read of a node did not succeed, and unknown if none did", () => {
     const one = judge([added(7), unanswered({ type: "read" }, "fail", { node: "n1", final: true })], 7)
     assert.deepStrictEqual([one.valid, one.complete], [true, false])
-    assertEachMentions(one.problems, ["n1", "no answer in time"])
+    assertEachMentions(one.problems, ["n1", "no reply"])
     const none = judge([added(7), shown(9, "n0", false)])
     assert.deepStrictEqual([none.valid, none.complete], ["unknown", false])
   })

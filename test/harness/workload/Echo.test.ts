@@ -58,10 +58,10 @@ describe("echo", () => {
     assert.strictEqual(echo.check(happened([echoed("a", "a"), refused])).valid, false)
   })
 
-  it("the workload echo lists the first wrong answers, and how many others there are", () => {
+  it("the workload echo lists the first wrong answers, and how many there are", () => {
     const { problems } = echo.check(happened(Array.from({ length: 12 }, (_, index) => echoed(index, null))))
-    assert.lengthOf(problems, 11)
-    assertMentions(problems[10], "2 more")
+    assert.lengthOf(problems, 3)
+    assertMentions(problems[2], "one of 12")
   })
 
   it("the workload echo is unknown if nobody answered", () => {

@@ -83,10 +83,10 @@ describe("g-set", () => {
     assertEachMentions(
       problems,
       ["2", "lost"],
-      ["3", "more than once"],
-      ["3", "no client"],
       // Without a final read, nothing is known of the elements of n1.
-      ["2", "n0"],
+      ["2", "missing at n0"],
+      ["3", "more than once"],
+      ["3", "never added"],
       ["n1", "never made"]
     )
   })

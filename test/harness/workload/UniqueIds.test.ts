@@ -56,7 +56,7 @@ describe("unique-ids", () => {
       happened([made({ a: 1, b: 2 }, "n1"), made({ b: 2, a: 1 }, "n2"), made(7), made("7")])
     )
     assert.strictEqual(valid, false)
-    assertEachMentions(problems, ['{"a":1,"b":2}', "2", "n1", "n2"])
+    assertEachMentions(problems, ["n1", "n2", '{"a":1,"b":2}'])
     assert.deepStrictEqual(ids.duplicated, [{ id: { a: 1, b: 2 }, nodes: ["n1", "n2"] }])
   })
 

@@ -46,7 +46,8 @@ const problemsOf = (result: Simulation.Result, { faults, profile }: Config): Rea
   const inexcusable = Forgotten.inexcusable(set.incomplete, forgotten)
   const slowest = Math.max(0, ...undisturbedHealings(result))
   const checks: ReadonlyArray<readonly [isWrong: boolean, what: string]> = [
-    [whyUntraceable !== undefined, `not traced: ${whyUntraceable}`],
+    // Without a trace, nothing shows how the nodes recovered from faults.
+    [whyUntraceable !== undefined && result.history.faults.length > 0, `not traced: ${whyUntraceable}`],
     [inexcusable.length > 0, `${inexcusable.length} not everywhere: ${inexcusable.slice(0, 5).map(key).join(", ")}`],
     [faults !== "amnesia" && forgotten.length > 0, `${forgotten.length} forgotten without amnesia`],
     [

@@ -9,6 +9,7 @@ import { survivors } from "../../faults/Fault.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Failures from "../Failures.ts"
 import * as Finding from "../Finding.ts"
+import * as Problems from "../Problems.ts"
 import type { Judgement } from "../Verdict.ts"
 import * as Sums from "./Sums.ts"
 
@@ -89,22 +90,26 @@ const findWrongSums = (
   })
 }
 
-/** Reports two final reads that disagree. */
-const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArray<Finding.Finding> =>
-  first === undefined
-    ? []
-    : Finding.report(
-        "diverged",
-        rest.filter(({ value }) => value !== first.value),
-        ({ node, operation, value }) => ({
-          category: "convergence",
-          text:
-            `the last reads differ: #1 shows ${Words.number(first.value)} at ${first.node}, ` +
-            `and #2 shows ${Words.number(value)} at ${node}`,
-          operations: [first.operation, operation]
-        }),
-        1
-      )
+const formatRead = ({ node, value }: LastRead): string => `${Words.number(value)} at ${node}`
+
+/** Reports two final reads that disagree, and what the other nodes show. */
+const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArray<Finding.Finding> => {
+  if (first === undefined) return []
+  const differing = rest.filter(({ value }) => value !== first.value)
+  const others = Arr.dedupe(differing.map(formatRead)).slice(1)
+  return Finding.report(
+    "diverged",
+    differing,
+    (read) => ({
+      category: "convergence",
+      text:
+        `two last reads differ: #1 shows ${formatRead(first)}, and #2 shows ${formatRead(read)}` +
+        (others.length === 0 ? "" : `; others show ${Words.shortList(others)}`),
+      operations: [first.operation, read.operation]
+    }),
+    1
+  )
+}
 
 const finalReadsOf = (operations: ReadonlyArray<CounterOperation>): ReadonlyArray<FinalRead> => {
   const reads = operations.filter((one) => one.f === "read" && one.ending === "ok").filter(({ final }) => final)
@@ -115,12 +120,6 @@ const finalReadsOf = (operations: ReadonlyArray<CounterOperation>): ReadonlyArra
     return { name, node, operation, value: reply.value }
   })
 }
-
-const formatDifference = (one: LastRead, other: LastRead): string =>
-  (one.node === other.node
-    ? `two last reads of ${one.node} differ`
-    : `${one.node} and ${other.node} differ in their last reads`) +
-  `: ${Words.number(one.value)} and ${Words.number(other.value)}`
 
 /** Checks the history of a counter. */
 export const check = ({ faults, nodes, operations }: History<CounterOperation>): CounterJudgement => {
@@ -142,7 +141,7 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
       ? ""
       : `, and with ${Words.number(indeterminate.length)} in doubt the sum may be ${formatSums(possible)}`
   const expected = `the acknowledged additions make ${Words.number(sum)}${inDoubt}`
-  return {
+  return Problems.derive({
     valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
     ...(isUnknown && {
       unknown_reason:
@@ -151,17 +150,6 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
           : `${Words.number(indeterminate.length)} additions are in doubt, which allows too many sums to check`
     }),
     complete: unread.length === 0 && others.length === 0,
-    problems: [
-      ...Words.truncateLines(
-        [...new Set(wrong.map(({ read: { name, value } }) => `${name} shows ${Words.number(value)}, but ${expected}`))],
-        "last reads that are wrong"
-      ),
-      ...Words.truncateLines(
-        first === undefined ? [] : [...new Set(others.map((read) => formatDifference(read, first)))],
-        "last reads that differ"
-      ),
-      ...Failures.explainFailedFinalReads(unread, operations)
-    ],
     findings: [
       ...findWrongSums(
         wrong.map(({ read }) => read),
@@ -185,5 +173,5 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
       possible,
       last_reads: finalReads.map(({ node, value }): LastRead => ({ node, value }))
     }
-  }
+  })
 }

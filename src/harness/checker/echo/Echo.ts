@@ -5,6 +5,7 @@ import { key, type Value } from "../../../node/protocol/Value.ts"
 import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Finding from "../Finding.ts"
+import * as Problems from "../Problems.ts"
 import type { Judgement } from "../Verdict.ts"
 
 type EchoOperation = Operation<
@@ -22,18 +23,17 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
   const wrong = operations.filter(
     ({ ending, reply, request }) => ending === "fail" || (reply !== undefined && key(reply.echo) !== key(request.echo))
   )
-  return {
+  return Problems.derive({
     valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
     ...(wrong.length + answered.length === 0 && {
       unknown_reason: "no echo was answered, so there was nothing to check"
     }),
     complete: true,
-    problems: Words.truncateLines(wrong.map(formatWrong), "wrong answers"),
     findings: Finding.reportByKind(
       wrong,
       ({ ending }) => (ending === "ok" ? "wrong-echo" : "refused-echo"),
       (one) => ({ category: "safety", text: formatWrong(one), operations: [one] })
     ),
     figures: { answered: answered.length, wrong: wrong.length }
-  }
+  })
 }

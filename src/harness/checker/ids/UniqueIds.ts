@@ -8,6 +8,7 @@ import { key, type Value } from "../../../node/protocol/Value.ts"
 import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Finding from "../Finding.ts"
+import * as Problems from "../Problems.ts"
 import type { Judgement } from "../Verdict.ts"
 
 type GenerateOperation = Operation<{ readonly type: "generate" }, { readonly type: "generate_ok"; readonly id: Value }>
@@ -58,22 +59,16 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
   const repeated = Record.values(Arr.groupBy(generated, ({ id }) => key(id))).filter(({ length }) => length > 1)
   const duplicated = repeated.map((group): Duplicate => ({ id: group[0].id, nodes: group.map(({ node }) => node) }))
   const [first] = generated
-  return {
+  return Problems.derive({
     valid: duplicated.length > 0 ? false : generated.length === 0 ? "unknown" : true,
     ...(generated.length === 0 && { unknown_reason: "no id was generated, so there was nothing to check" }),
     complete: true,
-    problems: Words.truncateLines(
-      duplicated.map(
-        ({ id, nodes }) =>
-          `${key(id)} was generated ${Words.number(nodes.length)} times: by ${Words.shortList([...new Set(nodes)])}`
-      ),
-      "ids that were generated more than once"
-    ),
     findings: Finding.report("duplicate-id", repeated, (group) => {
       const [{ id }] = group
       const pair = group.slice(0, 2)
       const by = Words.list([...new Set(pair.map(({ node }) => node))])
-      const total = group.length > 2 ? `; it was generated ${Words.number(group.length)} times` : ""
+      const byAll = Words.shortList([...new Set(group.map(({ node }) => node))])
+      const total = group.length > 2 ? `; it was generated ${Words.number(group.length)} times, by ${byAll}` : ""
       return {
         category: "safety",
         text: `#1 and #2 got the same id from ${by}: ${key(id)}${total}`,
@@ -95,5 +90,5 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
               [first.id, first.id]
             )
     }
-  }
+  })
 }

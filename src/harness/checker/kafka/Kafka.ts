@@ -6,6 +6,7 @@ import { key as canonical } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
+import * as Problems from "../Problems.ts"
 import * as Commits from "./Commits.ts"
 import * as FinalPolls from "./FinalPolls.ts"
 import { type Log, type LogOperation, type Message, type Poll, formatMessage, inferLog } from "./LogOrder.ts"
@@ -301,11 +302,10 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
   ]
   const unreached = found.flatMap((one) => one.unreached)
   const anomalies = [...proven, ...unreached.map(FinalPolls.toUnseen)]
-  const { findings, problems } = Anomaly.summarize(proven, "safety")
   const ofFinalPolls = obstacle === undefined ? [] : FinalPolls.report(obstacle, unreached, operations)
   const has = (name: string) => anomalies.some((anomaly) => anomaly.name === name)
   const sum = (figure: "messages" | "acknowledged" | "polled") => found.reduce((all, one) => all + one[figure], 0)
-  return {
+  return Problems.derive({
     valid: has("no-writer-of-value") ? "unknown" : anomalies.length === 0,
     ...(has("no-writer-of-value") && {
       unknown_reason: "a poll shows a message that nobody sent, and Jepsen's checker gives up on such a history"
@@ -318,7 +318,6 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
       anomalies: anomalies.length
     },
     anomalies: Anomaly.summarize(anomalies).anomalies,
-    findings: [...findings, ...ofFinalPolls, ...Commits.check(operations)],
-    problems: [...problems, ...ofFinalPolls.map(({ text }) => text)]
-  }
+    findings: [...Anomaly.toFindings(proven, "safety"), ...ofFinalPolls, ...Commits.check(operations)]
+  })
 }

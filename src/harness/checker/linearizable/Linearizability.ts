@@ -5,9 +5,9 @@
 import * as Arr from "effect/Array"
 import type { Operation } from "../../history/History.ts"
 import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
-import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Finding from "../Finding.ts"
+import * as Problems from "../Problems.ts"
 import * as Search from "./Search.ts"
 import type { Judgement } from "../Verdict.ts"
 
@@ -179,7 +179,7 @@ export const check = (operations: ReadonlyArray<RegisterOperation>): Judgement =
     (key) => `the linearizability search gave up on key ${key}: its requests have too many possible orders`
   )
   const summary = Anomaly.summarize(anomalies, "safety")
-  return {
+  return Problems.derive({
     valid: anomalies.length > 0 ? false : unknown.length > 0 ? "unknown" : true,
     ...(anomalies.length === 0 && unknown.length > 0 && { unknown_reason: gaveUp[0] }),
     complete: true,
@@ -188,7 +188,6 @@ export const check = (operations: ReadonlyArray<RegisterOperation>): Judgement =
     findings: [
       ...summary.findings,
       ...Finding.report("search-gave-up", gaveUp, (text) => ({ category: "inconclusive", text }))
-    ],
-    problems: [...summary.problems, ...Words.truncateLines(gaveUp, "keys on which the search gave up")]
-  }
+    ]
+  })
 }

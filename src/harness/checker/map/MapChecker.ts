@@ -9,13 +9,14 @@ import { survivors } from "../../faults/Fault.ts"
 import type { History } from "../../history/History.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Failures from "../Failures.ts"
+import * as Problems from "../Problems.ts"
 import type { Judgement } from "../Verdict.ts"
 import * as Absences from "./Absences.ts"
 import * as Announcements from "./Announcements.ts"
 import * as Availability from "./Availability.ts"
 import * as Causality from "./Causality.ts"
 import * as Convergence from "./Convergence.ts"
-import * as Currency from "./Currency.ts"
+import * as Freshness from "./Freshness.ts"
 import { Disturbances } from "./Disturbances.ts"
 import { isWrite, type KeyHistory, type MapOperation, type Put, split } from "./KeyHistory.ts"
 import * as Liveness from "./Liveness.ts"
@@ -130,7 +131,7 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     ...unexpected,
     ...Versions.check(keys),
     ...keys.flatMap(checkKey),
-    ...Currency.findFalseClaims(history, disturbances),
+    ...Freshness.findFalseClaims(history, disturbances),
     ...Availability.check(history, disturbances)
   ])
   const unsettled = [
@@ -140,13 +141,12 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
   const left = Arr.difference(survivors(nodes, history.faults), Liveness.findWaiting(history, disturbances))
   const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, left)))]
   const failedReads = operations.filter(({ ending }) => ending !== "ok")
-  const { anomalies, findings, problems } = Anomaly.summarize([...broken, ...unsettled])
-  return {
+  const { anomalies, findings } = Anomaly.summarize([...broken, ...unsettled])
+  return Problems.derive({
     valid: broken.length === 0,
     complete: unsettled.length + unread.length === 0,
-    problems: [...problems, ...Failures.explainFailedFinalReads(unread, failedReads)],
     anomalies,
     findings: [...findings, ...Failures.findFailedFinalReads(unread, failedReads)],
     figures: figuresOf(keys)
-  }
+  })
 }

@@ -1,5 +1,5 @@
 /**
- * The findings and problems of the set checker: for each wrong value, the addition and the reads that prove it.
+ * The findings of the set checker: for each wrong value, the addition and the reads that prove it.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -43,37 +43,6 @@ export const provenLost = <Lost>(
   nodesWithoutFinalRead(history).length === history.nodes.length && history.operations.some(({ final }) => final)
     ? []
     : lost
-
-/** The lists of wrong values among the figures of a set. */
-interface WrongValues {
-  readonly lost: ReadonlyArray<Value>
-  /** Only the values that a successful final read lacks. */
-  readonly incomplete: Violations["missing"]
-  readonly duplicated: ReadonlyArray<Value>
-  readonly unexpected: ReadonlyArray<Value>
-}
-
-/** Formats the problems of a set. `unread` holds the problems about final reads that did not succeed. */
-export const formatProblems = (set: WrongValues, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
-    values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
-  return [
-    ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
-    ...about(set.duplicated, "is shown more than once by a read", "are shown more than once by a read"),
-    ...about(
-      set.unexpected,
-      "is shown by a read, but no client added it",
-      "are shown by reads, but no client added them"
-    ),
-    ...Words.truncateLines(
-      set.incomplete.map(
-        ({ nodes, value }) => `${key(value)} is missing in the last read of ${Words.shortList(nodes)}`
-      ),
-      "values that are missing in a last read"
-    ),
-    ...unread
-  ]
-}
 
 /** Numbers the clauses whose operation exists, and joins them into one occurrence. */
 const narrate = (
@@ -147,3 +116,8 @@ export const find = <Op extends Operation>(
     ).map(Finding.asWarning)
   ]
 }
+
+const kinds: ReadonlySet<string> = new Set(["lost", "missing", "duplicated", "unexpected"])
+
+/** Whether a finding has one of the kinds that {@link find} reports. */
+export const isWrongValue = ({ kind }: Finding.Finding): boolean => kinds.has(kind)

@@ -18,6 +18,7 @@
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Failures from "../Failures.ts"
+import * as Problems from "../Problems.ts"
 import * as SetFindings from "./SetFindings.ts"
 import { survivors } from "../../faults/Fault.ts"
 import type { History, Operation } from "../../history/History.ts"
@@ -329,14 +330,10 @@ export const check = <Op extends Operation>(
   }
   const provenLost = SetFindings.provenLost({ nodes, operations }, lost)
   const missing = incomplete.length === 0 ? [] : absentFrom(nodes, finalReads, added)
-  return {
+  return Problems.derive({
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     ...(lost.length + stable.length === 0 && { unknown_reason: explainUnknown(added) }),
     complete: incomplete.length === 0 && unread.length === 0,
-    problems: SetFindings.formatProblems(
-      { ...figures, lost: provenLost.map(valueOf), incomplete: missing },
-      Failures.explainFailedFinalReads(unread, operations)
-    ),
     findings: [
       ...SetFindings.find(operations, set, {
         lost: provenLost,
@@ -355,5 +352,5 @@ export const check = <Op extends Operation>(
       never_read: figures.never_read_count
     },
     set: figures
-  }
+  })
 }

@@ -14,6 +14,7 @@ import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Finding from "../Finding.ts"
+import * as Problems from "../Problems.ts"
 import * as Cycles from "./Cycles.ts"
 import * as Models from "./Models.ts"
 import type { Judgement } from "../Verdict.ts"
@@ -313,7 +314,7 @@ export const check = (
   // If replies have wrong steps, the write of the value may only be missing from its reply.
   const warns = wrongSteps.length === 0 && !anomalies.some(isGarbageRead)
   const warnings = Anomaly.toFindings(warns ? others.filter(isGarbageRead) : []).map(Finding.asWarning)
-  return {
+  return Problems.derive({
     valid: isUnknown ? "unknown" : violations.length === 0,
     ...(isUnknown && { unknown_reason: "the order of the versions of a key cannot be inferred from the reads" }),
     complete: succeeded > 0,
@@ -321,5 +322,5 @@ export const check = (
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
     ...summary,
     findings: [...summary.findings, ...warnings]
-  }
+  })
 }

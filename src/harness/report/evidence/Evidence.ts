@@ -8,6 +8,7 @@
 import * as Arr from "effect/Array"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import * as Finding from "../../checker/Finding.ts"
+import { isWrongValue } from "../../checker/set/SetFindings.ts"
 import * as StormWarning from "../../checker/storm/StormWarning.ts"
 import type { History, Operation } from "../../history/History.ts"
 import { shortenSentence } from "../PlainText.ts"
@@ -52,14 +53,12 @@ const showLastMessages = (found: Case, { at, node }: NonNullable<Finding.Finding
   found.show([...read.slice(-maxLastMessages), ...written.slice(-maxLastMessages)])
 }
 
-const setKinds = new Set(["lost", "missing", "duplicated", "unexpected"])
-
 /** Runs the analyses that suit the kind of a finding. */
 const analyze = (found: Case): void => {
   const { event, kind, value } = found.finding
   if (event !== undefined) showLastMessages(found, event)
   if (found.operations.length === 0) return
-  if (setKinds.has(kind) && value !== undefined) return SetValue.analyze(found, value)
+  if (isWrongValue(found.finding) && value !== undefined) return SetValue.analyze(found, value)
   found.show(found.operations.flatMap((one) => found.messagesOf(one)))
   if (kind === "wrong-sum" && typeof value === "number") return Counter.analyze(found, value)
   if (kind === "nonlinearizable" && value !== undefined) Services.noteStaleRegister(found, value)

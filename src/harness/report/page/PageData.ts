@@ -10,7 +10,8 @@ import type { MessageFate } from "../../history/Inputs.ts"
 import * as SetFindings from "../../checker/set/SetFindings.ts"
 import * as Report from "../../checker/Report.ts"
 import type { SetFigures } from "../../checker/set/SetFull.ts"
-import { troubles, type Verdict } from "../../checker/Verdict.ts"
+import { isDefect } from "../../checker/Defects.ts"
+import type { Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
@@ -24,7 +25,7 @@ import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
 import * as MessageType from "../../history/MessageType.ts"
-import { unansweredValues } from "../ValueText.ts"
+import { isListed, unansweredValues } from "../ValueText.ts"
 
 /** Coverage over the time since the first node had a value. Each array has one entry per sample time. */
 export interface Curves {
@@ -289,7 +290,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const charts = { traffic: traffic(history), faults: faultRows(history) }
   const evidence = Evidence.collect(history, verdict.findings ?? [])
   const recording = record(report, evidence)
-  const hasValues = Report.isBroadcast(report) && history.storm === undefined
+  const hasValues = isListed(report)
   const general = {
     scenario,
     description: describeScenario(scenario, history),
@@ -306,10 +307,9 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     evidence,
     servers: [...history.nodes, ...history.services],
     problems: ProblemText.select(
-      hasValues ? troubles(history, scenario.availability) : verdict.problems,
-      history,
       verdict,
-      evidence
+      evidence,
+      (one) => isDefect(one) || (hasValues && SetFindings.isWrongValue(one))
     ),
     logs: nodeLogs(report),
     diagrams: diagrams(recording, history),

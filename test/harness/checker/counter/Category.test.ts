@@ -53,6 +53,6 @@ it.each([
 
 it("two final reads of a counter that differ at one node are not described as two nodes, or as its only read", () => {
   const { problems } = check(historyOf([1, 2], [3, 2]))
-  assertMentions(problems.at(-1), "two", "n0", "2", "3")
+  assertMentions(problems.at(-1), "two", "3", "n0", "2")
   assert.notMatch(problems.join(), /n0 and n0|the last read/)
 })

@@ -129,7 +129,7 @@ describe("a run of executables", () => {
       Effect.gen(function* () {
         const { verdict } = yield* runNode(echo, file, { args: ["1500"], request_timeout: 300, time_limit: 3000 })
         assert.isFalse(verdict.valid)
-        assert.include(verdict.problems[0], "no request echo succeeded")
+        assert.include(verdict.problems[0], "no echo succeeded")
         assert.isTrue(
           verdict.problems.some((problem) => expected.test(problem)),
           verdict.problems.join("\n")

@@ -28,7 +28,7 @@ describe("simulate", () => {
       })
       const { verdict } = yield* Simulation.simulate({ scenario: quick, parts })
       assert.strictEqual(verdict.valid, false)
-      assert.match(verdict.problems[0] ?? "", /^no request broadcast succeeded; /)
+      assert.match(verdict.problems[0] ?? "", /^no broadcast succeeded: /)
       assert.isAbove(verdict.by_type["error"] ?? 0, 5)
     })
   )

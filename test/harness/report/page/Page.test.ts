@@ -115,7 +115,7 @@ describe("the page", () => {
   it("the page of a run says so if fewer requests succeeded than required", () => {
     const lacking = history([read([], 0, { ending: "fail" })])
     const html = page(pageData(assess(lacking, { ...Scenario.defaults, availability: 0.5 }), ""))
-    assert.match(html, /<td>[^<]*\b0 of 1\b[^<]*\b0\.0 %[^<]*50\.0 %/)
+    assert.match(html, /\b0 of 1\b[^<]*\b0\.0&nbsp;%[^<]*50\.0&nbsp;%/)
   })
 })
 

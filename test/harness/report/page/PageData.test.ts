@@ -101,7 +101,7 @@ describe("the page data", () => {
         { value: "2", what: "missing at the end", nodes: ["n0"] }
       ]
     )
-    assert.match(run.verdict.problems.join("\n"), /^2 is missing in .* n0$/m)
+    assert.match(run.verdict.problems.join("\n"), /^value 2 is missing at n0 in the end/m)
   })
 
   it("the page data lists no problem for a value that was never acknowledged and that no read shows", () => {
