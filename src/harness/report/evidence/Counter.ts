@@ -1,6 +1,7 @@
 /**
  * Evidence for a counter's wrong sum. The checker knows only the sum, which does not tell which addition went wrong. So
- * an addition is cited only if it cannot have reached the read, and a stale read only if it accounts for the error.
+ * an addition is cited only if it cannot have reached the read or has overwritten another, and a stale read only if it
+ * accounts for the error.
  */
 import { sumAll } from "effect/Number"
 import * as Predicate from "effect/Predicate"
@@ -12,6 +13,7 @@ import { findUnreachable } from "./HappensBefore.ts"
 import { ms } from "./Messages.ts"
 import { describeCrash } from "./NodeFaults.ts"
 import * as Services from "./Services.ts"
+import type { Access } from "./Stores.ts"
 
 /** What an operation adds to the counter; 0 for a read. */
 const deltaOf = ({ request }: Operation): number =>
@@ -28,6 +30,48 @@ const noteStaleReads = (found: Case, read: Operation, value: number): void => {
   const lag = sumAll(stale.map((one) => Number(one.previous.value) - Number(one.value ?? 0)))
   const possible = Sums.of(sumOf(additionsOf(found, "ok")), additionsOf(found, "info").map(deltaOf))
   if (Sums.has(possible, value + lag) === true) Services.noteStaleReads(found, read, stale)
+}
+
+/** The additions that were open at a node while it made a write. */
+const additionsDuring = ({ run }: Case, { request }: Access): ReadonlyArray<Operation> =>
+  run.history.operations.filter(
+    ({ completed, f, invoked, node }) =>
+      f === "add" && node === request.src && invoked <= request.sent && request.sent <= completed
+  )
+
+/** Whether a write stores the value of an earlier access plus an addition. A key without a value counts as 0. */
+const addsTo = (base: Access | undefined, addition: Operation, { value }: Access): boolean =>
+  Number(base?.value ?? 0) + deltaOf(addition) === value
+
+/**
+ * Notes a lost update in the key that holds the sum: a node read the key, added to what it had read, and wrote the
+ * result over a newer value. All later writes must be increments, because any other write may have repaired the loss.
+ */
+const noteLostUpdate = (found: Case, finalRead: Operation, value: number): void => {
+  const isIncrement = (write: Access) =>
+    write.request.type === "cas" || additionsDuring(found, write).some((one) => addsTo(write.previous, one, write))
+  let last = Services.lastWriteSeen(found, finalRead, value)
+  if (last?.value !== value) return
+  while (last !== undefined && isIncrement(last)) last = last.previous
+  const [write, overwritten] = [last, last?.previous]
+  if (write === undefined || overwritten === undefined) return
+  const { location, request } = write
+  for (const addition of additionsDuring(found, write)) {
+    const read = Services.accessesDuring(found, addition).findLast(
+      (one) =>
+        !one.isWrite && one.location === location && one.reply.sent <= request.sent && addsTo(one, addition, write)
+    )
+    if (read === undefined) continue
+    found.show([read.reply, ...found.clientMessagesOf(addition)])
+    found.highlight(overwritten.request, "overwritten")
+    found.highlight(request, "unconditional")
+    found.notes.push(
+      `during ${found.cite(addition)}, ${request.src} read ${location} as ${number(Number(read.value ?? 0))} at ` +
+        `${ms(read.reply.sent)}, and wrote ${number(Number(write.value))} without compare-and-set, overwriting the ` +
+        `${number(Number(overwritten.value))} that ${overwritten.request.src} had written at ${ms(overwritten.reply.sent)}`
+    )
+    return
+  }
 }
 
 /** How many of the dropped messages that followed a lost addition are shown. */
@@ -72,11 +116,16 @@ const noteLostAdditions = (found: Case, read: Operation, value: number): void =>
   )
 }
 
+const noCause =
+  "no cause was found: the messages prove no stale read, no lost update, and no addition that never reached #1"
+
 /** Gathers the evidence for a final read that shows `value`, which is not a possible sum. */
 export const analyze = (found: Case, value: number): void => {
   const [read] = found.operations
   if (read === undefined) return
   noteStaleReads(found, read, value)
+  noteLostUpdate(found, read, value)
   noteLostAdditions(found, read, value)
   if (found.highlights.size === 0) Services.showLastWrites(found, read, value)
+  if (found.notes.length === 0 && found.run.history.transmissions.length > 0) found.notes.push(noCause)
 }

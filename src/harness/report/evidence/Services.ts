@@ -16,7 +16,7 @@ const formatValue = (found: Case, { value }: Access): string =>
   value === undefined ? "no such key" : Excerpt.ofValue(value, Excerpt.focusOf(found.finding.text))
 
 /** The reads and writes that an operation's node made while the operation was open, in the order of execution. */
-const accessesDuring = ({ run }: Case, { completed, invoked, node }: Operation): ReadonlyArray<Access> =>
+export const accessesDuring = ({ run }: Case, { completed, invoked, node }: Operation): ReadonlyArray<Access> =>
   [...run.accesses().values()].filter(
     ({ reply, request }) => request.src === node && invoked <= request.sent && reply.sent <= completed
   )
@@ -42,12 +42,16 @@ export const noteStaleReads = (found: Case, operation: Operation, reads: Readonl
   }
 }
 
+/** The last write of the key from which an operation's node read `value`. */
+export const lastWriteSeen = (found: Case, operation: Operation, value: number): Access | undefined =>
+  accessesDuring(found, operation).findLast((one) => one.value === value)?.previous
+
 /** How many writes are shown for a key that holds a wrong sum. */
 const maxWrites = 6
 
 /** Shows the last writes of the key from which an operation's node read `value`. No note says which write was wrong. */
 export const showLastWrites = (found: Case, operation: Operation, value: number): void => {
-  let write = accessesDuring(found, operation).findLast((one) => one.value === value)?.previous
+  let write = lastWriteSeen(found, operation, value)
   for (let count = 0; write !== undefined && count < maxWrites; count++, write = write.previous) {
     found.show([write.request])
   }

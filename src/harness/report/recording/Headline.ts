@@ -62,9 +62,9 @@ const describeMissing = (report: Traced.TracedReport, example: Value): string | 
     : `${missing} Coverage: on average, a value reached ${percent(report.spread.coverage)} of the nodes.`
 }
 
-/** The values that were never acknowledged. After a message storm, they only show how far the nodes happened to get. */
+/** The values that were never acknowledged. */
 const findUnanswered = (report: Report.Report): ReadonlyArray<Value> =>
-  Report.isBroadcast(report) && report.history.storm === undefined ? ValueText.unansweredValues(report) : []
+  ValueText.isListed(report) ? ValueText.unansweredValues(report) : []
 
 /** Describes the values that were never acknowledged, in the words of the text report. */
 const describeUnanswered = (report: Report.Report, values: ReadonlyArray<Value>): string | undefined => {

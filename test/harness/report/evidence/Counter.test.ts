@@ -83,7 +83,8 @@ it.each<{ what: string; script: Script; value?: number; rest?: Partial<History> 
   { what: "the history has no messages", script: adding(), rest: { transmissions: [] } }
 ])("no addition is cited if $what", ({ rest, script, value = 0 }) => {
   const { notes, requests } = evidenceFor(script, value, rest)
-  assert.deepStrictEqual([notes, requests.length], [[], 1])
+  assert.lengthOf(requests, 1)
+  assertEachMentions(notes, ...(rest?.transmissions === undefined ? [["no cause"]] : []))
 })
 
 it.each([
@@ -94,7 +95,7 @@ it.each([
     .call("n0", "seq-kv", { type: "write", key: "sum", value: stored }, { type: "write_ok" }, 10)
     .call("n1", "seq-kv", { type: "read", key: "sum" }, readOk(stale), 901)
   const { notes, steps } = evidenceFor(script, stale)
-  assertEachMentions(notes, ...(isCause ? [["#1", "seq-kv", "stale", "2", "n0", '"sum"', "5"]] : []))
+  assertEachMentions(notes, isCause ? ["#1", "seq-kv", "stale", "2", "n0", '"sum"', "5"] : ["no cause"])
   assertMentions(steps.join("\n"), "seq-kv → n1", "stale", `${stored}`)
 })
 
@@ -106,6 +107,40 @@ it("a wrong sum in a service is shown with the last writes of its key, but no ad
     .call("n1", "lin-kv", cas(5, 3), { type: "cas_ok" }, 21)
     .call("n1", "lin-kv", { type: "read", key: "sum" }, readOk(3), 901)
   const { notes, requests, steps } = evidenceFor(script, 3)
-  assert.deepStrictEqual([notes, requests.length], [[], 1])
+  assert.lengthOf(requests, 1)
+  assertEachMentions(notes, ["no cause"])
   assertMentions(steps.join("\n"), '"from": 0, "to": 5', '"from": 5, "to": 3', "#1")
+})
+
+const readSum = { type: "read", key: "sum" }
+const writeSum = (value: number) => ({ type: "write", key: "sum", value })
+const writeOk = { type: "write_ok" }
+
+/** n0 adds 5 and `rival` adds 3, each by a read of 0 and a plain write. The write of 3 comes second. */
+const racing = (rival: string) =>
+  new Script()
+    .ask("n0", add(5), addOk, [10, 20])
+    .ask(rival, add(3), addOk, [10, 20])
+    .call("n0", "lin-kv", readSum, readOk(0), 10)
+    .call(rival, "lin-kv", readSum, readOk(0), 11)
+    .call("n0", "lin-kv", writeSum(5), writeOk, 13)
+    .call(rival, "lin-kv", writeSum(3), writeOk, 15)
+
+const evidenceForStored = (script: Script, sum: number) =>
+  evidenceFor(script.call("n1", "lin-kv", readSum, readOk(sum), 901), sum)
+
+it.each(["n2", "n0"])("a lost update is named if %s adds by a read and a plain write over a newer sum", (rival) => {
+  const script = racing(rival)
+    .ask("n1", add(1), addOk, [30, 40])
+    .call("n1", "lin-kv", readSum, readOk(3), 30)
+    .call("n1", "lin-kv", writeSum(4), writeOk, 33)
+  const { highlighted, notes, requests } = evidenceForStored(script, 4)
+  assertEachMentions(notes, ["#2", rival, '"sum"', "0", "3", "compare-and-set", "5", "n0", "14 ms"])
+  assertMentions(requests[1], "#2", rival, '"delta": 3')
+  assertEachMentions(highlighted, ["5", "overwritten"], ["3", "unconditional"])
+})
+
+it("a lost update is not named if a later write has replaced the sum by one that does not build on it", () => {
+  const { notes } = evidenceForStored(racing("n2").call("n0", "lin-kv", writeSum(7), writeOk, 50), 7)
+  assertEachMentions(notes, ["no cause"])
 })
