@@ -35,6 +35,21 @@ browse("the actions of the playground", (it) => {
     })
   )
 
+  it.effect("after an action at the last pause, playback pauses again while the node can be healed", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open()
+      yield* Effect.promise(async () => {
+        await page.getByLabel("Speed").selectOption("4")
+        for (const node of ["n3", "n4"]) {
+          await act(page, node, "Cut it off")
+          await button(page, "Play").waitFor()
+        }
+        assert.match((await scriptOf(page)).at(-1) ?? "", /^99\d\d cut-off n4$/)
+        assert.isTrue(await button(page, "Heal it").isEnabled())
+      })
+    })
+  )
+
   it.effect("Heal is offered for a fault of the script, and not for a random fault or a healthy node", () =>
     Effect.gen(function* () {
       const address = "#latency=100&nemesis=pause&nemesis-interval=2"

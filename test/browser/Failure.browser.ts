@@ -61,6 +61,9 @@ browse("the page of a failed run", (it) => {
           "20 s"
         ])
         assert.isAtMost(yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth")), 390)
+        const evidence = `document.querySelector("#failure > .sequence")`
+        const hiddenWidth = `${evidence}.scrollWidth - ${evidence}.clientWidth`
+        assert.strictEqual(yield* Effect.promise(() => page.evaluate<number>(hiddenWidth)), 0)
       })
   )
 
@@ -80,6 +83,56 @@ browse("the page of a failed run", (it) => {
       assertMentions((yield* textsOf(page, ".words li:visible")).join(), ...lacking, "nobody sent it there")
       assertMentions((yield* textsOf(page, "section:has(#trace)")).join(), "100 of the 150")
     })
+  )
+
+  it.effect(
+    "the trace in a large cluster keeps the first hops, and its list of nodes that lack the value expands",
+    () =>
+      Effect.gen(function* () {
+        const plainFanout = "--meeting-ms 0 --repair-interval-ms 0 --fanout 2"
+        const folder = yield* simulate(`--node-count 150 --latency 10 --time-limit 1 ${plainFanout}`)
+        const { page } = yield* visit(`${folder}/index.html`)
+        yield* drawn(page)
+        yield* Effect.promise(async () => {
+          const sentences = await page.locator(".words li").allTextContents()
+          const firstHops = sentences
+            .filter((text) => /hop [0-3]$/.test(text))
+            .flatMap((text) => text.match(/n\d+/g) ?? [])
+          assert.isAbove(new Set(firstHops).size, 7)
+          assert.includeMembers(await page.locator("#trace .name").allTextContents(), firstHops)
+
+          const lacking = page.locator(".words li", { hasText: "nobody sent it there" })
+          const [, more] = /and (\d+) more/.exec(await lacking.innerText()) ?? []
+          await lacking.locator("summary").click()
+          assert.strictEqual(new Set((await lacking.innerText()).match(/n\d+/g)).size, 3 + Number(more))
+        })
+      })
+  )
+
+  it.effect.each([true, false])(
+    "a killed node is drawn with the values that its reads show; it reloads: %s",
+    (reloads) =>
+      Effect.gen(function* () {
+        const cwd = yield* emptyFolder
+        const flags = "-w broadcast --node-count 2 --rate 10 --time-limit 5 --nemesis kill --nemesis-interval 2"
+        const bin = `${root}/test/browser/keeps-files.cjs`
+        yield* run("", {
+          args: ["test", "--bin", bin, ...flags.split(" "), "--virtual-time", "--out", "run"],
+          cwd,
+          env: { RELOADS: String(reloads) }
+        })
+        const { page } = yield* visit(`${cwd}/run/index.html`)
+        yield* drawn(page)
+        yield* Effect.promise(async () => {
+          // The first value has reached both nodes before the kill.
+          while ((await page.locator("#timeline").getAttribute("aria-valuenow")) !== "0") {
+            await page.keyboard.press("ArrowLeft")
+          }
+          for (let presses = 0; presses < 20; presses++) await page.keyboard.press("Shift+ArrowRight")
+          await page.getByRole("slider", { name: "Moment" }).press("End")
+          assert.strictEqual(await page.locator("#cluster .knows").count(), reloads ? 2 : 1)
+        })
+      })
   )
 
   it.effect("the page of a search of a program traces the lost value", () =>

@@ -245,4 +245,24 @@ browse("the page of a run", (it) => {
       assert.deepStrictEqual(marks, ["0", "10", "100", "1,000"])
     })
   )
+
+  it.effect("overlapping faults shade the chart of messages no more than a single fault does", () =>
+    Effect.gen(function* () {
+      const folder = yield* simulate("--nemesis partition,pause,loss,duplicate,reorder,crash --nemesis-interval 1")
+      const { page } = yield* visit(`${folder}/index.html`)
+      yield* Effect.promise(() => page.locator("#more > summary").click())
+      yield* Effect.promise(() => page.locator("#traffic canvas").waitFor())
+      // Curves and grid lines cover few pixels, so the frequent opacities are those of the background and the shades.
+      const opacities = yield* Effect.promise(() =>
+        page.evaluate<Array<number>>(`{
+          const canvas = document.querySelector("#traffic canvas")
+          const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height)
+          const counts = new Array(255).fill(0)
+          for (let i = 3; i < data.length; i += 4) if (data[i] < 255) counts[data[i]]++
+          counts.flatMap((count, opacity) => (opacity > 0 && count > data.length / 4 / 50 ? [opacity] : []))
+        }`)
+      )
+      assert.lengthOf(opacities, 1)
+    })
+  )
 })

@@ -202,6 +202,16 @@ browse("the playground", (it) => {
     })
   )
 
+  it.effect("a shared link opens on the selected value", () =>
+    Effect.gen(function* () {
+      const { page } = yield* visit(`${yield* dist}/playground.html#latency=100`)
+      yield* Effect.promise(() => page.getByRole("button", { name: "→" }).click())
+      const other = yield* visit(`${yield* dist}/playground.html#${addressOf(page)}`)
+      yield* Effect.promise(() => other.page.locator("#trace svg").waitFor())
+      assert.deepStrictEqual(yield* textsOf(other.page, ".heading h2"), yield* textsOf(page, ".heading h2"))
+    })
+  )
+
   it.effect("selecting the current scene restarts it", () =>
     Effect.gen(function* () {
       const { page } = yield* open()

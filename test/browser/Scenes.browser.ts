@@ -161,6 +161,72 @@ browse("the scenes of the playground", (it) => {
     })
   )
 
+  it.effect("a link for K changes only K, and takes nothing from another scene", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open()
+      const flags = () => Object.fromEntries(new URLSearchParams(new URL(page.url()).hash.slice(1)))
+      yield* Effect.promise(async () => {
+        await submit(page, "node-count", "7")
+        await choose(page, "K = 3")
+        assert.strictEqual(await page.locator("#cluster .member").count(), 25)
+        await submit(page, "seed", "9")
+        await submit(page, "latency", "30")
+        const before = flags()
+        await choose(page, "K = 4")
+        assert.deepStrictEqual(flags(), { ...before, seed: "9", latency: "30", fanout: "4" })
+      })
+    })
+  )
+
+  it.effect("after a broadcast at a node that is paused for long, the headline says that the value spread", () =>
+    Effect.gen(function* () {
+      const script = ["100 pause n1", "200 broadcast n1 7", "7000 heal n1"].map((line) => `do=${line}`)
+      const { page } = yield* visit(`${yield* dist}/playground.html#rate=0.001&${script.join("&")}`)
+      yield* Effect.promise(async () => {
+        await page.locator("#cluster svg").waitFor()
+        assertMentions(await headlineOf(page), "timed out", "spread", "Every node")
+        assert.notInclude(await headlineOf(page), "succeeded")
+      })
+    })
+  )
+
+  it.effect("the trace keeps distant times apart, and the headline's bound is not below the trace's last time", () =>
+    Effect.gen(function* () {
+      // n1 and n2 both get the value from n0, seconds apart.
+      const script = [
+        "1 cut-off n1",
+        "2 cut-off n2",
+        "100 broadcast n0 7",
+        "2000 heal n1",
+        "5000 cut-off n1",
+        "6000 heal n2"
+      ]
+      const address = `rate=0.001&node-count=3&latency=7&${script.map((line) => `do=${line}`).join("&")}`
+      const { page } = yield* visit(`${yield* dist}/playground.html#${address}`)
+      yield* Effect.promise(async () => {
+        await page.locator("#cluster svg").waitFor()
+        const rows = await page.locator(".words li").allInnerTexts()
+        const timesMs = rows.map((row) => Number(/at ([\d,]+) ms/.exec(row)?.[1]?.replace(",", "")))
+        assert.lengthOf(
+          rows.filter((row) => row.includes("from n0 by gossip_repair")),
+          2
+        )
+        const boundMs = 1000 * Number(/within ([\d.]+) s of its/.exec(await headlineOf(page))?.[1])
+        assert.isAtLeast(boundMs, Math.max(...timesMs) - Math.min(...timesMs))
+      })
+    })
+  )
+
+  it.effect("the scene of a partition opens with the node that is cut off", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open()
+      yield* Effect.promise(async () => {
+        await choose(page, "Cut off, and back")
+        assert.strictEqual(await page.getByLabel("Node", { exact: true }).inputValue(), "n4")
+      })
+    })
+  )
+
   it.effect("after a finished broadcast, a fault leaves the nodes filled, and only a wiped node empty", () =>
     Effect.gen(function* () {
       const { page } = yield* open({ reducedMotion: "reduce" })

@@ -17,13 +17,17 @@ export interface Play {
 /** The parameter that holds the lines of the script. No flag has this name. */
 const scriptParameter = "do"
 
-/** Encodes a run as a URL fragment. */
-export const write = ({ flags, script }: Play): string =>
+/** The parameter that holds the index of the selected value. No flag has this name either. */
+const selectionParameter = "select"
+
+/** Encodes a run as a URL fragment. `selection` is the index of the selected value. Default: the viewer chooses one. */
+export const write = ({ flags, script }: Play, selection?: number): string =>
   new URLSearchParams([
     ...Object.entries(flags),
     ...script
       .filter((action) => action.trim() !== "")
-      .map((action): [name: string, value: string] => [scriptParameter, action])
+      .map((action): [name: string, value: string] => [scriptParameter, action]),
+    ...(selection === undefined ? [] : [[selectionParameter, String(selection)] satisfies [string, string]])
   ]).toString()
 
 /** The command that simulates a run, if the file `script.txt` has its script. */
@@ -37,7 +41,13 @@ export const commandOf = ({ flags, script }: Play): string => {
 export const read = (text: string): Play => {
   const all = [...new URLSearchParams(text)]
   return {
-    flags: Object.fromEntries(all.filter(([name]) => name !== scriptParameter)),
+    flags: Object.fromEntries(all.filter(([name]) => name !== scriptParameter && name !== selectionParameter)),
     script: all.flatMap(([name, action]) => (name === scriptParameter ? [action] : []))
   }
+}
+
+/** Decodes the index of the selected value from a URL fragment; undefined if it has none. */
+export const readSelection = (text: string): number | undefined => {
+  const index = new URLSearchParams(text).get(selectionParameter) ?? ""
+  return /^\d+$/.test(index) ? Number(index) : undefined
 }

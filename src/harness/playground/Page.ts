@@ -61,11 +61,19 @@ ${labelled("Keep the script of this run", '<input type="checkbox" id="keep-scrip
 <button>Simulate</button>
 </form>`
 
-const link = (text: string, play: Address.Play): string =>
-  `<a href="#${escape(Address.write(play))}">${escape(text)}</a>`
+const encode = (flags: Address.Play["flags"]): string => escape(Address.write({ flags, script: [] }))
 
-const sceneItem = ({ description, flags, script, task, title, variants = {} }: Scene): string => {
-  const others = Record.collect(variants, (text, changes) => link(text, { flags: { ...flags, ...changes }, script }))
+const link = (text: string, play: Address.Play, attributes = ""): string =>
+  `<a href="#${escape(Address.write(play))}"${attributes}>${escape(text)}</a>`
+
+const sceneItem = ({ description, flags, marks = {}, script, task, title, variants = {} }: Scene): string => {
+  const others = Record.collect(variants, (text, changes) =>
+    link(
+      text,
+      { flags: { ...flags, ...changes }, script },
+      ` data-changes="${encode(changes)}" data-marks="${encode(marks)}"`
+    )
+  )
   return `<li>${link(title, { flags, script })}
 <p>${escape(description)} <strong>Try it:</strong> ${escape(task)}</p>
 <div class="variants">${others.join(" ")}</div></li>`

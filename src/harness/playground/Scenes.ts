@@ -9,8 +9,10 @@ export interface Scene extends Play {
   /** What happens, in two sentences. */
   readonly description: string
   readonly task: string
-  /** Links after the task: the same scene with other flags, by the text of the link. */
+  /** Links after the task, by their text. Each changes some flags of this scene, and keeps the user's other changes. */
   readonly variants?: Readonly<Record<string, Play["flags"]>>
+  /** For the variants: a run with any of these flags counts as this scene, whatever else the user has changed. */
+  readonly marks?: Play["flags"]
 }
 
 /**
@@ -38,6 +40,7 @@ export const scenes: ReadonlyArray<Scene> = [
       "A node that nobody picks never gets the value, so the coverage stays below 100 %.",
     task: "Raise K. Can you rely on any K?",
     variants: Object.fromEntries([3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),
+    marks: { network: "ideal", "meeting-ms": "0" },
     // Clients broadcast the values, so that the coverage is a mean over many, and the form can change K as well.
     // On Maelstrom's network, values would delay each other, and adding a crash would change these delays.
     flags: {

@@ -17,6 +17,10 @@ const isBroadcast = (line: string): boolean => wordsOf(line)[1] === "broadcast"
 export const insert = (script: Script, line: string): Script =>
   [...script, line].toSorted((a, b) => timeOf(a) - timeOf(b))
 
+/** The node that a script breaks or heals last; undefined if it only broadcasts. */
+export const faultyNode = (script: Script): string | undefined =>
+  wordsOf(script.findLast((line) => !isBroadcast(line)) ?? "")[2]
+
 /** Whether a `heal` of this node at `atMs` would end a fault. It ends only the script's faults, not random ones. */
 export const canHeal = (script: Script, node: string, atMs: number): boolean => {
   const earlier = script.filter((line) => timeOf(line) < atMs && wordsOf(line)[2] === node && !isBroadcast(line))

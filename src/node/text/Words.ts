@@ -25,9 +25,14 @@ export const percent = (fraction: number): string =>
 /** Formats ms as seconds with one decimal. */
 export const seconds = (ms: number): string => number(ms / 1000, 1)
 
+/** Whether {@link abbreviate} leaves out some of these texts. */
+export const isAbbreviated = (texts: ReadonlyArray<string>): boolean => texts.length > 5
+
 /** Joins up to five short texts, such as node names. A longer list becomes "a,b,c and 7 more". */
 export const abbreviate = (texts: ReadonlyArray<string>, separator = ","): string =>
-  texts.length > 5 ? `${texts.slice(0, 3).join(separator)} and ${number(texts.length - 3)} more` : texts.join(separator)
+  isAbbreviated(texts)
+    ? `${texts.slice(0, 3).join(separator)} and ${number(texts.length - 3)} more`
+    : texts.join(separator)
 
 /** Formats a byte count in the largest decimal unit that fits. */
 export const size = (bytes: number | bigint): string =>

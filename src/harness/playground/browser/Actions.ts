@@ -24,7 +24,16 @@ export interface Actions {
 }
 
 /** Playback pauses this long before clients stop, so that the user can still act. */
-export const pauseMarginMs = 100
+const pauseMarginMs = 100
+
+/**
+ * When playback pauses, if it has resumed at an action. After an action within the margin, it pauses again halfway to
+ * the end, so that the user can still heal a node.
+ */
+export const breakpointMs = (timeLimitMs: number, resumedAtMs = 0): number =>
+  resumedAtMs < timeLimitMs - pauseMarginMs || resumedAtMs >= timeLimitMs
+    ? timeLimitMs - pauseMarginMs
+    : Math.floor((resumedAtMs + timeLimitMs) / 2)
 
 const verbs = [
   ["Broadcast", "broadcast", "A client sends it this value"],

@@ -5,9 +5,9 @@
  */
 import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
-import { commandOf, type Play, read, write } from "../Address.ts"
+import { commandOf, type Play, read, readSelection, write } from "../Address.ts"
 import type { RunData } from "../Engine.ts"
-import { insert, timeOf } from "../ScriptLines.ts"
+import { faultyNode, insert, timeOf } from "../ScriptLines.ts"
 import * as Actions from "./Actions.ts"
 import { element } from "./Elements.ts"
 import * as Form from "./Form.ts"
@@ -41,6 +41,8 @@ let pending: Pending | undefined
 let current: Play = { flags: {}, script: [] }
 /** The displayed run. Actions are timed in ms since its clients started. */
 let shown: Omit<RunData, "columns" | "headline"> = { clientStartUs: 0, texts: [], timeLimitMs: 0 }
+/** When playback pauses, in ms since clients started. */
+let breakpointMs = 0
 
 // Manual actions.
 
@@ -66,9 +68,13 @@ const tools = Actions.make(
 
 const viewer = mount(container, {
   textOf: (message) => Promise.resolve(shown.texts[message] ?? ""),
-  // The state of a history entry survives a reload, and returns with the Back button.
-  onSelect: ({ dot }) => history.state !== dot && history.replaceState(dot, ""),
-  tools: { ...tools, breakpoint: () => shown.clientStartUs + 1000 * (shown.timeLimitMs - Actions.pauseMarginMs) }
+  onSelect: ({ dot }, isDefault) => {
+    const selection = isDefault ? undefined : dot
+    // While the tools are inert, the viewer still shows the run of an earlier URL.
+    if (tools.element.inert || selection === readSelection(location.hash.slice(1))) return
+    history.replaceState(undefined, "", `#${write(current, selection)}`)
+  },
+  tools: { ...tools, breakpoint: () => shown.clientStartUs + 1000 * breakpointMs }
 })
 
 // The script and the simulation.
@@ -115,10 +121,11 @@ const show = ({ dot, isFromUrl, play, resumeAtMs }: Pending, run: RunData): void
   const { columns } = run
   const names = columns.names.slice(0, columns.nodeCount)
   const { node } = tools
-  const chosen = node.value
+  const chosen = (isFromUrl ? faultyNode(play.script) : undefined) ?? node.value
   node.replaceChildren(...names.map((name) => html("option", {}, name)))
   node.value = names.includes(chosen) ? chosen : (names[0] ?? "")
   shown = run
+  breakpointMs = Actions.breakpointMs(run.timeLimitMs, resumeAtMs)
   container.hidden = false
   tools.element.inert = false
   viewer.draw(columns, resumeAtMs === undefined ? dot : "same")
@@ -176,16 +183,13 @@ const simulate = (next: Pending): void => {
  * Simulates the run in the URL, or the first scene if the URL has no fragment. An empty fragment (a trailing `#`)
  * selects the defaults.
  */
-const load = (dot?: number): void => {
+const load = (): void => {
   const address = location.href.includes("#") ? location.hash : SceneLinks.first
   setCurrent(read(address.slice(1)))
   // Until this run is displayed, an action would apply to a run that the user cannot see.
   tools.element.inert = true
-  simulate({ play: current, isFromUrl: true, dot })
+  simulate({ play: current, isFromUrl: true, dot: readSelection(address.slice(1)) })
 }
-
-/** Loads the run of the current history entry, and selects the value that was selected there. */
-const restore = (): void => load(typeof history.state === "number" ? history.state : undefined)
 
 stopButton.addEventListener("click", () => {
   stop()
@@ -199,6 +203,6 @@ Form.onSubmit(
     headline.scrollIntoView()
   }
 )
-addEventListener("hashchange", restore)
+addEventListener("hashchange", load)
 SceneLinks.onRestart(load)
-restore()
+load()

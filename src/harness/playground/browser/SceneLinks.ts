@@ -3,11 +3,12 @@
  */
 import { type Play, read, write } from "../Address.ts"
 
-/** Each link, with the run that the page was built with. */
+/** Each link, with the run that the page was built with. Only a variant has `changes` and `marks`: see `Scene`. */
 const links = [...document.querySelectorAll<HTMLAnchorElement>("#scenes a")].map((link) => ({
   link,
   original: read(link.hash.slice(1)),
-  isVariant: link.closest(".variants") !== null
+  changes: read(link.dataset["changes"] ?? "").flags,
+  marks: Object.entries(read(link.dataset["marks"] ?? "").flags)
 }))
 
 /** The URL fragment of the first scene. */
@@ -16,14 +17,11 @@ export const first = links[0]?.link.hash ?? ""
 /** Identifies a cluster by its flags, ignoring the script. */
 const clusterKey = ({ flags }: Play): string => Object.entries(flags).toSorted().join("&")
 
-/** Marks the link of the displayed run. If the user has changed the cluster, the variants keep its number of nodes. */
+/** Marks the link of the displayed run, and lets the variants of its scene keep the rest of that run. */
 export const update = (play: Play): void => {
-  const isUnchanged = links.some(({ original }) => clusterKey(original) === clusterKey(play))
-  const nodeCount = Object.entries(play.flags).filter(([name]) => name === "node-count")
-  for (const { isVariant, link, original } of links) {
-    const { "node-count": _, ...flags } = original.flags
-    const target =
-      isVariant && !isUnchanged ? { ...original, flags: { ...flags, ...Object.fromEntries(nodeCount) } } : original
+  for (const { changes, link, marks, original } of links) {
+    const isOfScene = marks.some(([name, text]) => play.flags[name] === text)
+    const target = isOfScene ? { ...play, flags: { ...play.flags, ...changes } } : original
     link.href = `#${write(target)}`
     link.ariaCurrent = String(clusterKey(target) === clusterKey(play))
   }

@@ -7,7 +7,7 @@
  */
 import * as Crypto from "node:crypto"
 import defaultStyle from "../../../../build/page/Style.css.txt"
-import { number } from "../../../node/text/Words.ts"
+import { abbreviate, isAbbreviated, number } from "../../../node/text/Words.ts"
 import { printable, shorten } from "../../../node/text/Untrusted.ts"
 
 const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" }
@@ -63,15 +63,18 @@ ${programs.map((program) => `<script>${program}</script>`).join("\n")}
 </html>
 `
 
-/** The content of a table cell. */
-export type Cell = string | number
+/** The content of a table cell. A long list of names is abbreviated, and can be expanded. */
+export type Cell = string | number | ReadonlyArray<string>
 
 const maxCellChars = 4000
 
-const cell = (content: Cell): string =>
-  typeof content === "number"
-    ? `<td class="number">${number(content)}</td>`
-    : `<td>${escape(shorten(content, maxCellChars))}</td>`
+const cell = (content: Cell): string => {
+  if (typeof content === "number") return `<td class="number">${number(content)}</td>`
+  const text = escape(shorten(typeof content === "string" ? content : content.join(", "), maxCellChars))
+  return typeof content !== "string" && isAbbreviated(content)
+    ? `<td><details><summary>${escape(abbreviate(content, ", "))}</summary>${text}</details></td>`
+    : `<td>${text}</td>`
+}
 
 /** How many rows of a table are visible at first, and how many the page contains. */
 const visibleRows = 25

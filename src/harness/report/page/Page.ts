@@ -73,7 +73,7 @@ const problemTables = ({ problems, values, verdict }: PageData): string => {
     table(
       "Values with problems",
       ["value", "problem", "nodes that lack it"],
-      values.problems.map(({ nodes, value, what }) => [value, what, Words.abbreviate(nodes, ", ")]),
+      values.problems.map(({ nodes, value, what }) => [value, what, nodes]),
       verdict.complete ? "None: every final read shows every known value." : "None that the reads show."
     ),
     ...(values.set.unacknowledged_count === 0

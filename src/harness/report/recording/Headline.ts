@@ -7,8 +7,9 @@
  */
 import * as Record from "effect/Record"
 import { isRequest } from "../../checker/Failures.ts"
+import type { Finding } from "../../checker/Finding.ts"
 import type { OperationCause } from "../../history/History.ts"
-import { causeOf } from "../../history/OperationCause.ts"
+import { causeOf, isTimedOut } from "../../history/OperationCause.ts"
 import { shortenSentence } from "../PlainText.ts"
 import * as Report from "../../checker/Report.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
@@ -16,7 +17,7 @@ import { capitalize, list, number, percent, plural, shortList } from "../../../n
 import { descriptorOf, survivors } from "../../faults/Fault.ts"
 import type { FaultPeriod } from "../../history/History.ts"
 import { spread, convergedAt } from "./Knowledge.ts"
-import { firstFailure } from "./Recorder.ts"
+import { failuresOf } from "./Recorder.ts"
 import { type Recording, truncate } from "./Recording.ts"
 import * as ValueText from "../ValueText.ts"
 import * as LastReads from "../LastReads.ts"
@@ -25,6 +26,12 @@ import * as Traced from "../Traced.ts"
 /** Formats a duration in ms or s, with a precision that suits its size. */
 const formatDuration = (ms: number): string =>
   ms < 100 ? `${number(ms)} ms` : `${number(ms / 1000, ms < 1000 ? 2 : 1)} s`
+
+/** Formats a duration as an upper bound, which must not be rounded down. */
+const formatBound = (ms: number): string => {
+  const precisionMs = ms < 100 ? 1 : ms < 1000 ? 10 : 100
+  return formatDuration(Math.ceil(ms / precisionMs) * precisionMs)
+}
 
 /** Describes the only fault of a run, or counts its faults. Faults without an impact are ignored. */
 const describeFaults = (periods: ReadonlyArray<FaultPeriod>): string | undefined => {
@@ -77,6 +84,26 @@ const describeUnanswered = (report: Report.Report, values: ReadonlyArray<Value>)
   return `${sentence} ${values.length === 1 ? "It" : "They"} ${reach}.`
 }
 
+/** The values that spread although their clients had timed out, as after a broadcast at a paused node. */
+const findTimedOut = (
+  { courses, history }: Report.BroadcastReport,
+  unanswered: ReadonlyArray<Value>
+): ReadonlyArray<Value> => {
+  const excluded = new Set(unanswered.map(key))
+  const hasSpread = (id: string): boolean =>
+    !excluded.has(id) && (courses.byKey.get(id)?.lessons.size ?? 0) >= Math.min(2, history.nodes.length)
+  return history.operations.flatMap((one) =>
+    one.f === "broadcast" && isTimedOut(one) && hasSpread(key(one.request.message)) ? [one.request.message] : []
+  )
+}
+
+const describeTimedOut = ([first, ...others]: ReadonlyArray<Value>): string | undefined => {
+  if (first === undefined) return undefined
+  return others.length === 0
+    ? `The client that broadcast ${truncate(key(first))} timed out, but the value spread.`
+    : `The clients of ${number(others.length + 1)} broadcasts timed out, but their values spread.`
+}
+
 /** Says how long after the end of the last fault the nodes caught up; empty if they had nothing to catch up on. */
 const describeRecovery = (recording: Recording): string => {
   const { faults } = recording
@@ -107,7 +134,7 @@ const describeSpread = (
     return `${plural(partialCount, value, `${value}s`)} did not reach every node${ValueText.untilAbort(verdict)}.`
   }
   const longestMs = timesMs.reduce((most, time) => Math.max(most, time))
-  const when = longestMs === 0 ? "at once" : `within ${formatDuration(longestMs)} of its broadcast`
+  const when = longestMs === 0 ? "at once" : `within ${formatBound(longestMs)} of its broadcast`
   return `Every node had every ${value} ${when}.${describeRecovery(recording)}`
 }
 
@@ -138,10 +165,8 @@ export const introduce = (text: string): string =>
     (reference, more) => `${more === undefined ? "request" : "requests"} ${reference}`
   )
 
-/** Describes why a run failed; undefined if it did not, or merely had too little to check. */
-const describeFailure = (report: Report.Report): string | undefined => {
-  const finding = firstFailure(report)
-  if (finding === undefined) return undefined
+/** Describes a failure of a run. */
+const describeFailure = (report: Report.Report, finding: Finding): string => {
   const measured = Traced.ifMeasurable(report)
   const { kind, text, value } = finding
   const isAboutValue = measured !== undefined && value !== undefined && (kind === "lost" || kind === "missing")
@@ -150,16 +175,20 @@ const describeFailure = (report: Report.Report): string | undefined => {
 
 /** Summarizes a run in a few sentences: its first failure, or else its faults and its outcome. */
 export const headline = (report: Report.Report, recording: Recording): string => {
-  const failure = describeFailure(report)
   const measured = Traced.ifMeasurable(report)
   const unanswered = findUnanswered(report)
+  const timedOut = measured === undefined ? [] : findTimedOut(measured, unanswered)
+  const all = failuresOf(report)
+  // "No broadcast succeeded" would read as if no value had spread.
+  const failure = all.find(({ kind }) => timedOut.length === 0 || !kind.startsWith("never-succeeded: broadcast"))
   const sentences =
     failure === undefined
       ? [
-          describeFaults(report.history.faults),
+          all.length === 0 ? describeFaults(report.history.faults) : undefined,
+          describeTimedOut(timedOut),
           describeUnanswered(report, unanswered),
           measured === undefined ? describeAvailability(report) : describeSpread(measured, recording, unanswered)
         ]
-      : [failure, describeUnanswered(report, unanswered)]
+      : [describeFailure(report, failure), describeUnanswered(report, unanswered)]
   return sentences.filter((sentence) => sentence !== undefined).join(" ")
 }

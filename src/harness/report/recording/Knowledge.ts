@@ -2,7 +2,7 @@
  * Derives from a recording's messages which nodes know which values at which times. Times in µs.
  */
 import * as Trace from "../../checker/propagation/Trace.ts"
-import { forgottenAt, type Recording } from "./Recording.ts"
+import type { Recording } from "./Recording.ts"
 
 /** A time interval on one node. */
 export interface Span extends Trace.Interval {
@@ -10,14 +10,18 @@ export interface Span extends Trace.Interval {
 }
 
 /** The intervals during which nodes held a value. A node that lost its state may have several. */
-export const holdings = ({ faults, messages, values }: Recording, value: number): ReadonlyArray<Span> => {
-  const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
-  return (values[value]?.deliveries ?? []).flatMap((delivery) => {
-    const message = messages[delivery]
-    if (message === undefined) return []
-    const { ended: from, to: node } = message
-    return [{ node, from, to: forgottenAt(amnesias, node, from) }]
-  })
+export const holdings = ({ messages, values }: Recording, value: number): ReadonlyArray<Span> => {
+  const { deliveries = [], losses = [] } = values[value] ?? {}
+  return [
+    ...deliveries.flatMap((index) => messages[index] ?? []).map(({ ended, to }) => ({ node: to, from: ended })),
+    ...losses.flatMap(({ node, shownAt }) => (shownAt === undefined ? [] : [{ node, from: shownAt }]))
+  ]
+    .toSorted((a, b) => a.from - b.from)
+    .map(({ from, node }) => ({
+      node,
+      from,
+      to: losses.find((loss) => loss.node === node && loss.at >= from)?.at ?? Infinity
+    }))
 }
 
 /** The intervals during which nodes lacked a value that some node had learned. */

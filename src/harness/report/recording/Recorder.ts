@@ -19,8 +19,8 @@ import { shorten } from "../../../node/text/Untrusted.ts"
 import * as Report from "../../checker/Report.ts"
 import * as MessageType from "../../history/MessageType.ts"
 import * as Traced from "../Traced.ts"
-
-const micros = (ms: number): number => Math.round(1000 * ms)
+import * as Losses from "./Losses.ts"
+import { micros } from "./Time.ts"
 
 /** The maximum length of a failure reason, in characters. Nodes may send arbitrary text. */
 const maxReasonChars = 200
@@ -53,12 +53,10 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
 
 /** Converts a fault period for the recording, unless it had no impact. */
 const spanOf = ({ fault, from, to }: FaultPeriod, indexOf: (name: string) => number): ReadonlyArray<FaultSpan> => {
-  const { impact: found, lostMs = 0 } = descriptorOf(fault)
-  if (found === undefined) return []
-  const label = `${found.subject} ${found.condition}`
-  const nodes = found.nodes.map(indexOf)
-  const backup = lostMs > 0 && lostMs < from ? { backup: micros(from - lostMs) } : {}
-  return [{ from: micros(from), to: micros(to), label, nodes, isAmnesia: lostMs > 0, ...backup }]
+  const { impact } = descriptorOf(fault)
+  if (impact === undefined) return []
+  const label = `${impact.subject} ${impact.condition}`
+  return [{ from: micros(from), to: micros(to), label, nodes: impact.nodes.map(indexOf) }]
 }
 
 /** The operations in the evidence of a run's failures. Those of the first failure have their labels. */
@@ -79,9 +77,9 @@ const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cite
   return operation === undefined ? -1 : operations.indexOf(operation)
 }
 
-/** The failure that the headline names and the viewer selects; undefined if the run merely had too little to check. */
-export const firstFailure = ({ verdict }: Report.Report): Finding | undefined =>
-  verdict.findings?.find(({ fails, kind }) => fails && kind !== "unknown")
+/** The failures that the headline may name and the viewer may select. Having too little to check is none. */
+export const failuresOf = ({ verdict: { findings = [] } }: Report.Report): ReadonlyArray<Finding> =>
+  findings.filter(({ fails, kind }) => fails && kind !== "unknown")
 
 /**
  * Builds the recording of a run. The viewer will at first select the first failure. `withValues` says whether it
@@ -130,11 +128,13 @@ export const record = (
 
   const reads = isReadable ? lastReads(report.history) : []
   const reasonsForgotten = new Map((isReadable ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
-  const values = keys.texts.map((text) => {
+  const losses = isReadable ? Losses.find(report, messages, keys.texts) : []
+  const values = keys.texts.map((text, index) => {
     const why = reasonsForgotten.get(text)
     return {
       text,
       missing: reads.flatMap(({ isFinal, node, shown }) => (isFinal && !shown.has(text) ? [node] : [])),
+      losses: losses[index] ?? [],
       ...(why === undefined ? {} : { forgotten: `nobody has it: ${why}` })
     }
   })
@@ -172,7 +172,7 @@ export const record = (
   ]
   const failures = evidence.filter(({ finding }) => finding.fails)
   const [first] = failures
-  const value = firstFailure(report)?.value
+  const value = failuresOf(report)[0]?.value
   const focusValue = value === undefined ? -1 : keys.texts.indexOf(key(value))
   const focus = isReadable || first === undefined ? focusValue : focusOperation(operations, first)
   return {

@@ -41,12 +41,21 @@ export interface Operation {
   readonly content: string
 }
 
+/** A node has lost a value, because its process was stopped. */
+export interface Loss {
+  readonly node: number
+  readonly at: number
+  /** When a read showed the value again, although no message had delivered it again. Default: never. */
+  readonly shownAt?: number
+}
+
 /** A broadcast value and its final state. */
 interface Outcome {
   /** The value as JSON. */
   readonly text: string
   /** The nodes whose final read misses it. */
   readonly missing: ReadonlyArray<number>
+  readonly losses: ReadonlyArray<Loss>
   /** Why no node has it at the end, if it was lost to amnesia. */
   readonly forgotten?: string
 }
@@ -70,10 +79,6 @@ export interface FaultSpan {
   readonly label: string
   /** The affected nodes; none for a fault of the network. */
   readonly nodes: ReadonlyArray<number>
-  /** Whether they lost state when it began. */
-  readonly isAmnesia: boolean
-  /** The time of the backup that they were restored from. Default: they lost all their state. */
-  readonly backup?: number
 }
 
 /** An operation that is evidence of a failure. */
@@ -122,14 +127,8 @@ export interface Recording extends Common {
 /** A recording without the deliveries, which are derived from the rest. */
 export type RawRecording = Omit<Recording, "values"> & { readonly values: ReadonlyArray<Outcome> }
 
-/** When the first of these faults made a node lose what it had learned at a given time; infinite if none did. */
-export const forgottenAt = (amnesias: ReadonlyArray<FaultSpan>, node: number, learnedAt: number): number =>
-  amnesias.find(({ backup = -1, from, nodes }) => backup < learnedAt && learnedAt <= from && nodes.includes(node))
-    ?.from ?? Infinity
-
 /** Completes a recording by deriving the deliveries of each value from the messages. */
 export const withDeliveries = (raw: RawRecording): Recording => {
-  const amnesias = raw.faults.filter(({ isAmnesia }) => isAmnesia)
   const arrivals = raw.values.map((): Array<{ from: number; to: number; at: number; index: number }> => [])
   const sentAt = new Map<number, number>()
   for (const [index, { carried, ended, fate, from, sent, to }] of raw.messages.entries()) {
@@ -138,15 +137,18 @@ export const withDeliveries = (raw: RawRecording): Recording => {
     const arrival = { from, to, at: ended, index }
     for (const value of carried) arrivals[value]?.push(arrival)
   }
-  const deliveriesOf = (value: number) =>
+  const deliveriesOf = (value: number, losses: ReadonlyArray<Loss>) =>
     trace(arrivals[value] ?? [], {
-      hasForgotten: ({ at, to }, learnedAt) => forgottenAt(amnesias, to, learnedAt) < at
+      hasForgotten: (arrival, learnedAt) =>
+        losses.some(
+          ({ at, node, shownAt }) => node === arrival.to && learnedAt <= at && at < arrival.at && shownAt === undefined
+        )
     }).map(({ arrival }) => arrival.index)
   return {
     ...raw,
     values: raw.values.map((value, index) => ({
       ...value,
-      deliveries: deliveriesOf(index),
+      deliveries: deliveriesOf(index, value.losses),
       sentAt: sentAt.get(index) ?? 0
     }))
   }
@@ -200,9 +202,10 @@ const deltaDecode = (all: Column): Column => {
 /** Encodes a recording as columns. */
 export const pack = ({ messages, operations, values, ...common }: Recording): Columns => ({
   ...common,
-  values: values.map(({ forgotten, missing, text }) => ({
+  values: values.map(({ forgotten, losses, missing, text }) => ({
     text: truncate(text),
     missing,
+    losses,
     ...(forgotten === undefined ? {} : { forgotten })
   })),
   messages: {

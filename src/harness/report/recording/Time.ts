@@ -1,7 +1,10 @@
 /**
- * Formats the times of a recording, which are in µs.
+ * Converts and formats the times of a recording, which are in µs.
  */
 import { number } from "../../../node/text/Words.ts"
+
+/** Converts a time of the history, which is in ms. */
+export const micros = (timeMs: number): number => Math.round(1000 * timeMs)
 
 /** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time / 1000)} ms`

@@ -9,15 +9,15 @@ import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
 import { abbreviate, plural } from "../../../node/text/Words.ts"
 import { ms } from "./Time.ts"
 
-/** Groups consecutive elements that have the same key. */
+/** Groups consecutive elements. An element joins a group if it `isLike` the first element of that group. */
 const groupConsecutive = <A>(
   list: ReadonlyArray<A>,
-  keyOf: (one: A) => string
+  isLike: (first: A, one: A) => boolean
 ): ReadonlyArray<readonly [A, ...Array<A>]> => {
   const runs: Array<[A, ...Array<A>]> = []
   for (const one of list) {
     const last = runs.at(-1)
-    if (last !== undefined && keyOf(last[0]) === keyOf(one)) last.push(one)
+    if (last !== undefined && isLike(last[0], one)) last.push(one)
     else runs.push([one])
   }
   return runs
@@ -59,9 +59,14 @@ export const firstDeliveries = (
 /** A sentence of a trace. */
 export interface Sentence {
   readonly text: string
+  /** The nodes that it is about. The text names only the first of many. */
+  readonly nodes: ReadonlyArray<string>
   /** `kept`: nodes learned the value. `lost`: they received it, but lack it in the end. `absent`: they never got it. */
   readonly topic: "kept" | "lost" | "absent"
 }
+
+/** Deliveries share a sentence only within this time. Scatter spreads the copies of one message over about 40 ms. */
+const maxBurstUs = 50_000
 
 const neverSent = "nobody sent it there"
 
@@ -78,24 +83,29 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
   const firsts = firstDeliveries(recording, value)
   const attempts = messages.filter(({ carried }) => carried.includes(index))
 
-  const describeDeliveries = ([first, ...others]: readonly [
-    FirstDelivery,
-    ...ReadonlyArray<FirstDelivery>
-  ]): string => {
-    const { ended, from, to, type } = first.message
-    const [since, until] = [ms(ended), ms(others.at(-1)?.message.ended ?? ended)]
-    return (
-      `${abbreviate([to, ...others.map(({ message }) => message.to)].map(nameOf))} ` +
-      `${missing.has(to) ? "received" : "learned"} it ` +
-      `at ${since === until ? since : `${since} to ${until}`} from ${nameOf(from)} by ${types[type]}, hop ${first.hop}` +
-      (missing.has(to) ? `, but ${others.length === 0 ? "its last read misses it" : "their last reads miss it"}` : "")
-    )
+  const isSameBurst = ({ hop: firstHop, message: first }: FirstDelivery, { hop, message }: FirstDelivery): boolean =>
+    hop === firstHop &&
+    message.from === first.from &&
+    message.type === first.type &&
+    message.ended - first.ended <= maxBurstUs &&
+    missing.has(message.to) === missing.has(first.to)
+
+  const describeDeliveries = (group: readonly [FirstDelivery, ...ReadonlyArray<FirstDelivery>]): Sentence => {
+    const [{ hop, message }] = group
+    const { ended, from, to, type } = message
+    const nodes = group.map((one) => nameOf(one.message.to))
+    const [since, until] = [ms(ended), ms(group.at(-1)?.message.ended ?? ended)]
+    const text =
+      `${abbreviate(nodes)} ${missing.has(to) ? "received" : "learned"} it ` +
+      `at ${since === until ? since : `${since} to ${until}`} from ${nameOf(from)} by ${types[type]}, hop ${hop}` +
+      (missing.has(to) ? `, but ${nodes.length === 1 ? "its last read misses it" : "their last reads miss it"}` : "")
+    return { text, nodes, topic: missing.has(to) ? "lost" : "kept" }
   }
 
   const whyNot = (node: number): string => {
     const towards = attempts.filter(({ to }) => to === node)
     if (towards.length === 0) return neverSent
-    return groupConsecutive(towards, ({ fate, from }) => `${from} ${fate}`)
+    return groupConsecutive(towards, (first, { fate, from }) => from === first.from && fate === first.fate)
       .map(([first, ...others]) => {
         const last = others.at(-1)
         const more =
@@ -115,16 +125,11 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
     // The nodes that were sent nothing share one sentence, the last.
     .toSorted((a, b) => Number(a.why === neverSent) - Number(b.why === neverSent))
   return [
-    ...groupConsecutive(firsts, ({ hop, message: { from, to, type } }) =>
-      [from, hop, type, missing.has(to)].join(" ")
-    ).map((group): Sentence => ({
-      text: describeDeliveries(group),
-      topic: missing.has(group[0].message.to) ? "lost" : "kept"
-    })),
-    ...groupConsecutive(never, ({ why }) => why).map((group): Sentence => ({
-      text: `${abbreviate(group.map(({ node }) => nameOf(node)))} ${unlearned}: ${group[0].why}`,
-      topic: "absent"
-    })),
-    ...(value.forgotten === undefined ? [] : [{ text: value.forgotten, topic: "lost" } as const])
+    ...groupConsecutive(firsts, isSameBurst).map(describeDeliveries),
+    ...groupConsecutive(never, (first, { why }) => why === first.why).map((group): Sentence => {
+      const nodes = group.map(({ node }) => nameOf(node))
+      return { text: `${abbreviate(nodes)} ${unlearned}: ${group[0].why}`, nodes, topic: "absent" }
+    }),
+    ...(value.forgotten === undefined ? [] : [{ text: value.forgotten, nodes: [], topic: "lost" } as const])
   ]
 }

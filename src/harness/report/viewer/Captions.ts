@@ -92,7 +92,7 @@ export const spaceTime = (
     : "") +
   (nodeCount > maxRows
     ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes. ` +
-      `Those that ${isReadable ? "lack the value" : "are evidence of a failure"} have priority.`
+      `Those that ${isReadable ? "lack the value or got it first" : "are evidence of a failure"} have priority.`
     : "") +
   faultNotes.map((note) => ` ${note}`).join("")
 

@@ -47,9 +47,9 @@ const cross = ([, , x, y]: Line): string =>
   segment([x - 3.5, y - 3.5, x + 3.5, y + 3.5]) + segment([x - 3.5, y + 3.5, x + 3.5, y - 3.5])
 
 /**
- * Chooses the nodes and services that get a row. In a large cluster, the first rows go to the node that got the value
- * from a client, and to the `failed` nodes. Then come the nodes that passed the value on, and those that learned it
- * last.
+ * Chooses the nodes and services that get a row. In a large cluster, up to half of the rows go to the `failed` nodes.
+ * Then come the nodes on the path to the last delivery, and then the others in the order in which they got the value.
+ * An arrow needs a row at both ends, and in this order a sender comes before its receivers.
  */
 const rowsOf = (
   { nodeCount, serviceCount }: Recording,
@@ -58,13 +58,15 @@ const rowsOf = (
 ): ReadonlyArray<number> => {
   const all = Array.from({ length: nodeCount + serviceCount }, (_, server) => server)
   if (nodeCount <= maxRows) return all
-  const delivering = messages.filter(({ role }) => role === "delivery").toReversed()
+  const deliveries = messages.filter(({ role }) => role === "delivery").toSorted((a, b) => a.ended - b.ended)
+  const pathBack = new Set(deliveries.slice(-1).map(({ to }) => to))
+  for (const { from, to } of deliveries.toReversed()) if (pathBack.has(to)) pathBack.add(from)
   const first = new Set([
     ...all.slice(nodeCount),
-    ...delivering.slice(-1).map(({ to }) => to),
+    ...failed.slice(0, maxRows / 2),
+    ...[...pathBack].toReversed(),
+    ...deliveries.flatMap(({ from, to }) => [from, to]),
     ...failed,
-    ...delivering.map(({ from }) => from),
-    ...delivering.map(({ to }) => to),
     ...all
   ])
   return [...first]

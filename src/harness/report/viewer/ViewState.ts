@@ -72,18 +72,18 @@ export const selectDot = (recording: Recording, state: Pick<ViewState, "speed">,
 }
 
 /**
- * The initial state. It selects the dot `focus`, by default that of the failure. Without one, it selects the slowest
- * dot of a run with faults, and the median dot of any other run. A value that reached no node has little to show.
+ * The dot that is selected at first: that of the failure. Without one, the slowest dot of a run with faults, and the
+ * median dot of any other run. A value that reached no node has little to show.
  */
-export const initial = (recording: Recording, focus = recording.focus): ViewState => {
-  if (focus !== undefined) return selectDot(recording, { speed: 1 }, focus)
+export const defaultDot = (recording: Recording): number => {
+  if (recording.focus !== undefined) return recording.focus
   const all = dots(recording)
     .flatMap((dot, index) =>
       dot === undefined || recording.values[index]?.deliveries.length === 0 ? [] : [{ index, took: dot.to - dot.from }]
     )
     .toSorted((a, b) => (a.took === b.took ? a.index - b.index : b.took - a.took))
   const found = all[recording.faults.length > 0 || all[0]?.took === Infinity ? 0 : all.length >> 1]
-  return selectDot(recording, { speed: 1 }, found?.index ?? 0)
+  return found?.index ?? 0
 }
 
 /** Selects the next (1) or previous (−1) dot. */
@@ -115,7 +115,7 @@ export const resizeRange = (recording: Recording, state: ViewState, by: 1 | -1):
  */
 export const carryOver = (recording: Recording, { dot, range, speed }: ViewState, before: Recording): ViewState => {
   const same = recording.values.findIndex(({ text }) => text === before.values[dot]?.text)
-  const carried = selectDot(recording, { speed }, same === -1 ? initial(recording).dot : same)
+  const carried = selectDot(recording, { speed }, same === -1 ? defaultDot(recording) : same)
   return range === undefined ? carried : selectRange(recording, carried, ...range)
 }
 

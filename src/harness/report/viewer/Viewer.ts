@@ -34,8 +34,8 @@ export interface Tools {
 /** What a viewer needs from its page. */
 export interface Options {
   readonly textOf: TextOf
-  /** Called when a dot or a time range has been selected. */
-  readonly onSelect: (state: ViewState.ViewState) => void
+  /** Called when a dot or a time range has been selected. `isDefault`: the viewer would choose this dot itself. */
+  readonly onSelect: (state: ViewState.ViewState, isDefault: boolean) => void
   readonly tools?: Tools
 }
 
@@ -43,7 +43,7 @@ export interface Options {
 export interface Viewer {
   /**
    * Draws a run, and selects the dot with this index. With `"same"`, the run is a modified version of the displayed
-   * run, and the selection is kept. Default: the viewer chooses a dot.
+   * run, and the selection is kept. Without such a dot, the viewer chooses one.
    */
   readonly draw: (columns: Columns, dot?: number | "same") => void
   /** Selects a time range, or with undefined the dot again. */
@@ -86,6 +86,7 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
   container.replaceChildren(...parts.sections)
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)")
   let view: View | undefined
+  let defaultDot = 0
   /**
    * The cached width of a diagram. Reading it from the DOM after each change would force a layout that takes longer
    * than the change.
@@ -151,7 +152,7 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
     timeline.diagram.setAttribute("aria-valuetext", Captions.title(recording, state))
     announceMessage(recording, state)
     move(view)
-    onSelect(state)
+    onSelect(state, state.dot === defaultDot)
   }
 
   let frame = 0
@@ -277,12 +278,12 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
   return {
     draw: (columns, dot) => {
       const recording = unpack(columns)
-      timeline.diagram.setAttribute("aria-valuemax", String(ViewState.dots(recording).length - 1))
+      const dotCount = ViewState.dots(recording).length
+      timeline.diagram.setAttribute("aria-valuemax", String(dotCount - 1))
       width = timeline.diagram.clientWidth
-      const first = {
-        ...ViewState.initial(recording, dot === "same" ? undefined : dot),
-        speed: Number(cluster.speed.value)
-      }
+      defaultDot = ViewState.defaultDot(recording)
+      const wanted = typeof dot === "number" && dot < dotCount ? dot : defaultDot
+      const first = ViewState.selectDot(recording, { speed: Number(cluster.speed.value) }, wanted)
       // With tools, start at the beginning of the scene, where an action can still affect it.
       const begun = tools === undefined ? first : ViewState.seek(first, first.scene.span[0])
       trace.message.replaceChildren()

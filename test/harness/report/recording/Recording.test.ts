@@ -85,7 +85,7 @@ describe("the recording of a run", () => {
         { carried: [0], id: 10 }
       ]
     )
-    assert.deepStrictEqual(values, [{ text: key("a"), missing: [], deliveries: [0, 1], sentAt: 0 }])
+    assert.deepStrictEqual(values, [{ text: key("a"), missing: [], losses: [], deliveries: [0, 1], sentAt: 0 }])
   })
 
   it("a recording marks the spread as untraceable if a non-final read shows a value that no message delivered", () => {

@@ -20,29 +20,31 @@ const transmissions = [
 const faults = [{ fault: Fault.Partition({ groups: [["n0"], ["n1"]] }), from: 900, to: 5000 }]
 const recording = record(happened({ transmissions, faults }))
 
+const initial = (run: typeof recording) => ViewState.selectDot(run, { speed: 1 }, ViewState.defaultDot(run))
+
 describe("the viewer's state", () => {
   it("the slowest value is selected at first, or without faults the median one", () => {
-    assert.strictEqual(ViewState.initial(recording).dot, 1)
-    assert.strictEqual(ViewState.initial(record(happened({ transmissions }))).dot, 2)
+    assert.strictEqual(initial(recording).dot, 1)
+    assert.strictEqual(initial(record(happened({ transmissions }))).dot, 2)
   })
 
   it("a value that some node never had is selected before any other", () => {
     const never = [...transmissions, message(7000, ["c0", "n0"], "broadcast", 3)]
-    assert.strictEqual(ViewState.initial(record(happened({ transmissions: never }))).dot, 3)
+    assert.strictEqual(initial(record(happened({ transmissions: never }))).dot, 3)
   })
 
   it("a value that reached no node has a dot that can be selected, but is not selected at first", () => {
     const dropped = message(7000, ["c0", "n0"], "broadcast", 3, { _tag: "Dropped", at: 7000, why: "crash" })
     const run = record(happened({ transmissions: [...transmissions, dropped], faults }))
     assert.deepStrictEqual(ViewState.dots(run)[3], { from: 7_000_000, to: Infinity })
-    assert.strictEqual(ViewState.initial(run).dot, 1)
+    assert.strictEqual(initial(run).dot, 1)
     assert.strictEqual(ViewState.stepDot(run, ViewState.selectDot(run, { speed: 1 }, 2), 1).dot, 3)
   })
 
   it("the scene of a broadcast that waits at a paused node begins when the client sent it", () => {
     const waiting = message(100, ["c0", "n0"], "broadcast", 1, { _tag: "Delivered", at: 100, read: 5000 })
     const run = record(happened({ transmissions: [waiting, message(5000, ["n0", "n1"], "gossip", 1)] }))
-    assert.deepStrictEqual(ViewState.initial(run).scene.span, [100_000, 5_010_000])
+    assert.deepStrictEqual(initial(run).scene.span, [100_000, 5_010_000])
     assert.deepStrictEqual(ViewState.dots(run), [{ from: 100_000, to: 5_010_000 }])
   })
 
@@ -107,7 +109,7 @@ describe("the viewer's state", () => {
   it("a time range that is resized with the keyboard stays within the run, and is never empty", () => {
     for (const run of [recording, record(happened({ transmissions: [] }))]) {
       for (const by of [1, -1] as const) {
-        let state = ViewState.initial(run)
+        let state = initial(run)
         for (let presses = 0; presses < 50; presses++) state = ViewState.resizeRange(run, state, by)
         const [from = NaN, to = NaN] = state.range ?? []
         assert.isBelow(from, to)
@@ -127,7 +129,7 @@ describe("the viewer's state", () => {
   })
 
   it("a drag over a time range selects all its messages", () => {
-    const { range, scene } = ViewState.selectRange(recording, ViewState.initial(recording), 0, 1_005_000)
+    const { range, scene } = ViewState.selectRange(recording, initial(recording), 0, 1_005_000)
     assert.deepStrictEqual(range, [0, 1_005_000])
     assert.deepStrictEqual(
       scene.messages.map(({ index }) => index),

@@ -137,34 +137,40 @@ const total = (counts: uPlot.AlignedData[number]): number => {
 
 const lineHeight = 16
 
-/** Shades the periods of faults and labels them, with one line per kind of fault. */
+/** The kinds of fault in a run. Each has a lane above the chart of messages. */
+const kindsOf = (faults: Charts["faults"]): ReadonlyArray<string> => [...new Set(faults.map(({ fault }) => fault))]
+
+/** Shades the periods of faults, and draws each as a labelled bar in its lane. */
 const shade =
   (faults: Charts["faults"]) =>
   ({ bbox, ctx, valToPos }: uPlot): void => {
-    const kinds = [...new Set(faults.map(({ fault }) => fault))]
+    const kinds = kindsOf(faults)
+    const px = devicePixelRatio
+    // A single path, so that overlapping faults do not add up to a shade that hides the curves.
+    const shaded = new Path2D()
     ctx.save()
+    ctx.font = `${12 * px}px system-ui, sans-serif`
+    // uPlot leaves the alignment of its last axis label in the context.
+    ctx.textAlign = "left"
+    ctx.textBaseline = "top"
+    ctx.fillStyle = colour("--dropped")
     for (const { fault, from, to } of faults) {
       const [left, right] = [from, to].map((time) =>
         Math.min(Math.max(valToPos(time / 1000, "x", true), bbox.left), bbox.left + bbox.width)
       )
       if (left === undefined || right === undefined || left === right) continue
-      ctx.fillStyle = colour("--shade")
-      ctx.fillRect(left, bbox.top, right - left, bbox.height)
-      ctx.fillStyle = colour("--dropped")
-      ctx.font = `${12 * devicePixelRatio}px system-ui, sans-serif`
-      // uPlot leaves the alignment of its last axis label in the context.
-      ctx.textAlign = "left"
-      ctx.textBaseline = "top"
+      const top = lineHeight * kinds.indexOf(fault) * px
+      shaded.rect(left, top, right - left, (lineHeight - 2) * px)
+      shaded.rect(left, bbox.top, right - left, bbox.height)
       // A label that does not fit is skipped; the table of faults has it.
-      if (ctx.measureText(fault).width + 8 * devicePixelRatio > right - left) continue
-      const top = bbox.top + (4 + lineHeight * kinds.indexOf(fault)) * devicePixelRatio
-      ctx.fillText(fault, left + 4 * devicePixelRatio, top)
+      if (ctx.measureText(fault).width + 8 * px <= right - left) ctx.fillText(fault, left + 4 * px, top + px)
     }
+    ctx.fillStyle = colour("--shade")
+    ctx.fill(shaded)
     ctx.restore()
   }
 
 const traffic = ({ dropped, from, types }: Traffic, faults: Charts["faults"]): Chart => {
-  const kinds = new Set(faults.map(({ fault }) => fault)).size
   const series = (label: string, stroke: string, more: uPlot.Series = {}): uPlot.Series => ({
     label,
     stroke,
@@ -175,11 +181,8 @@ const traffic = ({ dropped, from, types }: Traffic, faults: Charts["faults"]): C
   })
   return [
     {
-      scales: {
-        x: { time: false },
-        // Room at the top for the names of the faults.
-        y: { range: (_, __, most) => [0, Math.max(1, most) * (1.05 + 0.07 * kinds)] }
-      },
+      scales: { x: { time: false }, y: { range: (_, __, most) => [0, Math.max(1, most) * 1.05] } },
+      padding: [lineHeight * kindsOf(faults).length + 8, null, null, null],
       axes: [axis("s since the start"), { ...axis("messages"), size: 64 }],
       series: [
         {
@@ -227,7 +230,8 @@ const draw = (id: string, timeAxis: Zoom.Axis, [options, data]: Chart): void => 
     if (width > 0) Zoom.publish(timeAxis, [timeAt(left), timeAt(left + width)])
   }
   const hooks = { ...options.hooks, setSelect: [publishDrag] }
-  const plot = new uPlot({ ...options, hooks, width: container.clientWidth, height: chartHeight }, data, container)
+  const height = chartHeight + Number(options.padding?.[0] ?? 0)
+  const plot = new uPlot({ ...options, hooks, width: container.clientWidth, height }, data, container)
   plot.over.addEventListener("dblclick", () => Zoom.publish(timeAxis, undefined))
   plots.set(id, plot)
   applyZoom(timeAxis)
