@@ -66,7 +66,10 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start" | "ha
   /** The list to which the backend adds the defects of nodes. Default: no defects are recorded. */
   readonly defects?: History["defects"]
   /** What the backend adds to the history. */
-  readonly diagnostics?: () => Pick<History, "crashes" | "crashTimes" | "failures" | "logs" | "readiness" | "unended">
+  readonly diagnostics?: () => Pick<
+    History,
+    "crashes" | "crashTimes" | "descriptions" | "failures" | "logs" | "readiness" | "unended"
+  >
   /**
    * Called with the nodes that failed setup, at the start or after a restart. The callback must abort the run: after a
    * failed setup at the start, the workload never begins, so the run would hang. Default: the run continues despite the

@@ -243,6 +243,26 @@ export interface Defect {
   readonly text: string
   /** The exception's stack, one frame per line, innermost first; empty for a violated invariant. */
   readonly stack: ReadonlyArray<string>
+  /**
+   * The states of the nodes at that moment, as lines such as `n1: leader of term 3`. In a large cluster, the last line
+   * counts the nodes that are left out. Absent unless a component has `describe`.
+   *
+   * @since 0.11.0
+   */
+  readonly states?: ReadonlyArray<string>
+}
+
+/**
+ * A node's state in the words of its components' `describe`, or `(down)`. It holds from `at` until the node's next
+ * description.
+ *
+ * @category models
+ * @since 0.11.0
+ */
+export interface Description {
+  readonly node: NodeId
+  readonly at: number
+  readonly text: string
 }
 
 /**
@@ -400,6 +420,12 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.6.0
    */
   readonly readiness?: ReadonlyArray<ReadinessChange>
+  /**
+   * The changes in the descriptions of the nodes, in order of time. Absent unless a component has `describe`.
+   *
+   * @since 0.11.0
+   */
+  readonly descriptions?: ReadonlyArray<Description>
   /**
    * For a run in real time on an overloaded machine: a sentence that says so.
    *

@@ -14,6 +14,7 @@ import { isAbortedByStorm } from "../checker/NodeFailures.ts"
 import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
 import { shortenSentence } from "./PlainText.ts"
+import { formatDetails } from "./DefectText.ts"
 import * as ErrorSummary from "./ErrorSummary.ts"
 import type { Evidence } from "./evidence/Evidence.ts"
 import * as EvidenceText from "./EvidenceText.ts"
@@ -117,7 +118,8 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
     .slice(0, maxDefects)
     .flatMap((defect) => [
       `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${formatLocation(defect)}`,
-      ...[...shortenLines(defect.text.split("\n")), ...defect.stack].map((line) => `    ${shortenSentence(line)}`)
+      ...shortenLines(defect.text.split("\n")).map((line) => `    ${shortenSentence(line)}`),
+      ...formatDetails(defect)
     ])
   const hidden = verdict.defects.length - maxDefects
   return [

@@ -6,7 +6,6 @@ import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Result from "effect/Result"
 import * as Scheduler from "effect/Scheduler"
-import { type Defect as Thrown, stackOf, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
 import { LogClock } from "../../../node/runtime/cluster/ReadinessLogger.ts"
 import * as Readiness from "../../../node/runtime/cluster/Readiness.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -14,6 +13,7 @@ import { names as serviceNames } from "../../../node/kv/Services.ts"
 import { allAddress } from "../../../service/nats/Subjects.ts"
 import type { Defect, ReadinessChange } from "../../history/History.ts"
 import * as Disks from "../../world/nodes/Disks.ts"
+import { exception, Inspector, type Problem, violation } from "../../world/nodes/Inspector.ts"
 import * as Invariants from "../../world/nodes/Invariants.ts"
 import { nodeSeed } from "../../world/network/MessageNames.ts"
 import { NodeClock } from "../../world/time/NodeClock.ts"
@@ -32,35 +32,34 @@ export interface Options<A, E, R> {
   readonly hasDisks: boolean
 }
 
-const describeThrown = (thrown: unknown) => ({ text: textOf(thrown), stack: stackOf(thrown) })
-
-const describeDefect = ({ from, thrown, what }: Thrown) => ({ where: what, from, ...describeThrown(thrown) })
+/** Records a problem as a defect at a node. `from` is the sender of the message that the node was handling. */
+type RecordDefect = (node: NodeId, problem: Problem, from?: NodeId) => void
 
 /** Records the exceptions of nodes, the invariants that their steps violate, and the changes of their readiness. */
 const observeSteps = (
   nodes: ReadonlyArray<NodeId>,
   time: VirtualTime,
-  defects: Array<Defect>,
+  inspector: Inspector,
+  record: RecordDefect,
   changes: Array<ReadinessChange>
 ): LayerNodes.Observe => {
   const known = new Set([...nodes, ...serviceNames, allAddress])
-  return (node, hasHeardFrom) => {
+  return (node, hasHeardFrom, isKilled) => {
     const mayWriteTo = (name: NodeId) => known.has(name) || hasHeardFrom(name)
-    const record = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
     return (before, turn, after, resolved) => {
       const readiness = after.health?.readiness
       if (readiness !== undefined && !Readiness.equals(readiness, before.health?.readiness)) {
         changes.push({ node, at: time.now, isReady: Readiness.isReady(readiness), reason: readiness.reason })
       }
+      // First, so that every defect of this step shows the node's new state.
+      const inspected = isKilled() ? [] : inspector.onStep(node, after.slices, resolved)
       for (const action of turn.actions) {
-        if (action._tag === "Defect") record(describeDefect(action))
+        if (action._tag === "Defect") record(node, exception(action.what, action.thrown), action.from)
       }
       const checked = Result.try(() => Invariants.violations(before, turn, after, resolved, mayWriteTo))
-      if (Result.isFailure(checked))
-        record({ where: "violations", from: undefined, ...describeThrown(checked.failure) })
-      else
-        for (const text of checked.success)
-          record({ where: "an invariant is broken", from: undefined, text, stack: [] })
+      if (Result.isFailure(checked)) record(node, exception("violations", checked.failure))
+      else for (const text of checked.success) record(node, violation(text))
+      for (const problem of inspected) record(node, problem)
     }
   }
 }
@@ -78,8 +77,10 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
   for (const [index, node] of nodes.entries()) {
     clocks.set(node, new NodeClock(time, yield* deriveRng(seed, `clock/${nodeSeed(scenario, index)}`), scenario))
   }
-  const onError = (node: NodeId, { message }: Error) =>
-    defects.push({ node, at: time.now, where: "journal", from: undefined, text: message, stack: [] })
+  const inspector = new Inspector(nodes, time)
+  const record: RecordDefect = (node, { stack, text, where }, from) =>
+    void defects.push({ node, at: time.now, where, from, text, stack, ...inspector.linesFor(node, text) })
+  const onError = (node: NodeId, { message }: Error) => record(node, { where: "journal", text: message, stack: [] })
   const realWork = yield* RealWork.make(time)
   const { checkInitial, failure, start } = yield* LayerNodes.make({
     nodes,
@@ -89,8 +90,9 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     time,
     memoryLimitBytes: (node) => memoryLimits.get(node) ?? Infinity,
     failureTimeoutMs: scenario.failure_timeout,
-    observe: observeSteps(nodes, time, defects, readiness),
-    onDefect: (node, defect) => defects.push({ node, at: time.now, ...describeDefect(defect) }),
+    observe: observeSteps(nodes, time, inspector, record, readiness),
+    onDefect: (node, { thrown, what }) => record(node, exception(what, thrown)),
+    onKill: (node) => inspector.onKill(node),
     clock: (node, gate) => clocks.get(node)?.service(gate),
     disks: hasDisks
       ? yield* Disks.make({ nodes, seed, nodeSeeds: scenario.node_seeds, time, maxSyncMs, onError })
@@ -104,7 +106,8 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     defects,
     diagnostics: () => {
       checkInitial()
-      return scenario.publish === true ? { readiness } : {}
+      const { descriptions } = inspector
+      return { ...(scenario.publish === true && { readiness }), ...(descriptions.length > 0 && { descriptions }) }
     },
     failure: Effect.raceFirst(failure, realWork.failure)
   }

@@ -3,6 +3,7 @@
  */
 import { number, plural } from "../../../node/text/Words.ts"
 import { nameOf } from "../../checker/Finding.ts"
+import { findDefect } from "../DefectText.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import { logTail, shortenSentence } from "../PlainText.ts"
 import { introduce } from "../recording/Headline.ts"
@@ -19,11 +20,14 @@ const list = (className: string, items: ReadonlyArray<string>): string =>
 const quote = (title: string, lines: ReadonlyArray<string>): string =>
   lines.length === 0 ? "" : `<p>${escape(title)}</p><pre>${escape(lines.join("\n"))}</pre>`
 
-/** Quotes the node's own output for a finding: the stack of a defect, or the end of its log. */
+/** Quotes the node's own output for a finding: the stack and the states of a defect, or the end of its log. */
 const testimony = ({ verdict: { defects, logs = {} } }: PageData, { finding, operations }: Evidence): string => {
   const { event } = finding
-  const defect = defects.find(({ at, node }) => nameOf(finding) === "defect" && node === event?.node && at === event.at)
-  if (defect !== undefined) return quote("Its stack:", defect.stack.map(shortenSentence))
+  const defect = findDefect(defects, finding)
+  if (defect !== undefined) {
+    const { stack, states = [] } = defect
+    return quote("Its stack:", stack.map(shortenSentence)) + quote("The nodes at that moment:", states)
+  }
   const node = event?.node ?? operations.find(({ ending }) => ending !== "ok")?.node
   const [, lines = []] = Object.entries(logs).find(([name]) => name === node) ?? []
   return quote(`The last lines of ${node} on standard error:`, logTail(lines))

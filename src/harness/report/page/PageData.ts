@@ -276,11 +276,13 @@ const nodeLogs = ({ history, verdict: { logs } }: Report.Report<Told>): Readonly
 
 /** The limit on messages plus carried values in a page: about 20 MB before compression. */
 const maxEntries = 5_000_000
+const charsPerEntry = 4
 
 const diagrams = (recording: Recording.Recording, { transmissions }: History): Diagrams | undefined => {
-  const { messages } = recording
+  const { descriptions = [], messages } = recording
   const entries = messages.reduce((sum, { carried }) => sum + 1 + carried.length, 0)
-  if (entries > maxEntries) return undefined
+  const describedChars = descriptions.reduce((sum, { text }) => sum + text.length, 0)
+  if (entries + describedChars / charsPerEntry > maxEntries) return undefined
   return { columns: Recording.pack(recording), texts: messages.map(({ id }) => transmissions[id]?.text ?? "") }
 }
 

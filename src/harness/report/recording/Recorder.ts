@@ -166,7 +166,15 @@ export const record = (
   // If the run passed, end the timeline before the quiet period, which would only take up space.
   const shown =
     isReadable && verdict.valid === true && verdict.complete ? operations.filter(({ final }) => !final) : operations
+  const descriptions = history.descriptions?.map(({ at, node, text }) => ({
+    node: names.intern(node),
+    at: micros(at),
+    text
+  }))
+  const [defect] = history.defects
   const ends = [
+    descriptions?.at(-1)?.at ?? 0,
+    micros(defect?.at ?? 0),
     ...recording.values.map(({ deliveries, sentAt }) => messages[deliveries.at(-1) ?? -1]?.ended ?? sentAt),
     ...shown.map(({ completed }) => micros(completed))
   ]
@@ -180,6 +188,8 @@ export const record = (
     // The viewer shows operations only if it cannot trace values.
     ...(isReadable ? {} : { operations: operations.map(operationOf), suspects: suspectsOf(operations, failures) }),
     ...(verdict.convergence_checked === false && { isAbortedEarly: true }),
+    ...(descriptions && { descriptions }),
+    ...(defect && { defectAt: micros(defect.at) }),
     ...(focus === -1 ? {} : { focus }),
     ...(shown.some(({ final }) => final) ? { finalReadsAt: micros(lastRequestsAt) } : {}),
     end: ends.reduce((latest, at) => Math.max(latest, at), recording.end)

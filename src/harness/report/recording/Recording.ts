@@ -89,6 +89,13 @@ export interface Suspect {
   readonly label: string
 }
 
+/** A node's state in the words of its components, from `at` until its next description. */
+export interface Description {
+  readonly node: number
+  readonly at: number
+  readonly text: string
+}
+
 interface Common {
   /** The names of the nodes, and then those of services and clients. */
   readonly names: ReadonlyArray<string>
@@ -106,6 +113,10 @@ interface Common {
   readonly suspects: ReadonlyArray<Suspect>
   /** The value, or else the operation, that shows why the run failed; undefined if there is none. */
   readonly focus?: number
+  /** In order of time. Default: none. */
+  readonly descriptions?: ReadonlyArray<Description>
+  /** When the first defect occurred; undefined if none did. */
+  readonly defectAt?: number
   /** When the final reads began; undefined if the recording does not extend to them. */
   readonly finalReadsAt?: number
   /** Whether the run was aborted before its final reads had completed, so that values may have been on their way. */

@@ -69,7 +69,12 @@ export const layout = (tools?: HTMLElement) => {
     html("span", { class: "without-motion" }, "goes to the next event"),
     ", ⇧ ← → selects a time range, Esc goes back. ↑ ↓ step through messages while the trace has the focus."
   )
-  const details = [html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram), traceSection]
+  const states = html("section", { id: "states", hidden: "" })
+  const details = [
+    html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram),
+    states,
+    traceSection
+  ]
   const title = html("h2", {}, "The cluster at one moment")
   // With tools, the buttons go above the diagram, so that they stay in view however large the diagram is.
   const clusterSection =
@@ -77,5 +82,5 @@ export const layout = (tools?: HTMLElement) => {
       ? html("section", {}, title, cluster.caption, now, cluster.diagram, controls, keys)
       : html("section", {}, title, controls, tools, now, cluster.diagram, cluster.caption, keys)
   const sections = tools === undefined ? [...details, clusterSection] : [clusterSection, ...details]
-  return { timeline, trace: { ...trace, section: traceSection }, cluster, sections }
+  return { timeline, trace: { ...trace, section: traceSection }, cluster, states, sections }
 }

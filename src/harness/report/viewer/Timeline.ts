@@ -82,7 +82,7 @@ export interface TimelineDiagram {
 
 /** Draws the timeline. */
 export const draw = (recording: Recording, width: number): TimelineDiagram => {
-  const { faults, finalReadsAt, names } = recording
+  const { defectAt, faults, finalReadsAt, names } = recording
   const end = lengthOf(recording)
   const left = labelColumnWidth(recording, width)
   const right = width - margin
@@ -145,6 +145,15 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
   }
   const rows = bars.map(barOf)
 
+  const markDefect = (position: number): ReadonlyArray<SVGElement> => {
+    const text = "first defect"
+    const labelRight = Math.max(position - 6, left + widthOf(text))
+    return [
+      lines("defect", [[position, dotsTop, position, ground]]),
+      label(text, labelRight, dotsTop - 6, "name alert")
+    ]
+  }
+
   const ticks = ticksOf(on, 64)
   const frame = svg("rect", { class: "frame", y: bottom, height: 3 })
   const moment = svg("line", { class: "moment", y1: 4, y2: bottom })
@@ -168,6 +177,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
           lines("grid", [[x(finalReadsAt), dotsTop, x(finalReadsAt), ground]]),
           label("last reads", x(finalReadsAt) - 6, dotsTop + 16, "name faint")
         ]),
+    ...(defectAt === undefined ? [] : markDefect(x(defectAt))),
     ...(isAnyLate ? [label(duration(longest), left - 8, ceiling + 6, "name faint")] : []),
     label("0 s", left - 8, ground + 4, "name faint"),
     lines("grid", [[left, ground, right, ground]]),

@@ -16,6 +16,7 @@ import { html } from "./Svg.ts"
 import { seconds } from "../recording/Time.ts"
 import * as Sentences from "./Sentences.ts"
 import * as SpaceTime from "./SpaceTime.ts"
+import * as States from "./States.ts"
 
 /** Fetches the text of a message by its index in the columns, or a note on where to find it. */
 export type TextOf = (message: number) => Promise<string>
@@ -87,6 +88,7 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)")
   let view: View | undefined
   let defaultDot = 0
+  let stateTable: States.StateTable | undefined
   /**
    * The cached width of a diagram. Reading it from the DOM after each change would force a layout that takes longer
    * than the change.
@@ -97,6 +99,7 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
   const move = ({ state, recording, ...diagrams }: View): void => {
     diagrams.timeline.show(state)
     diagrams.trace?.show(state)
+    stateTable?.show(state.moment)
     const holderCount = diagrams.cluster.show(state, tools?.node.selectedIndex)
     cluster.coverage.textContent = Captions.coverage(recording, state, holderCount)
     cluster.play.textContent = state.isPlaying ? "Pause" : "Play"
@@ -287,6 +290,9 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
       // With tools, start at the beginning of the scene, where an action can still affect it.
       const begun = tools === undefined ? first : ViewState.seek(first, first.scene.span[0])
       trace.message.replaceChildren()
+      stateTable = States.draw(recording, (moment) => change((_, state) => ViewState.resume(recording, state, moment)))
+      parts.states.replaceChildren(...(stateTable?.elements ?? []))
+      parts.states.hidden = stateTable === undefined
       const kept = dot === "same" ? view : undefined
       draw(
         recording,

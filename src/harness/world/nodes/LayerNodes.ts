@@ -88,9 +88,10 @@ class Input {
 }
 
 /**
- * Makes the observer of a node's steps. `hasHeardFrom` says whether the node has ever received a message from `name`.
+ * Makes the observer of a process's steps. `hasHeardFrom` says whether the node has ever received a message from
+ * `name`. `isKilled` says whether the process has been killed; its finalizers may still take steps.
  */
-export type Observe = (node: NodeId, hasHeardFrom: (name: NodeId) => boolean) => Observer
+export type Observe = (node: NodeId, hasHeardFrom: (name: NodeId) => boolean, isKilled: () => boolean) => Observer
 
 /** Options for nodes made of layers. */
 export interface Options<A, E, R> {
@@ -103,6 +104,8 @@ export interface Options<A, E, R> {
   readonly observe: Observe
   /** Called with a defect that no step shows: a mutated initial state. Default: it is ignored. */
   readonly onDefect?: (node: NodeId, defect: Defect) => void
+  /** Called when the process of a node has been killed, or has shut down. Default: nothing. */
+  readonly onKill?: (node: NodeId) => void
   /** How many bytes the map of a node may take at present. Default: no limit. */
   readonly memoryLimitBytes?: (node: NodeId) => number
   /** The failure timeout of nodes on a broker. The default is the same as in `serve`. */
@@ -197,7 +200,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       seed,
       `node/${options.nodeSeeds?.[record.index] ?? record.index}/${record.starts++}`
     )
-    const observeStep = observe(node, (name) => record.writers.has(name))
+    const observeStep = observe(node, (name) => record.writers.has(name), yield* IsKilled)
     const process = Node.runIn(state, parts).pipe(
       Effect.onExit((exit) => Effect.sync(() => (firstDeath ??= Exit.hasDies(exit) ? exit : undefined))),
       Effect.provideServiceEffect(Transport, transport),
@@ -285,6 +288,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
         kill: () => {
           input.end()
           halt()
+          options.onKill?.(node)
         },
         ...(connection === undefined ? {} : { stop })
       }

@@ -294,6 +294,25 @@ export interface Part {
   readonly persistence?: Persistence<Slices>
   /** The invariants that a node step has violated, one sentence each. Expensive, so only the simulator calls it. */
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
+  /**
+   * How the simulator looks at its state. Default: it does not.
+   *
+   * @since 0.11.0
+   */
+  readonly inspection?: Inspection
+}
+
+/**
+ * A component's `describe` and `clusterViolations`. They are declared as methods so that a component may narrow the
+ * type of the state: they only receive states that its own `stateIn` returned.
+ *
+ * @category models
+ * @since 0.11.0
+ */
+export interface Inspection {
+  stateIn(slices: Slices): unknown
+  describe?(this: void, state: unknown): string
+  clusterViolations?(this: void, states: ReadonlyMap<NodeId, unknown>): ReadonlyArray<string>
 }
 
 /** The node answers `init` itself, so no part may handle this type. */

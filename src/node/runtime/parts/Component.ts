@@ -222,9 +222,29 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   /**
    * Returns the invariants that were violated between two states, one sentence each. The simulator calls it once for
    * all messages that arrive together, so `before` and `after` may be many component steps apart, or none. Check
-   * rules such as "the count never falls", and not "a step adds at most 1". A node in production never calls it.
+   * rules such as "the count never falls", and not "a step adds at most 1". Neither a node in production nor a
+   * `TestCluster` calls it.
    */
   readonly violations?: Callback<[before: State, after: State], ReadonlyArray<string>>
+  /**
+   * Returns the invariants of the whole cluster that are violated, one sentence each, such as "n1 and n2 both lead term
+   * 3". `states` has this component's state at each running node: a paused node is present, and a crashed node is
+   * absent until its first step after the restart. A state may not be on disk yet, so a crash can still undo it.
+   *
+   * The simulator calls it when one of the states has changed, and at a node's first step. A sentence is a defect when
+   * it appears, and not again while it holds. Neither a node in production nor a `TestCluster` calls it.
+   *
+   * @since 0.11.0
+   */
+  readonly clusterViolations?: Callback<[states: ReadonlyMap<NodeId, State>], ReadonlyArray<string>>
+  /**
+   * Describes a state in one line, such as "leader of term 3". A line is cut to 200 characters. A defect shows the lines
+   * of up to 12 nodes, and the HTML report shows each node's line at any time. The simulator calls it when the state has
+   * changed. Neither a node in production nor a `TestCluster` calls it.
+   *
+   * @since 0.11.0
+   */
+  readonly describe?: Callback<[state: State], string>
 }
 
 /** A part that also handles requests from its own process. */
@@ -273,7 +293,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   providedRandom: Random.Random | undefined
 ): StepPart => {
   const { drain, due, health, members, name, requests, returns, sends, step, violations } = component
-  const { persistence } = component
+  const { clusterViolations, describe, persistence } = component
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
   const encodeLocalReply = Output.encoder<Body>((body) =>
@@ -357,7 +377,14 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     },
     ...(persistence === undefined ? {} : { persistence: liftPersistence(persistence, slot) }),
     violations: (before, after) =>
-      violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
+      violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component)),
+    ...((describe ?? clusterViolations) && {
+      inspection: {
+        stateIn: (slices) => Slices.get(slices, component),
+        ...(describe && { describe }),
+        ...(clusterViolations && { clusterViolations })
+      }
+    })
   }
 }
 

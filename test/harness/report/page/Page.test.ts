@@ -75,7 +75,7 @@ describe("the page", () => {
   it("the page of a run names three of the nodes that miss a value, and counts the others", () => {
     const nodes = Scenario.nodeIds(25)
     const operations = [broadcast(1, [0, 10]), ...nodes.map((node) => read([], 100, { node, final: true }))]
-    assert.include(page(pageData(happened({ nodes, operations }), "")), "<td>n0, n1, n2 and 22 more</td>")
+    assert.include(page(pageData(happened({ nodes, operations }), "")), "<summary>n0, n1, n2 and 22 more</summary>")
   })
 
   it("the page of a run keeps numbers and their units on one line", () => {
