@@ -10,6 +10,7 @@
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
+import type { Report } from "../checker/Report.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import type { NodeError, Requirements } from "../drivers/Signatures.ts"
 import * as Simulation from "../drivers/simulation/Simulation.ts"
@@ -62,7 +63,7 @@ export interface Options<A, E, R, Op extends Operation> extends Subject<A, E, R,
 
 /**
  * The error for a run in which the nodes fail. Its message describes the run and contains the script of the run, so a
- * failing test prints both.
+ * failing test prints both. For a defect, the message also has the stack and the states of the nodes.
  *
  * @category errors
  * @since 0.3.0
@@ -73,21 +74,47 @@ export class Counterexample extends Data.TaggedError("Counterexample")<{
   readonly kind: string
   /** The failing run. Give it to {@link replay} to repeat the failure. */
   readonly script: Script.Script
-}> {}
+}> {
+  // Private, because a test runner prints all fields of an error, and a run may have thousands of messages.
+  readonly #run: Report<Scenario.Scenario>
 
-const counterexample = (heading: string, failure: Failure): Counterexample => {
+  constructor(fields: Pick<Counterexample, "kind" | "message" | "script">, run: Report<Scenario.Scenario>) {
+    super(fields)
+    this.#run = run
+  }
+
+  /**
+   * The run of the `script`, as `Simulation.simulate` returns it. Give it to `RunPage.page` or `Account.account`.
+   *
+   * @since 0.11.0
+   */
+  get run(): Report<Scenario.Scenario> {
+    return this.#run
+  }
+}
+
+const simulateScript = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
+  { parts, workload }: Subject<A, E, R, Op>,
+  script: Script.Script
+) {
+  const scenario = yield* Validation.toSimulated(script)
+  return yield* Simulation.simulate({ nodes: script.nodes, parts, scenario, workload })
+})
+
+/** Fails with a counterexample. A search keeps only a summary of each run, so the script is simulated once more. */
+const failWith = <A, E, R, Op extends Operation>(subject: Subject<A, E, R, Op>, heading: string, failure: Failure) => {
   const { kind, script } = failure
   const lines = [heading, ...SearchText.formatFailure(failure), "Search.replay repeats it with this script:"]
-  return new Counterexample({ kind, script, message: [...lines, Script.format(script)].join("\n") })
+  const message = [...lines, Script.format(script)].join("\n")
+  return Effect.flatMap(simulateScript(subject, script), (run) => new Counterexample({ kind, script, message }, run))
 }
 
 const unconfirmed = "went wrong in a way that a lack of time may explain, and no replay has settled that."
 
-const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, E, R, Op>) =>
-  Effect.fnUntraced(function* (script: Script.Script) {
-    const scenario = yield* Validation.toSimulated(script)
-    return outcomeOf(yield* Simulation.simulate({ nodes: script.nodes, parts, scenario, workload }))
-  })
+const trialOf =
+  <A, E, R, Op extends Operation>(subject: Subject<A, E, R, Op>) =>
+  (script: Script.Script) =>
+    Effect.map(simulateScript(subject, script), (run) => outcomeOf(run))
 
 /**
  * Searches for a run in which the nodes fail.
@@ -145,7 +172,7 @@ export const search: <A, E, R, Op extends Operation>(
     const found = state.failures.find(({ failure }) => isConfirmed(failure)) ?? state.failures[0]
     if (found === undefined) return Exploration.summarize(state, nemesis)
     if (!isConfirmed(found.failure))
-      return yield* counterexample(`Run ${found.index + 1} ${unconfirmed}`, found.failure)
+      return yield* failWith(options, `Run ${found.index + 1} ${unconfirmed}`, found.failure)
     const shrunk = yield* Shrinker.shrink({
       failure: found.failure,
       trial,
@@ -153,7 +180,7 @@ export const search: <A, E, R, Op extends Operation>(
       fixed,
       budget: { runs: options.shrinkRuns ?? Shrinker.defaultRuns, timeMs: Infinity }
     })
-    return yield* counterexample(`Run ${found.index + 1} fails. ${SearchText.formatEnding(shrunk)}`, shrunk.smallest)
+    return yield* failWith(options, `Run ${found.index + 1} fails. ${SearchText.formatEnding(shrunk)}`, shrunk.smallest)
   })
 
 /**
@@ -174,6 +201,6 @@ export const replay: <A, E, R, Op extends Operation>(
     if (first.lateness?._tag === "CaughtUp") return
     const { failure } = yield* Lateness.settle(trial, options.script, first)
     if (failure === undefined) return
-    return yield* counterexample(isConfirmed(failure) ? "The script fails." : `The run ${unconfirmed}`, failure)
+    return yield* failWith(options, isConfirmed(failure) ? "The script fails." : `The run ${unconfirmed}`, failure)
   }
 )

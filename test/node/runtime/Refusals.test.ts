@@ -54,9 +54,9 @@ it.effect.each<[string, Parts, string]>([
   )
 )
 
-it.effect("a node refuses a component that shares a type which it does not handle", () =>
-  Effect.map(defectOf(run(counter("audit", [], { shares: ["ad"] }))), (refusal) =>
-    assertMentions(refusal, "ad", "requests")
+it.effect.each(["shares", "observes"])("a node refuses a component that %s a type which it does not handle", (field) =>
+  Effect.map(defectOf(run(counter("audit", [], { [field]: ["ad"] }))), (refusal) =>
+    assertMentions(refusal, "ad", field, "requests")
   )
 )
 

@@ -30,6 +30,12 @@ it.live.each([
   ["a part", 'Node.run(Layer.merge(gossip, Layer.effectDiscard(Effect.die("broken part"))))', "broken part"],
   ["a layer around the node", "Effect.provide(node, Settings.Settings.layer({ fanout: -1 }))", "fanout"],
   ["the program before the node", 'Effect.andThen(Effect.fail(new Error("no config")), node)', "no config"],
+  [
+    "a callback that returns no effect",
+    "Effect.andThen(Effect.tap(Effect.void, () => {}), node)",
+    "Not a valid effect"
+  ],
+  ["a program that is no effect", "gossip", "Not a valid effect"],
   ["the journal", 'FileJournal.keepIn({ folder: "main.mjs" })(node)', "main.mjs"]
 ])("a failure in %s is reported on standard error, with exit code 1", ([, effect, fact = ""]) =>
   live(

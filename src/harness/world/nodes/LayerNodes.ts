@@ -263,8 +263,10 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
         setup: new BrokerSetup(send, record.starts === 0)
       }
       let isKilled = false
-      const fiber = fork(
-        Effect.provideService(run(node, record, input, startOptions, disk, connection), IsKilled, () => isKilled)
+      const fiber = run(node, record, input, startOptions, disk, connection).pipe(
+        Effect.provideService(IsKilled, () => isKilled),
+        Effect.annotateLogs("node", node),
+        fork
       )
       const stop = (onExit: () => void) => {
         fiber.addObserver(() => time.soon(onExit))

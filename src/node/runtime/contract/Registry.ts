@@ -393,9 +393,11 @@ const chain = (first: Part, second: Part): Part => ({
   }
 })
 
+const notHandled = "does not handle that type: add its schema to `requests`"
+
 /** Why a part could not get the messages that it shares with their `owner`. Undefined if it can. */
 const findSharingProblem = (part: Part, type: string, owner: Part | undefined): string | undefined => {
-  if (!Object.hasOwn(part.requests, type)) return "does not handle that type: add its schema to `requests`"
+  if (!Object.hasOwn(part.requests, type)) return notHandled
   if (owner === undefined) return undefined
   if (owner.hooks === undefined) return `would get none, because of the ${owner.name}: only components can share a type`
   return owner.requests[type] === part.requests[type]
@@ -437,6 +439,9 @@ const assignTypes = (
   const observers: Array<Resolved["observers"][number]> = []
   for (const part of parts) {
     for (const type of part.observes ?? []) {
+      if (!Object.hasOwn(part.requests, type)) {
+        return refuse(`the component "${part.name}" has "${type}" in \`observes\`, but ${notHandled}`)
+      }
       if (!owners.has(type)) owners.set(type, part)
       else if (!overrides.has(type)) observers.push({ type, part, read: makeReader(part.requests) })
     }

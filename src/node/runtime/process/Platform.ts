@@ -10,6 +10,7 @@ import type * as Effect from "effect/Effect"
 import type { FileSystem } from "effect/FileSystem"
 import * as Layer from "effect/Layer"
 import type { Path } from "effect/Path"
+import type { Teardown } from "effect/Runtime"
 import type { Stdio } from "effect/Stdio"
 
 /** The standard streams, and files for a journal. */
@@ -19,7 +20,6 @@ export const layer: Layer.Layer<FileSystem | Path | Stdio> = Layer.mergeAll(
   NodePath.layer
 )
 
-/** Runs a program that reports its own failure. */
-export const runMain: <A, E>(program: Effect.Effect<A, E>) => void = NodeRuntime.runMain({
-  disableErrorReporting: true
-})
+/** Runs a program as this process. `teardown` must report its failure. */
+export const runMain = <A, E>(program: Effect.Effect<A, E>, teardown: Teardown): void =>
+  NodeRuntime.runMain(program, { disableErrorReporting: true, teardown })

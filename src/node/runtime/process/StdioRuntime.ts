@@ -6,6 +6,7 @@
  */
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import type { FileSystem } from "effect/FileSystem"
 import * as Layer from "effect/Layer"
 import type { Path } from "effect/Path"
@@ -15,10 +16,13 @@ import { findHost } from "../environment/Host.ts"
 import * as StdioTransport from "../transport/StdioTransport.ts"
 import type { Transport } from "../transport/Transport.ts"
 
-const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
-  Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(Cause.squash(cause))
-    ? Effect.void
-    : Effect.logFatal(cause)
+/** Reports a failure after the fiber has ended, because "Not a valid effect" ends it without running `onError`. */
+const teardown: Runtime.Teardown = (exit, onExit) => {
+  if (Exit.isFailure(exit) && !Cause.hasInterruptsOnly(exit.cause)) {
+    if (Runtime.getErrorReported(Cause.squash(exit.cause))) Effect.runSync(Effect.logFatal(exit.cause))
+  }
+  Runtime.defaultTeardown(exit, onExit)
+}
 
 /**
  * Runs a node's program as this process. Call it once, in place of `NodeRuntime.runMain`.
@@ -45,11 +49,6 @@ export const runMain = <A, E>(program: Effect.Effect<A, E, Transport | Stdio | F
   Object.assign(console, host && new (host.getBuiltinModule("node:console").Console)(host.stderr))
   // The package's root exports this module. With a static import, every program would load Node's platform.
   void import("./Platform.ts").then((platform) =>
-    program.pipe(
-      Effect.provide(Layer.provideMerge(StdioTransport.layer, platform.layer)),
-      // Unlike `tapCause`, `onError` also sees the failure of a finalizer after a signal.
-      Effect.onError(report),
-      platform.runMain
-    )
+    platform.runMain(program.pipe(Effect.provide(Layer.provideMerge(StdioTransport.layer, platform.layer))), teardown)
   )
 }
