@@ -40,10 +40,10 @@ browse("the actions of the playground", (it) => {
       const { page } = yield* open()
       yield* Effect.promise(async () => {
         await page.getByLabel("Speed").selectOption("4")
-        for (const node of ["n3", "n4"]) {
-          await act(page, node, "Cut it off")
-          await button(page, "Play").waitFor()
-        }
+        await act(page, "n3", "Cut it off")
+        await button(page, "Play").waitFor()
+        await act(page, "n4", "Cut it off")
+        await button(page, "Play").waitFor()
         assert.match((await scriptOf(page)).at(-1) ?? "", /^99\d\d cut-off n4$/)
         assert.isTrue(await button(page, "Heal it").isEnabled())
       })

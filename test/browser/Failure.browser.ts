@@ -123,12 +123,11 @@ browse("the page of a failed run", (it) => {
         })
         const { page } = yield* visit(`${cwd}/run/index.html`)
         yield* drawn(page)
+        // The page opens on a value that n1 lacks. The first value reached both nodes before the kill.
+        const presses = Number(yield* Effect.promise(() => page.locator("#timeline").getAttribute("aria-valuenow")))
+        const keys = [...Array<string>(presses).fill("ArrowLeft"), ...Array<string>(20).fill("Shift+ArrowRight")]
+        for (const key of keys) yield* Effect.promise(() => page.keyboard.press(key))
         yield* Effect.promise(async () => {
-          // The first value has reached both nodes before the kill.
-          while ((await page.locator("#timeline").getAttribute("aria-valuenow")) !== "0") {
-            await page.keyboard.press("ArrowLeft")
-          }
-          for (let presses = 0; presses < 20; presses++) await page.keyboard.press("Shift+ArrowRight")
           await page.getByRole("slider", { name: "Moment" }).press("End")
           assert.strictEqual(await page.locator("#cluster .knows").count(), reloads ? 2 : 1)
         })

@@ -55,7 +55,7 @@ describe("clusterViolations", () => {
   )
 })
 
-describe("describe", () => {
+describe("the lines of describe", () => {
   it.effect("the history has each change of a node's line, also that the node is down", () =>
     Effect.gen(function* () {
       const { history } = yield* simulateCounting(counting({ describe: (count) => (count < 2 ? "young" : "old") }), {

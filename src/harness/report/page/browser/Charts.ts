@@ -166,6 +166,7 @@ const shade =
       if (ctx.measureText(fault).width + 8 * px <= right - left) ctx.fillText(fault, left + 4 * px, top + px)
     }
     ctx.fillStyle = colour("--shade")
+    // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- this fills a path, not an array
     ctx.fill(shaded)
     ctx.restore()
   }
