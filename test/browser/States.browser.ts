@@ -32,6 +32,8 @@ browse("the states of the nodes on the page", (it) => {
       yield* Effect.promise(async () => {
         const lines = async () => (await page.locator("#states .line").allInnerTexts()).join("")
         const slider = page.getByRole("slider", { name: "Time of the states" })
+        // The page opens at the defect.
+        assert.strictEqual(await lines(), "<b>2</b><b>1</b><b>1</b>")
         await slider.fill("6000000")
         assert.strictEqual(await lines(), "<b>1</b>".repeat(3))
         await page.getByRole("button", { name: "Next change" }).click()

@@ -140,6 +140,14 @@ export const resume = (recording: Recording, state: ViewState, moment: number): 
   return seek(selectRange(recording, state, from, Math.min(end, from + length)), moment)
 }
 
+/** Selects the second before the first defect, and pauses at that defect, unless a dot shows why the run failed. */
+export const showDefect = (recording: Recording, state: ViewState): ViewState => {
+  const { defectAt, focus } = recording
+  if (defectAt === undefined || focus !== undefined) return state
+  const from = Math.max(0, defectAt - 1_000_000)
+  return seek(selectRange(recording, state, from, from + 1_000_000), defectAt)
+}
+
 /** Toggles playback, and rewinds if it has reached the end. */
 export const togglePlayback = (state: ViewState): ViewState => {
   const on = playbackAxis(state.scene)

@@ -288,7 +288,8 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
       const wanted = typeof dot === "number" && dot < dotCount ? dot : defaultDot
       const first = ViewState.selectDot(recording, { speed: Number(cluster.speed.value) }, wanted)
       // With tools, start at the beginning of the scene, where an action can still affect it.
-      const begun = tools === undefined ? first : ViewState.seek(first, first.scene.span[0])
+      const begun =
+        tools === undefined ? ViewState.showDefect(recording, first) : ViewState.seek(first, first.scene.span[0])
       trace.message.replaceChildren()
       stateTable = States.draw(recording, (moment) => change((_, state) => ViewState.resume(recording, state, moment)))
       parts.states.replaceChildren(...(stateTable?.elements ?? []))
