@@ -6,6 +6,7 @@
  * the nodes that were created under the same {@link Owner}. So to keep a version of the trie unchanged, never use its
  * owner again. Successive versions of a leaf share the same arrays for as long as updates only append to them.
  */
+import * as Arr from "effect/Array"
 import * as Digest from "./Digest.ts"
 
 /**
@@ -104,6 +105,39 @@ const insertAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, item: A, 
 /** Adds an item, even if another one has the same hash. */
 export const insert = <A>(trie: HashTrie<A>, hash: number, item: A, owner: Owner): HashTrie<A> =>
   insertAt(trie, 1, hash, item, owner)
+
+/** Splits items by the child that their hashes belong to. It counts first, so that no array has spare capacity. */
+const partition = <A>({ hashes, items }: Pick<HashTrie<A>, "hashes" | "items">, modulus: number) => {
+  const counts = Arr.replicate(0, arity)
+  for (const hash of hashes) counts[digitOf(hash, modulus)] = (counts[digitOf(hash, modulus)] ?? 0) + 1
+  const parts = counts.map((count) => ({ hashes: Array<number>(count), items: Array<A>(count), filled: 0 }))
+  items.forEach((item, index) => {
+    const hash = hashes[index] ?? 0
+    const part = Arr.getUnsafe(parts, digitOf(hash, modulus))
+    part.hashes[part.filled] = hash
+    part.items[part.filled++] = item
+  })
+  return parts
+}
+
+/**
+ * Builds the trie that inserting these items would give, several times as fast. It takes over the two arrays, and
+ * yields after each child of a large node, so that the caller can pause.
+ */
+export function* load<A>(all: Pick<HashTrie<A>, "hashes" | "items">, modulus = 1): Generator<void, HashTrie<A>> {
+  const { hashes, items } = all
+  const count = items.length
+  if (count === 0) return empty
+  if (count <= maxLeafSize || modulus === Digest.modulus)
+    return { owner: undefined, count, sum: hashes.reduce(Digest.plus, 0), children: undefined, hashes, items }
+  const children: Array<HashTrie<A>> = []
+  for (const part of partition(all, modulus)) {
+    children.push(yield* load(part, modulus * arity))
+    if (count > maxLeafSize * arity ** 2) yield
+  }
+  const sum = children.reduce((total, child) => Digest.plus(total, child.sum), 0)
+  return { owner: undefined, count, sum, children, hashes: empty.hashes, items: empty.items }
+}
 
 /** The deepest node that has all hashes with this remainder modulo `modulus`. */
 const descend = <A>(trie: HashTrie<A>, remainder: number, modulus: number): HashTrie<A> => {

@@ -1,6 +1,6 @@
 /**
  * Builds a table from the records of a journal. The records change only the dots, which drop a version as soon as its
- * removal arrives. The versions that are left at the end are indexed by key and by deadline in bulk.
+ * removal arrives. The versions that are left at the end are indexed by hash, key and deadline in bulk.
  */
 import * as Iterable from "effect/Iterable"
 import * as Deltas from "./Deltas.ts"
@@ -19,7 +19,7 @@ export class Builder {
   /** Starts with the stored contents of `base`, which do not include its masks and announcements. */
   constructor(base: Parts, uptimeMs: number) {
     this.#base = base
-    this.#dots = new Dots(base.dots)
+    this.#dots = new Dots(base.dots, false)
     this.uptimeMs = uptimeMs
   }
 
@@ -38,7 +38,7 @@ export class Builder {
 
   /** Does the long part of `build` in advance. It yields after each slice of work, so that the caller can pause. */
   *index(): Generator<void, void> {
-    this.#keys ??= yield* Keys.load(this.#dots.versions(), this.#base.keys.changes, this.uptimeMs)
+    this.#keys ??= yield* Keys.load(yield* this.#dots.loadTrie(), this.#base.keys.changes, this.uptimeMs)
   }
 
   /** Returns the parts of the table as a copy-on-write copy, which further records do not change. */

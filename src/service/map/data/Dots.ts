@@ -37,6 +37,9 @@ const hashOf = (segment: Segment): number => (isRange(segment) ? hashOfRange(seg
  */
 const weightOf = (segment: Segment): number => (isRange(segment) ? 2 * (segment.end - segment.seq) : 1)
 
+/** Some ms of work. */
+const hashesPerSlice = 10_000
+
 /** The result of removing a range. */
 export interface Removal {
   /** The live versions that were in it. */
@@ -60,9 +63,11 @@ export class Dots {
   readonly #owner: HashTrie.Owner = {}
   #weight: number
   rangeCount: number
+  readonly #updatesTrie: boolean
 
-  /** Forks `from`, or starts empty without it. */
-  constructor(from?: Dots) {
+  /** Forks `from`, or starts empty without it. Without `updatesTrie`, the trie is stale until `loadTrie` has run. */
+  constructor(from?: Dots, updatesTrie = true) {
+    this.#updatesTrie = updatesTrie
     this.#segments = from === undefined ? SortedMap.make<Segment>(compareDots) : from.#segments.clone()
     this.trie = from?.trie ?? HashTrie.empty
     this.#weight = from === undefined ? 0 : from.#weight
@@ -78,9 +83,16 @@ export class Dots {
     return this.#segments.keys()
   }
 
-  /** All live versions, in the order of their dots. */
-  versions(): ReadonlyArray<Version> {
-    return this.#segments.keysArray().filter((segment): segment is Version => !isRange(segment))
+  /** Builds the trie in bulk, and yields after each slice of work. Returns the live versions, in the order of dots. */
+  *loadTrie(): Generator<void, ReadonlyArray<Version>> {
+    const items = this.#segments.keysArray()
+    const hashes = Array<number>(items.length)
+    for (let from = 0; from < items.length; from += hashesPerSlice) {
+      if (from > 0) yield
+      items.slice(from, from + hashesPerSlice).forEach((segment, index) => (hashes[from + index] = hashOf(segment)))
+    }
+    this.trie = yield* HashTrie.load({ hashes, items })
+    return items.filter((segment): segment is Version => !isRange(segment))
   }
 
   /** The last segment that begins before a dot of this writer. */
@@ -128,14 +140,14 @@ export class Dots {
   /** Adds a segment that overlaps no other. */
   #add(segment: Segment): void {
     this.#segments.set(segment, undefined)
-    this.trie = HashTrie.insert(this.trie, hashOf(segment), segment, this.#owner)
+    if (this.#updatesTrie) this.trie = HashTrie.insert(this.trie, hashOf(segment), segment, this.#owner)
     this.#weight += weightOf(segment)
     if (isRange(segment)) this.rangeCount++
   }
 
   #delete(segment: Segment): void {
     this.#segments.delete(segment)
-    this.trie = HashTrie.remove(this.trie, hashOf(segment), segment, this.#owner)
+    if (this.#updatesTrie) this.trie = HashTrie.remove(this.trie, hashOf(segment), segment, this.#owner)
     this.#weight -= weightOf(segment)
     if (isRange(segment)) this.rangeCount--
   }

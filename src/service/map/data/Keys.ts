@@ -191,12 +191,9 @@ export class Keys {
       yield
     }
     loaded.slots = SortedMap.fromSorted(keys, slots, SortedMap.ascending)
-    const countdowns: Array<Version> = []
+    yield
     const expiring = versions.filter(({ deadlineMs }) => deadlineMs !== undefined)
-    for (const bucket of SampleSort.sort(expiring, compareDeadlines)) {
-      for (const version of bucket) countdowns.push(version)
-      yield
-    }
+    const countdowns = yield* SampleSort.sortAll(expiring, compareDeadlines)
     loaded.countdowns = SortedMap.fromSorted(countdowns, countdowns.map(constUndefined), compareDeadlines)
     loaded.changes = new ChangeLog(changes)
     loaded.changes.skip()

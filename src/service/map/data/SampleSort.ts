@@ -33,3 +33,14 @@ export function* sort<A>(items: ReadonlyArray<A>, compare: (a: A, b: A) => numbe
   }
   for (let bucket = buckets.shift(); bucket !== undefined; bucket = buckets.shift()) yield bucket.toSorted(compare)
 }
+
+/** Sorts all items, with the pauses of {@link sort}. Items that are in order already are returned as they are. */
+export function* sortAll<A>(items: Array<A>, compare: (a: A, b: A) => number): Generator<void, Array<A>> {
+  if (items.every((item, index) => index === 0 || compare(items[index - 1] ?? item, item) <= 0)) return items
+  const sorted: Array<A> = []
+  for (const bucket of sort(items, compare)) {
+    for (const item of bucket) sorted.push(item)
+    yield
+  }
+  return sorted
+}

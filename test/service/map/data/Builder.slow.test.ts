@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Iterable from "effect/Iterable"
 import * as Schema from "effect/Schema"
+import * as HashTrie from "../../../../src/node/gossip/data/HashTrie.ts"
 import type { Delta } from "../../../../src/service/map/data/Deltas.ts"
 import { bucketSize } from "../../../../src/service/map/data/SampleSort.ts"
 import { emptyTable, Table } from "../../../../src/service/map/data/Table.ts"
@@ -49,6 +50,10 @@ const settle = (before: Table): Table => {
 const contentsOf = (table: Table) => ({
   deltas: allDeltas(table),
   digest: table.digest,
+  buckets: HashTrie.split(HashTrie.root).map((bucket) => [
+    table.digestOf(bucket),
+    table.select(table.hashesIn(bucket).toSorted((a, b) => a - b))
+  ]),
   slots: [...table.keys.slots.values()],
   keys: [...table.keys.slots.keys()],
   countdowns: [...table.keys.countdowns.keys()],
@@ -65,7 +70,12 @@ const assertBuildsAsMerged = (records: Records, keyCount: number): void => {
   }
   const built = new Table(builder.build(), builder.uptimeMs)
   // As text, because a deep comparison of thousands of keys takes seconds.
-  assert.strictEqual(JSON.stringify(contentsOf(built)), JSON.stringify(contentsOf(settle(merged))))
+  const assertEqual = (a: Table, b: Table) =>
+    assert.strictEqual(JSON.stringify(contentsOf(settle(a))), JSON.stringify(contentsOf(settle(b))))
+  assert.strictEqual(built.size, settle(merged).size)
+  assertEqual(built, merged)
+  const later = deltasOf({ writer: 2, from: 50, count: 50, kind: "overwrite", gapMs: 0 }, keyCount)
+  assertEqual(built.merge(later, Infinity).replica, merged.merge(later, Infinity).replica)
 }
 
 describe("the replay of the map's journal", () => {
