@@ -389,6 +389,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "get.ts",
             "visits.ts",
             "successors.ts",
+            "policies.ts",
+            "compare.ts",
             "gossip.test.ts",
             "cluster.test.ts",
             "simulation.test.ts",
@@ -436,6 +438,18 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         const { stdout: report } = yield* succeed(folder, [process.execPath, "out/report.js"])
         assertReports(report, yield* fs.readFileString(`${folder}/run.html`))
       })
+  )
+
+  it.effect("the types of `join` compile in a project whose `lib` lacks Symbol.asyncDispose", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* Project
+      // Effect's types and Node's declare the symbol too. So the file is checked without its imports, which are errors.
+      const flags = ["--ignoreConfig", "--noEmit", "--noResolve", "--lib", "es2022"]
+      const file = "node_modules/maelstrom-gossip/dist/lib/promises.d.ts"
+      const { stdout } = yield* run(folder, ["node_modules/typescript/bin/tsc", ...flags, file])
+      assert.include(stdout, "Cannot find module")
+      assert.notInclude(stdout, "Dispos")
+    })
   )
 
   it.effect("the package passes the tests of its documentation, and runs the examples of its doc comments", () =>
