@@ -74,6 +74,7 @@ describe("unread text", () => {
     ["a word and a colon on line 1", "Ausnahmen:\n@1\n@2", "Ausnahmen:"],
     ["a later section", "@1\nautorisés : # ours\n@2", "line 2"],
     ["several words and a colon", "@1\nNever block these (ours, too): # March\n@2", "Never block"],
+    ["several words, a comma and a colon", "@1\nAllow (office,vpn):\n@2", "office,vpn"],
     ["several words and a colon in a table", 'IP,Why\n@1,\n"Our own hosts:",\n@2,', "Our own hosts:"],
     ["a section of Privoxy", "{+block}\n@1\n{ -block }\n@2", "-block"],
     ["a section of JSON", '"allow": [\n"@1",\n"@2"', "allow"],

@@ -148,10 +148,11 @@ export const read = (list: List, template: Template): Pass =>
   Stream.suspend(() => {
     const [{ conditions, rows }, shape] = [list, shapeOf(list)]
     const matches = new Where.Matches(conditions)
+    const isHeading = (row: Row) => Layout.isPhraseWithColon(row.text, list.table !== undefined) && !hasAddress(row)
     let isBelowAddress = false
     const findingsOf = (row: Row): ReadonlyArray<Finding> => {
       if (!isBelowAddress) isBelowAddress = hasAddress(row)
-      else if (Layout.isPhraseWithColon(row.text) && !hasAddress(row)) return [LineList.toSection(row.text, row.place)]
+      else if (isHeading(row)) return [LineList.toSection(row.text, row.place)]
       const isChosen = Where.matches(conditions, row.cells)
       if (!row.isHeader) matches.add(row.cells, isChosen)
       if (isChosen) return readChosen(row, template)

@@ -57,14 +57,13 @@ export const isSectionHeading = (text: string): boolean => {
 
 /**
  * Whether a line without its comment is several words and a colon, such as `Never block these:`. Above the first
- * address, that is a title. A separator without a space after it shows a row of a table instead.
+ * address, that is a title. In a table, a separator without a space after it shows a row instead.
  */
-export const isPhraseWithColon = (text: string): boolean => {
+export const isPhraseWithColon = (text: string, isInTable: boolean): boolean => {
   if (!mayBeHeading(text)) return false
   const heading = unpad(text)
-  return (
-    /(?<!:)[:：]\s*[[{]?$/.test(heading) && /\s/.test(heading) && /\p{L}/u.test(heading) && !/[,;|]\S/.test(heading)
-  )
+  if (isInTable && /[,;|]\S/.test(heading)) return false
+  return /(?<!:)[:：]\s*[[{]?$/.test(heading) && /\s/.test(heading) && /\p{L}/u.test(heading)
 }
 
 /** DShield's seven columns are: first address, last address, prefix length, attacks, name, country and contact. */
