@@ -36,17 +36,9 @@ const awake: State.State = {
 }
 
 /** The violations of a step in which n0, which may write to n1 and c1, sends these messages. */
-const violations = (
-  messages: ReadonlyArray<Outgoing>,
-  after: Partial<State.State> = {},
-  parts: ReadonlyArray<Part> = []
-) =>
-  Invariants.violations(
-    awake,
-    turn(messages),
-    { ...awake, nextId: awake.nextId + messages.length, ...after },
-    resolved(parts),
-    (name) => ["n0", "n1", "c1"].includes(name)
+const violations = (messages: ReadonlyArray<Outgoing>, after: Partial<State.State> = {}) =>
+  Invariants.violations(awake, turn(messages), { ...awake, nextId: awake.nextId + messages.length, ...after }, (name) =>
+    ["n0", "n1", "c1"].includes(name)
   )
 
 describe("the invariants of a step", () => {
@@ -105,9 +97,10 @@ describe("the invariants of a step", () => {
         return broken
       }
     })
-    assert.deepStrictEqual(violations([], {}, [part("a", []), part("b", ["it shrank", "it forgot"])]), [
-      "b: it shrank",
-      "b: it forgot"
-    ])
+    const parts = resolved([part("a", []), part("b", ["it shrank", "it forgot"])])
+    assert.deepStrictEqual(
+      Invariants.checkComponents(awake, awake, parts).map(({ text }) => text),
+      ["b: it shrank", "b: it forgot"]
+    )
   })
 })

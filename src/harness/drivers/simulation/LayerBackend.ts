@@ -4,7 +4,6 @@
  */
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
-import * as Result from "effect/Result"
 import * as Scheduler from "effect/Scheduler"
 import { LogClock } from "../../../node/runtime/cluster/ReadinessLogger.ts"
 import * as Readiness from "../../../node/runtime/cluster/Readiness.ts"
@@ -56,9 +55,8 @@ const observeSteps = (
       for (const action of turn.actions) {
         if (action._tag === "Defect") record(node, exception(action.what, action.thrown), action.from)
       }
-      const checked = Result.try(() => Invariants.violations(before, turn, after, resolved, mayWriteTo))
-      if (Result.isFailure(checked)) record(node, exception("violations", checked.failure))
-      else for (const text of checked.success) record(node, violation(text))
+      for (const text of Invariants.violations(before, turn, after, mayWriteTo)) record(node, violation(text))
+      for (const problem of Invariants.checkComponents(before, after, resolved)) record(node, problem)
       for (const problem of inspected) record(node, problem)
     }
   }

@@ -9,6 +9,7 @@ import type { Turn } from "../../../node/runtime/step/Turn.ts"
 import { minCallId } from "../../../node/protocol/CallIds.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names } from "../../../node/kv/Services.ts"
+import { exception, type Problem, violation } from "./Inspector.ts"
 
 /**
  * The invariants that a step violated, one sentence each. A node may send unsolicited messages only to cluster members,
@@ -18,7 +19,6 @@ export const violations = (
   before: State,
   { messages }: Turn,
   after: State,
-  { parts }: Resolved,
   mayWriteTo: (name: NodeId) => boolean
 ): ReadonlyArray<string> => {
   const violated: Array<string> = []
@@ -40,8 +40,18 @@ export const violations = (
     }
   }
   if (after.nextId !== nextId) violated.push(`the node goes on with msg_id ${after.nextId} instead of ${nextId}`)
-  for (const part of parts) {
-    for (const text of part.violations(before.slices, after.slices)) violated.push(`${part.name}: ${text}`)
-  }
   return violated
+}
+
+/** What the components' own `violations` find in a step. One that throws does not keep the others from being called. */
+export const checkComponents = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Problem> => {
+  const problems: Array<Problem> = []
+  for (const part of parts) {
+    try {
+      for (const text of part.violations(before.slices, after.slices)) problems.push(violation(`${part.name}: ${text}`))
+    } catch (thrown) {
+      problems.push(exception(`${part.name}, violations`, thrown))
+    }
+  }
+  return problems
 }

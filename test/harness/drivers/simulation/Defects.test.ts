@@ -156,7 +156,7 @@ describe("an exception makes a run invalid and is reported once, with its locati
     {
       what: "violations that throw",
       parts: Component.layer({ ...greeter(), violations: boom }),
-      where: "violations",
+      where: "greeter, violations",
       text: "Error: boom"
     }
   ]
