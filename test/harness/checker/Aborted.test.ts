@@ -2,21 +2,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Report from "../../../src/harness/checker/Report.ts"
-import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import * as Programs from "../../../src/harness/programs/Programs.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { outline, summarise } from "../../../src/harness/report/Summary.ts"
-import { account } from "../../../src/harness/report/TextReport.ts"
 import { kafka, type KafkaOperation } from "../../../src/harness/workload/Kafka.ts"
-import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
+import { atReply, failAtEachReply, kindsOf, limitMessages, reportOf, simulate, textOf } from "./Aborts.ts"
 import { exitKind, type Options, refuseCas, run, staleReads } from "./Proxy.ts"
-
-const reportOf = (name: Workloads.Name, options: Options) => Effect.map(run(name, options), ({ report }) => report)
-const kindsOf = ({ verdict }: Report.Report) => [...new Set(verdict.findings?.map(({ kind }) => kind))]
-const textOf = (report: Report.Report) => account(report, { evidence: true }).join("\n")
-const atReply = (number: number): Options => ({ fails: ({ count }) => count === number })
 
 const skipFirst = ([key, log]: [string, unknown]) => [key, (log as Array<[number]>).filter(([at]) => at > 0)]
 
@@ -29,22 +21,8 @@ const skipping: Options = {
 }
 
 describe("a correct node that fails", () => {
-  it.effect.each(Workloads.names)("in %s, a failure at any reply is the run's only finding and problem", (name) =>
-    Effect.gen(function* () {
-      for (const seed of [1, 2, 3]) {
-        const scenario = { seed, time_limit: 400, latency: 10 * (seed - 1) }
-        const { replyCount } = yield* run(name, { scenario })
-        assert.isAbove(replyCount, 10)
-        for (let number = 1; number <= replyCount; number++) {
-          const report = yield* reportOf(name, { ...atReply(number), scenario })
-          const { anomalies = [], complete, problems, valid } = report.verdict
-          const where = `seed ${seed}, reply ${number}`
-          assert.deepStrictEqual([kindsOf(report), anomalies, valid, complete], [[exitKind], [], false, false], where)
-          assertEachMentions(problems, ["exited"])
-          assert.notMatch(textOf(report), /^(lost|missing|unseen|unexpected|unanswered|never)|never (made|did)/m, where)
-        }
-      }
-    })
+  it.effect("in g-counter, a failure at any reply is the run's only finding and problem", () =>
+    failAtEachReply("g-counter", 2)
   )
 
   it.effect("open requests count neither as requests nor as timeouts, even if all requests must succeed", () =>
@@ -145,38 +123,7 @@ it.effect("a lost write stays a finding if a message storm has aborted the run",
 )
 
 describe("a run that exceeds max_messages", () => {
-  const simulate = (name: Programs.WorkloadName, more: Partial<Scenario.Scenario>) =>
-    Programs.simulate(
-      name,
-      { ...Scenario.defaults, rate: 100, time_limit: 1000, latency: 100, ...more },
-      { profile: "default", settings: {}, peers: "all" }
-    )
-
-  it.effect.each(Programs.workloads)("correct nodes of %s have no finding but the limit", (name) =>
-    Effect.gen(function* () {
-      const { length } = (yield* simulate(name, {})).history.transmissions
-      for (const share of [0.3, 0.6, 0.9]) {
-        const report = yield* simulate(name, { max_messages: Math.floor(share * length) })
-        assert.deepStrictEqual(
-          report.verdict.findings?.map(({ category }) => category),
-          ["message-limit"]
-        )
-        assert.lengthOf(report.verdict.problems, 1)
-      }
-    })
-  )
-
-  it.effect("a correct map has no finding but the limit while its final reads still wait for convergence", () =>
-    Effect.gen(function* () {
-      const scenario = { quiet: 0, latency: 400, seed: 3 }
-      const { lastRequestsAt, transmissions } = (yield* simulate("map", scenario)).history
-      const first = transmissions.findIndex(({ sent }) => sent >= lastRequestsAt)
-      for (const share of [0.85, 0.875, 0.9, 0.925]) {
-        const max_messages = Math.floor(first + share * (transmissions.length - first))
-        assert.lengthOf(kindsOf(yield* simulate("map", { ...scenario, max_messages })), 1)
-      }
-    })
-  )
+  it.effect("correct nodes of lin-kv have no finding but the limit", () => limitMessages("lin-kv"))
 
   it.effect(
     "a value on its way is not shown as never arriving, and the table of runs has no coverage for the run",

@@ -1,0 +1,28 @@
+/**
+ * The files that `--vary` writes with `--out`.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import { assertRefused, emptyFolder, file, live } from "../../process/Executable.ts"
+import { brief, simulate } from "../CommandLine.ts"
+
+it.live("the page's command repeats the comparison, and --force removes the runs of an earlier one", () =>
+  live(
+    Effect.gen(function* () {
+      const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+      const { stdout } = yield* simulate(`${brief} --runs 2 --vary latency=1,2,3 --out ${folder}`)
+      const [, flags = ""] = /<pre>.* simulate (.*)<\/pre>/.exec(yield* file(folder, "index.html")) ?? []
+      assert.strictEqual((yield* simulate(flags)).stdout, stdout)
+      assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 3)
+      yield* fs.writeFileString(`${folder}/variant-2/notes.txt`, "mine")
+      yield* simulate(`${brief} --vary latency=1 --out ${folder} --force`)
+      assert.sameMembers(yield* fs.readDirectory(folder), ["index.html", "variant-1", "variant-2"])
+      assert.deepStrictEqual(yield* fs.readDirectory(`${folder}/variant-2`), ["notes.txt"])
+      // The variants replay one script, and differ in a flag of the node.
+      const replay = `--script ${folder}/variant-1/script.json`
+      assert.lengthOf((yield* simulate(`${replay} --json --vary fanout=1,2`)).lines, 4)
+      assertRefused(yield* simulate(`${replay} --vary latency=0,5`), "--latency", "script")
+    })
+  )
+)
