@@ -175,7 +175,6 @@ export const join = async (options: JoinOptions | StandaloneOptions): Promise<Jo
   const problem = problemOf(options)
   if (problem !== undefined) throw new TypeError(problem)
   const { logger, signal } = options
-  await Timers.check(options.standalone === true)
   signal?.throwIfAborted()
   const logging = Logging.contextOf(logger)
   const state = Ref.makeUnsafe(State.initial)
@@ -186,10 +185,12 @@ export const join = async (options: JoinOptions | StandaloneOptions): Promise<Jo
     ConfigProvider.layer(ConfigProvider.fromEnv())
   )
   const committed = Committed.make(state)
-  const service = {
-    ...(await Effect.runPromise(Effect.provide(toService(options), context))),
-    wrapJournal: committed.wrap
-  }
+  // The options are read before the first `await`, since the caller may change them for its next node.
+  const [converted] = await Promise.all([
+    Effect.runPromise(Effect.provide(toService(options), context)),
+    Timers.check(options.standalone === true)
+  ])
+  const service = { ...converted, wrapJournal: committed.wrap }
   const started = Deferred.makeUnsafe<Effect.Success<ReturnType<typeof start>>, NatsError>()
   const starter = Layer.effectDiscard(Effect.forkScoped(Deferred.into(start(committed), started)))
   const node = Service.run(service, starter).pipe(

@@ -227,3 +227,11 @@ describe("undefined in a value", () => {
     async (value) => expect((await start()).map.put("k", value as object)).rejects.toThrow(MapError)
   )
 })
+
+it("join reads its options at once, so that one object can serve for several nodes", async () => {
+  const options = { standalone: true, inMemory: true, node: "a" } as const
+  const joining = join(options)
+  Object.assign(options, { node: "b" })
+  await using node = await joining
+  assert.strictEqual((await node.status()).node, "a")
+})
