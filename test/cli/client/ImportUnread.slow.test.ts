@@ -300,6 +300,10 @@ describe("--where", () => {
   )
 })
 
+it.live("--where tests a later column of DShield's list, also if a provider's name has a semicolon", () =>
+  assertKeys("@0\t@3\t30\t9\tNet ; Inc\tUS\tNone\n@4\t@7\t30\t9\tLab\tDE\tNone", ["--where", "6=US"], "@0/30")
+)
+
 describe("--mask-host-bits", () => {
   const input = "@7/24\n2001:db8::1/64 @9/30\n@128/25\n@9/24"
 

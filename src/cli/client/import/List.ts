@@ -79,7 +79,7 @@ const openText = Effect.fnUntraced(function* (source: Source, query: Query): Ope
   const firstRow = sample.find((line) => Result.getOrUndefined(Forms.read(line, found))?.addresses.length)
   const semicolonHeaderLine = yield* Semicolons.findHeaderLine(text, firstRow)
   const [{ format }, layout] = [found, { ...found, semicolonHeaderLine }]
-  const hasSemicolonColumns = sample.some(Semicolons.beginsColumn)
+  const hasSemicolonColumns = sample.some((line) => Semicolons.cellsOf(line, found).length > 0)
   const mayTestComment = names.length > 0 && semicolonHeaderLine === undefined && !hasSemicolonColumns
   const isTabular = needsTable(query, hasSemicolonColumns) || isTable(shape, layout, sample, mayTestComment)
   if (Layout.isMarkup(format) || !isTabular) {
