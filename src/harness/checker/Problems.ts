@@ -11,8 +11,11 @@ type Findings = Pick<Judgement, "anomalies" | "findings">
 export const isAnomaly = ({ anomalies = [] }: Findings, { kind }: Finding): boolean =>
   anomalies.some(({ name }) => name === kind)
 
-/** A quoted string, which is users' text, or a reference such as `#1`, `#1 at n0` or `#1, the last read of n0,`. */
-const reference = /"(?:[^"\\]|\\.)*"|#(\d+)(?: at ([\w-]+)|, ([^#]*?),(?= ))?/g
+/**
+ * A reference such as `#1`, `#1 at n0` or `#1, the last read of n0,`. The first two alternatives skip users' text: a
+ * quoted string, and the reason of a failed request, which ends its sentence.
+ */
+const reference = /"(?:[^"\\]|\\.)*"|(?:an error|a malformed reply): .*|#(\d+)(?: at ([\w-]+)|, ([^#]*?),(?= ))?/g
 
 /** Names the operations of a sentence, because a problem has no numbered list of them. */
 const withoutReferences = (text: string, operations: ReadonlyArray<OperationRef>): string =>

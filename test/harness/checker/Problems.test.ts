@@ -23,7 +23,8 @@ it.each([
   ["#1 at n0 added it", "the add at n0 (5 ms) added it"],
   ["#1, the last add of n0, is lost", "the last add of n0 is lost"],
   ["#1, the slowest, took long", "the add at n0 (5 ms), the slowest, took long"],
-  ['#1 got "echo #2" and #3', 'the add at n0 (5 ms) got "echo #2" and #3']
+  ['#1 got "echo #2" and #3', 'the add at n0 (5 ms) got "echo #2" and #3'],
+  ["#1 got an error: shard #2 is down", "the add at n0 (5 ms) got an error: shard #2 is down"]
 ])("a problem names the requests that its finding only numbers: %s", (text, problem) => {
   assert.deepStrictEqual(Problems.of({ findings: [finding(text)] }), [problem])
 })
