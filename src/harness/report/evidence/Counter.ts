@@ -51,7 +51,6 @@ const noteLostUpdate = (found: Case, finalRead: Operation, value: number): void 
   const isIncrement = (write: Access) =>
     write.request.type === "cas" || additionsDuring(found, write).some((one) => addsTo(write.previous, one, write))
   let last = Services.lastWriteSeen(found, finalRead, value)
-  if (last?.value !== value) return
   while (last !== undefined && isIncrement(last)) last = last.previous
   const [write, overwritten] = [last, last?.previous]
   if (write === undefined || overwritten === undefined) return
@@ -116,15 +115,14 @@ const noteLostAdditions = (found: Case, read: Operation, value: number): void =>
   )
 }
 
-const noCause =
-  "no cause was found: the messages prove no stale read, no lost update, and no addition that never reached #1"
+const noCause = "no cause was found: no stale read, lost update or undelivered addition in the messages explains #1"
 
 /** Gathers the evidence for a final read that shows `value`, which is not a possible sum. */
 export const analyze = (found: Case, value: number): void => {
   const [read] = found.operations
   if (read === undefined) return
   noteStaleReads(found, read, value)
-  noteLostUpdate(found, read, value)
+  if (found.notes.length === 0) noteLostUpdate(found, read, value)
   noteLostAdditions(found, read, value)
   if (found.highlights.size === 0) Services.showLastWrites(found, read, value)
   if (found.notes.length === 0 && found.run.history.transmissions.length > 0) found.notes.push(noCause)

@@ -140,6 +140,18 @@ it.each(["n2", "n0"])("a lost update is named if %s adds by a read and a plain w
   assertEachMentions(highlighted, ["5", "overwritten"], ["3", "unconditional"])
 })
 
+it("a lost update is named if the last read is also stale, and the latest sum is wrong too", () => {
+  const script = new Script()
+    .ask("n0", add(5), addOk, [10, 20])
+    .ask("n2", add(3), addOk, [10, 20])
+    .call("n0", "seq-kv", readSum, readOk(0), 10)
+    .call("n2", "seq-kv", readSum, readOk(0), 11)
+    .call("n0", "seq-kv", writeSum(5), writeOk, 13)
+    .call("n2", "seq-kv", writeSum(3), writeOk, 15)
+    .call("n1", "seq-kv", readSum, readOk(5), 901)
+  assertEachMentions(evidenceFor(script, 5).notes, ["n2", "compare-and-set"])
+})
+
 it("a lost update is not named if a later write has replaced the sum by one that does not build on it", () => {
   const { notes } = evidenceForStored(racing("n2").call("n0", "lin-kv", writeSum(7), writeOk, 50), 7)
   assertEachMentions(notes, ["no cause"])
