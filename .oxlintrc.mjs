@@ -97,6 +97,7 @@ const runtimeLayers = [
   "contract",
   "setup",
   "step",
+  "backpressure",
   "loop",
   "parts",
   "process"

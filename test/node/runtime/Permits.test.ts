@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
-import * as Permits from "../../../src/node/runtime/loop/Permits.ts"
+import * as Permits from "../../../src/node/runtime/backpressure/Permits.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { layerLog } from "./Cluster.ts"
 

@@ -5,7 +5,7 @@
 import * as Effect from "effect/Effect"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { type Defect, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
-import type { Observer } from "../../../node/runtime/loop/Observer.ts"
+import type { Observer } from "../../../node/runtime/step/Observer.ts"
 
 /**
  * Records the defects of every node that uses `observe`. When the scope closes, it fails the test if a defect was not

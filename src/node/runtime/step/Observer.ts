@@ -7,8 +7,8 @@ import type * as Fiber from "effect/Fiber"
 import { constVoid } from "effect/Function"
 import type { Resolved } from "../contract/Registry.ts"
 import type { Slot } from "../contract/Slices.ts"
-import type { State } from "../step/State.ts"
-import type { Turn } from "../step/Turn.ts"
+import type { State } from "./State.ts"
+import type { Turn } from "./Turn.ts"
 
 /** Called right after each step. It must not change anything. */
 export type Observer = (before: State, turn: Turn, after: State, parts: Resolved) => void
