@@ -18,6 +18,8 @@ browse("the page of a comparison", (it) => {
         assert.includeMembers(figures, ["coverage", "messages per request", "spread time, median"])
         assert.strictEqual(yield* Effect.promise(() => page.locator(".plot canvas").count()), figures.length)
         assert.isAtMost(yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth")), 360)
+        // Headers wrap between words, and so take a few lines at most.
+        assert.isBelow((yield* Effect.promise(() => page.locator("#runs thead").boundingBox()))?.height ?? NaN, 120)
 
         // The axis is in numeric order, so its left end is K = 1, which is the third row.
         const chart = page.locator(".plot").first()

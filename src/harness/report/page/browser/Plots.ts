@@ -8,6 +8,8 @@ import { axis, colour, onChange, seriesColours } from "./Theme.ts"
 
 const { labels, name, plots, positions }: PlotData = JSON.parse(document.getElementById("data")?.textContent ?? "")
 
+const isNumeric = labels.every((label, index) => Number(label) === positions[index])
+
 const strokeOf = (line: number): string => colour(`--series-${line % seriesColours}`)
 
 /** Draws the range of each point as a vertical bar with two ends. */
@@ -67,7 +69,8 @@ const draw = (plot: Plot, container: HTMLElement): uPlot => {
       ...lines.map(({ label, points }, line): uPlot.Series => ({
         label,
         stroke: strokeOf(line),
-        width: 2,
+        // A line between named variants would suggest a trend. But it helps to tell several series apart.
+        width: isNumeric || lines.length > 1 ? 2 : 0,
         dash: line < seriesColours ? [] : [3 * Math.floor(line / seriesColours), 4],
         points: { show: true, size: 7, fill: strokeOf(line) },
         value: (_, __, ___, index) => points[index ?? -1]?.text ?? ""
