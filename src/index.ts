@@ -17,8 +17,8 @@
  * - workloads, which generate requests and check the history: `Workload.make`; built in are `BroadcastWorkload`,
  *   `Echo`, `UniqueIds`, `GSet`, `Counter`, `Kafka`, `LinKvWorkload`, `TxnListAppend` and `TxnRwRegister`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
- *   faults, `Run.start` for a simulated run that you drive by hand, `Search.search` to find a failing run and shrink it,
- *   `Comparison.compare` to compare variants
+ *   faults, `Run.start` for a simulated run that you drive by hand, `Search.search` to find a failing run and shrink
+ *   it, `Comparison.compare` to compare variants
  * - the result of a run: `History`, `Verdict`, `Report`; `Account` for its text report, `RunPage` for its HTML report,
  *   `Explain` to trace how one value spread
  */

@@ -40,7 +40,7 @@ interface Options extends Rules {
 
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
 
-/** A batch is sorted before it is written, which saves the more the larger it is. A dry run sorts nothing. */
+/** Written batches are large, because sorting saves the node more work in a large batch. A dry run sorts nothing. */
 const maxBatch = { writtenEntries: 50_000, printedEntries: 10_000, bytes: 8 * 1024 * 1024 }
 
 /** The entries of an input that has been checked, in batches. */
@@ -144,7 +144,7 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
 
 /**
  * Writes entries with distinct keys, and returns their outcomes in the same order. The keys are sent sorted, since
- * neighbours share most of their path through the node's tree of keys. That saves the node a quarter of its CPU or more.
+ * neighbours share most of their path through the node's B-tree. That saves the node a quarter of its CPU or more.
  */
 const putSorted = Effect.fnUntraced(function* (puts: Puts, entries: ReadonlyArray<Placed>, ttlMs: number | undefined) {
   const writes = entries.map(({ key, ttl_ms, value }, index) => ({ key, value, ttlMs: ttl_ms ?? ttlMs, index }))

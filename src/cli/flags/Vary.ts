@@ -29,7 +29,7 @@ const occurrences = Flag.String("vary").pipe(Flag.withMetavar("name=values"), Fl
 export const described = (names: string): Flags.Described<Vary> => {
   const description = `Runs every one of these values on the same seeds, and compares the results. NAME is ${names}. Repeat it for a grid`
   const { parser, ...doc } = Flags.describe("--vary NAME=V1,V2", description, occurrences)
-  // No combinator shows a flag the other flags, so this overrides the method that gets them.
+  // Effect's combinators give a flag only its own values. Its method `parse` gets all flags, so this overrides it.
   const parse: Param.Parse<Vary> = (args) =>
     Effect.map(parser.parse(args), ([rest, texts]) => [rest, { texts, written: args.flags }] as const)
   return { ...doc, parser: Object.create(parser, { parse: { value: parse } }) }

@@ -28,7 +28,7 @@ export interface Written {
 export const pathOfRun = (folder: string, isOnly: boolean, seed: number): string =>
   isOnly ? folder : `${folder}/seed-${seed}`
 
-/** The folder of the variant with this index. It has a number, because a value such as `../a.py` is no safe name. */
+/** The folder of the variant with this index. It is numbered, because a value such as `../a.py` is unsafe. */
 export const pathOfVariant = (folder: string, index: number): string => `${folder}/${RunFiles.variantFolder(index)}`
 
 const isSubfolder = (name: string): boolean => /^(seed|variant)-\d+$/.test(name)

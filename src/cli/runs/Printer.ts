@@ -27,7 +27,7 @@ export interface Series<Run extends Spec> {
   readonly command: string
   /** The folder for these runs; undefined if no files are wanted. */
   readonly folder: string | undefined
-  /** Default: the command has no `--vary`. */
+  /** Absent unless the command has `--vary`. */
   readonly variant?: Variant.Variant
 }
 

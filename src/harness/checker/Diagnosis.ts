@@ -108,8 +108,8 @@ export const signatureOf = (findings: ReadonlyArray<Finding.Finding>): ReadonlyA
   [...new Set(findings.filter(isFailing).map(({ kind }) => kind))].toSorted()
 
 /**
- * Combines the result of a checker with the diagnosis of its run. A run whose nodes have done something that virtual
- * time does not support `isUnsupported`, and proves nothing.
+ * Combines the result of a checker with the diagnosis of its run. `isUnsupported` says that the nodes have done
+ * something that virtual time does not support. Such a run proves nothing, so its validity is unknown.
  */
 export const decide = <Judged extends Judgement>(
   result: Judged,

@@ -44,7 +44,7 @@ export const of = (result: Findings): ReadonlyArray<string> =>
     .filter(({ fails, kind }) => fails || seriousWarnings.has(kind))
     .map((finding) => format(result, finding))
 
-/** Completes the result of a checker that reports findings. */
+/** Adds `problems` to the result of a checker that reports findings. */
 export const derive = <const Result extends Findings>(result: Result): Result & Pick<Judgement, "problems"> => ({
   ...result,
   problems: of(result)

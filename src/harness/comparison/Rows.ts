@@ -69,7 +69,7 @@ export interface Comparison {
   /** The figures by which variants of this workload are usually compared. */
   readonly mainColumns: ReadonlyArray<Column>
   readonly otherColumns: ReadonlyArray<Column>
-  /** What the rows have no room for, such as a fault that had no effect. */
+  /** The warnings of the runs, each with its variant, such as that a fault had no effect. */
   readonly warnings: ReadonlyArray<string>
 }
 
@@ -129,12 +129,10 @@ export const summarize = (workload: string, all: ReadonlyArray<Results>): Compar
 export const namesOf = ({ rows }: Comparison): ReadonlyArray<string> => Object.keys(rows[0]?.variant ?? {})
 
 /** Counts the variants and their runs, as in `5 variants, 100 runs`. */
-export const formatSize = ({ rows }: Comparison): string =>
-  `${plural(rows.length, "variant", "variants")}, ${plural(
-    rows.reduce((sum, { runs }) => sum + runs, 0),
-    "run",
-    "runs"
-  )}`
+export const formatSize = ({ rows }: Comparison): string => {
+  const runCount = rows.reduce((sum, { runs }) => sum + runs, 0)
+  return `${plural(rows.length, "variant", "variants")}, ${plural(runCount, "run", "runs")}`
+}
 
 /** Says how many runs of a variant have some property, as in `19/20`. */
 export const formatCount = (count: number, { runs }: Row): string => `${number(count)}/${number(runs)}`

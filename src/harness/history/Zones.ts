@@ -19,7 +19,7 @@ export interface Latencies extends Zones {
 /** The names of these settings. */
 export const settingNames = ["zones", "zone_latency"] as const
 
-/** Makes the test of whether a message goes from one zone to another. */
+/** Makes the predicate for a message that goes from one zone to another. */
 export const crossesZones = (
   { zones = 1 }: Zones,
   nodes: ReadonlyArray<NodeId>

@@ -66,12 +66,12 @@ const encode = (flags: Address.Play["flags"]): string => escape(Address.write({ 
 const link = (text: string, play: Address.Play, attributes = ""): string =>
   `<a href="#${escape(Address.write(play))}"${attributes}>${escape(text)}</a>`
 
-const sceneItem = ({ description, flags, marks = {}, script, task, title, variants = {} }: Scene): string => {
+const sceneItem = ({ description, flags, sceneFlags = {}, script, task, title, variants = {} }: Scene): string => {
   const others = Record.collect(variants, (text, changes) =>
     link(
       text,
       { flags: { ...flags, ...changes }, script },
-      ` data-changes="${encode(changes)}" data-marks="${encode(marks)}"`
+      ` data-changes="${encode(changes)}" data-scene-flags="${encode(sceneFlags)}"`
     )
   )
   return `<li>${link(title, { flags, script })}

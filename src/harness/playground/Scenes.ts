@@ -12,7 +12,7 @@ export interface Scene extends Play {
   /** Links after the task, by their text. Each changes some flags of this scene, and keeps the user's other changes. */
   readonly variants?: Readonly<Record<string, Play["flags"]>>
   /** For the variants: a run with any of these flags counts as this scene, whatever else the user has changed. */
-  readonly marks?: Play["flags"]
+  readonly sceneFlags?: Play["flags"]
 }
 
 /**
@@ -40,7 +40,7 @@ export const scenes: ReadonlyArray<Scene> = [
       "A node that nobody picks never gets the value, so the coverage stays below 100 %.",
     task: "Raise K. Can you rely on any K?",
     variants: Object.fromEntries([3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),
-    marks: { network: "ideal", "meeting-ms": "0" },
+    sceneFlags: { network: "ideal", "meeting-ms": "0" },
     // Clients broadcast the values, so that the coverage is a mean over many, and the form can change K as well.
     // On Maelstrom's network, values would delay each other, and adding a crash would change these delays.
     flags: {

@@ -8,7 +8,7 @@ export type Unit = "count" | "ratio" | "share" | "ms" | "bytes"
 
 /** One number that measures a run. */
 export interface Figure {
-  /** Identifies the figure in every run that has it, such as `coverage`. A checker's figure `lost` is `checker.lost`. */
+  /** Identifies the figure across runs, such as `coverage`. A checker's figure `lost` is `checker.lost`. */
   readonly key: string
   /** Its name for people, in lower case. */
   readonly label: string

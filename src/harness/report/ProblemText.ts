@@ -33,7 +33,7 @@ const sentencesShown = (
   return new Set(findings.flatMap((finding) => [finding.text, Problems.format(verdict, finding)]))
 }
 
-/** The problems that a report has to list, each once. The reason of the verdict "unknown" follows the verdict instead. */
+/** The problems that a report lists, each once. The reason for the verdict "unknown" follows the verdict instead. */
 export const select = (
   verdict: Judgement,
   evidence: ReadonlyArray<Evidence.Evidence>,

@@ -80,14 +80,14 @@ export const formatZones = ({ zone_latency = 0, zones = 1 }: Zones.Zones): strin
   zones === 1 ? "" : `, ${Range.format(zone_latency)} ms between ${number(zones)} zones`
 
 /** Describes the latency, as in `latency 50 ms constant`. */
-export const formatLatency = (scenario: Circumstances): string =>
+export const describeLatency = (scenario: Circumstances): string =>
   `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}${formatZones(scenario)}`
 
 const clausesOf = (scenario: Told, history?: History): ReadonlyArray<string> => [
   plural(scenario.node_count, "node", "nodes"),
   `${scenario.topology} topology`,
   `${scenario.network} network`,
-  formatLatency(scenario),
+  describeLatency(scenario),
   formatLoad(scenario, history),
   formatFaults(scenario, history)
 ]

@@ -198,7 +198,7 @@ const whyUnknown = ({ history, scenario, verdict }: Report.Report, shown: Readon
 const heading = ({ history, scenario }: Report.Report): string =>
   [
     plural(scenario.node_count, "node", "nodes"),
-    ScenarioText.formatLatency(scenario),
+    ScenarioText.describeLatency(scenario),
     ScenarioText.formatLoad(scenario, history),
     ...ScenarioText.formatFateCounts(ScenarioText.appliedFates(scenario, history)),
     `seed ${scenario.seed}`

@@ -15,7 +15,7 @@ import { entry, paragraph } from "./Terminal.ts"
 
 const isBroadcast = Schema.is(Broadcast)
 
-/** Whether reports list the values of a run. After a message storm, they only show how far the nodes happened to get. */
+/** Whether reports list a run's values. After a message storm, a list would only show how far the nodes got. */
 export const isListed = (report: Report): report is BroadcastReport =>
   isBroadcastReport(report) && report.history.storm === undefined
 
@@ -37,7 +37,7 @@ export const formatUnanswered = (values: ReadonlyArray<Value>): string =>
 export const untilAbort = ({ convergence_checked }: Judgement): string =>
   convergence_checked === false ? " before the abort" : ""
 
-const missing = (report: BroadcastReport, suggestsExplain: boolean): ReadonlyArray<string> => {
+const formatMissing = (report: BroadcastReport, suggestsExplain: boolean): ReadonlyArray<string> => {
   const all = LastReads.missing(report)
   const [first] = all
   if (first === undefined) return []
@@ -55,14 +55,8 @@ const wrongValues = (heading: string, values: ReadonlyArray<Value>, what: string
     ? []
     : entry(heading, `${plural(values.length, "value was", "values were")} ${what}: ${formatValues(values)}`)
 
-/** The values that were never acknowledged: no node has promised to keep them. */
-const unacknowledged = (report: BroadcastReport): ReadonlyArray<string> => {
-  const values = unansweredValues(report)
-  return values.length === 0 ? [] : entry("unanswered    ", formatUnanswered(values))
-}
-
 /** Separates the missing values that amnesia explains from those that it does not. */
-const forgottenLines = (report: BroadcastReport): ReadonlyArray<string> => {
+const formatForgotten = (report: BroadcastReport): ReadonlyArray<string> => {
   const { forgotten } = report
   if (forgotten.length === 0) return []
   const others = Forgotten.inexcusable(LastReads.missing(report), forgotten)
@@ -77,9 +71,10 @@ const forgottenLines = (report: BroadcastReport): ReadonlyArray<string> => {
 export const formatWrong = (report: BroadcastReport, hasFlags: boolean): ReadonlyArray<string> => {
   const { set } = report.verdict
   const lost = provenLost(report.history, set.lost)
+  const unanswered = unansweredValues(report)
   return [
-    ...missing(report, hasFlags && report.whyUntraceable === undefined),
-    ...forgottenLines(report),
+    ...formatMissing(report, hasFlags && report.whyUntraceable === undefined),
+    ...formatForgotten(report),
     ...wrongValues(
       "lost          ",
       lost,
@@ -87,6 +82,6 @@ export const formatWrong = (report: BroadcastReport, hasFlags: boolean): Readonl
     ),
     ...wrongValues("duplicated    ", set.duplicated, "listed more than once by a read"),
     ...wrongValues("unexpected    ", set.unexpected, "read that no client broadcast"),
-    ...unacknowledged(report)
+    ...(unanswered.length === 0 ? [] : entry("unanswered    ", formatUnanswered(unanswered)))
   ]
 }

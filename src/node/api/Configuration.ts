@@ -26,6 +26,7 @@ const Defaults = Context.Reference<Placement.Services>("maelstrom-gossip/gossip/
 const UsesGossip = Context.Reference<boolean>("maelstrom-gossip/gossip/UsesGossip", { defaultValue: () => false })
 
 interface CheckOptions {
+  /** Whether two builds of one layer give equal values. Default: true. */
   readonly isComparable?: boolean
   /** The layers that read the service. Default: all. */
   readonly readers?: ReadonlyArray<Reader>

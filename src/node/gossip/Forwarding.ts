@@ -79,7 +79,7 @@ export interface WirePolicy {
   readonly forward: (rumor: Rumor<unknown>, env: Env) => Decision<Value>
 }
 
-/** A header without a schema would be lost in silence, and the policy would take every value for a client's. */
+/** A header without a schema would be dropped silently, and the policy would take every value for a client's. */
 const NoHeader = Schema.Never.annotate({ message: "the policy has no schema for a header: add the field `header`" })
 
 const decodeValue = Schema.decodeUnknownSync(Value)

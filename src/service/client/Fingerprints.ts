@@ -17,8 +17,8 @@ const wordAt = (digest: string, start: number): number =>
   (digest.charCodeAt(start + 3) << 24)
 
 /**
- * The index of the slot that has a fingerprint, or else of the empty slot where it belongs, by linear probing. A slot is
- * two words, since a BigInt would be allocated for each comparison. The slot is empty if its first word is 0.
+ * The index of the slot that has a fingerprint, or else of the empty slot where it belongs, by linear probing. A slot
+ * is two words, since a BigInt would be allocated for each comparison. The slot is empty if its first word is 0.
  */
 const indexOf = (words: Int32Array, high: number, low: number): number => {
   const mask = words.length - 2

@@ -16,7 +16,7 @@ export type Refusals = (typeof PutAllOk.Type)["refusals"]
  */
 export type BatchWriter = (puts: PutAll["puts"]) => Effect.Effect<Refusals>
 
-/** The map's layer provides it. It is a reference, so that it does not appear in the public type of that layer. */
+/** The node's writer, which the map's layer provides. As a reference, it stays out of that layer's public type. */
 export const BatchWriter = Context.Reference<BatchWriter>("maelstrom-gossip/map/BatchWriter", {
   defaultValue: () => () => Effect.die(new Error("this node has no map"))
 })

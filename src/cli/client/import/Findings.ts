@@ -27,8 +27,9 @@ export interface Reading extends Accepted {
 }
 
 /**
- * Each message begins with its place, except in a `Summary`, which is a warning about the whole input, and in a `Count`,
- * which says what a flag has done. `--skip-invalid` cannot skip a fatal mistake.
+ * Each message begins with its place, except in a `Summary`, which warns about the whole input, and in a `Count`, which
+ * says how many rows `--where` has chosen. `HostBits` stands for one row with a network such as `198.51.100.7/24`.
+ * `--skip-invalid` cannot skip a fatal mistake.
  */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }

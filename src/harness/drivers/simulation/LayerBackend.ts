@@ -12,7 +12,7 @@ import { names as serviceNames } from "../../../node/kv/Services.ts"
 import { allAddress } from "../../../service/nats/Subjects.ts"
 import type { Defect, ReadinessChange } from "../../history/History.ts"
 import * as Disks from "../../world/nodes/Disks.ts"
-import { exception, Inspector, type Problem, violation } from "../../world/nodes/Inspector.ts"
+import { type DefectDetails, exception, Inspector, violation } from "../../world/nodes/Inspector.ts"
 import * as Invariants from "../../world/nodes/Invariants.ts"
 import { nodeSeed } from "../../world/network/MessageNames.ts"
 import { NodeClock } from "../../world/time/NodeClock.ts"
@@ -31,8 +31,8 @@ export interface Options<A, E, R> {
   readonly hasDisks: boolean
 }
 
-/** Records a problem as a defect at a node. `from` is the sender of the message that the node was handling. */
-type RecordDefect = (node: NodeId, problem: Problem, from?: NodeId) => void
+/** Records a defect at a node. `from` is the sender of the message that the node was handling. */
+type RecordDefect = (node: NodeId, details: DefectDetails, from?: NodeId) => void
 
 /** Records the exceptions of nodes, the invariants that their steps violate, and the changes of their readiness. */
 const observeSteps = (
@@ -56,8 +56,8 @@ const observeSteps = (
         if (action._tag === "Defect") record(node, exception(action.what, action.thrown), action.from)
       }
       for (const text of Invariants.violations(before, turn, after, mayWriteTo)) record(node, violation(text))
-      for (const problem of Invariants.checkComponents(before, after, resolved)) record(node, problem)
-      for (const problem of inspected) record(node, problem)
+      for (const details of Invariants.checkComponents(before, after, resolved)) record(node, details)
+      for (const details of inspected) record(node, details)
     }
   }
 }

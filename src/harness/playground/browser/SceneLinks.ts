@@ -3,12 +3,12 @@
  */
 import { type Play, read, write } from "../Address.ts"
 
-/** Each link, with the run that the page was built with. Only a variant has `changes` and `marks`: see `Scene`. */
+/** Each link, with the run that it had at first. Only a variant has `changes` and `sceneFlags`: see `Scene`. */
 const links = [...document.querySelectorAll<HTMLAnchorElement>("#scenes a")].map((link) => ({
   link,
   original: read(link.hash.slice(1)),
   changes: read(link.dataset["changes"] ?? "").flags,
-  marks: Object.entries(read(link.dataset["marks"] ?? "").flags)
+  sceneFlags: Object.entries(read(link.dataset["sceneFlags"] ?? "").flags)
 }))
 
 /** The URL fragment of the first scene. */
@@ -19,8 +19,8 @@ const clusterKey = ({ flags }: Play): string => Object.entries(flags).toSorted()
 
 /** Marks the link of the displayed run, and lets the variants of its scene keep the rest of that run. */
 export const update = (play: Play): void => {
-  for (const { changes, link, marks, original } of links) {
-    const isOfScene = marks.some(([name, text]) => play.flags[name] === text)
+  for (const { changes, link, sceneFlags, original } of links) {
+    const isOfScene = sceneFlags.some(([name, text]) => play.flags[name] === text)
     const target = isOfScene ? { ...play, flags: { ...play.flags, ...changes } } : original
     link.href = `#${write(target)}`
     link.ariaCurrent = String(clusterKey(target) === clusterKey(play))

@@ -21,7 +21,7 @@ const quote = (title: string, lines: ReadonlyArray<string>): string =>
   lines.length === 0 ? "" : `<p>${escape(title)}</p><pre>${escape(lines.join("\n"))}</pre>`
 
 /** Quotes the node's own output for a finding: the stack and the states of a defect, or the end of its log. */
-const testimony = ({ verdict: { defects, logs = {} } }: PageData, { finding, operations }: Evidence): string => {
+const quoteNodeOutput = ({ verdict: { defects, logs = {} } }: PageData, { finding, operations }: Evidence): string => {
   const { event } = finding
   const defect = findDefect(defects, finding)
   if (defect !== undefined) {
@@ -40,7 +40,7 @@ const body = (data: PageData, evidence: Evidence): string => {
     list("notes", notes),
     Sequence.render(steps, data.servers),
     omitted === 0 ? "" : `<p>and ${plural(omitted, "related message", "related messages")}</p>`,
-    testimony(data, evidence)
+    quoteNodeOutput(data, evidence)
   ].join("\n")
 }
 

@@ -77,7 +77,7 @@ const distribution = (column: Column, numbers: ReadonlyArray<number>, runCount: 
 <svg class="histogram" viewBox="0 0 ${bars * barWidth} ${height}" role="img" aria-label="${escape(label)}">${drawn.join("")}</svg></div>`
 }
 
-/** A cell of a {@link sortableTable}: HTML, and the number by which it is sorted. A cell without a number sorts last. */
+/** A cell of a {@link sortableTable}: HTML, and the number by which it is sorted. Without a number, it sorts last. */
 export const sortableCell = (content: string, value: number | undefined): string =>
   `<td class="number" data-value="${value ?? "Infinity"}">${content}</td>`
 

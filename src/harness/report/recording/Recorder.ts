@@ -77,7 +77,7 @@ const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cite
   return operation === undefined ? -1 : operations.indexOf(operation)
 }
 
-/** The failures that the headline may name and the viewer may select. Having too little to check is none. */
+/** The failures that the headline may name and the viewer may select. "Too little to check" does not count. */
 export const failuresOf = ({ verdict: { findings = [] } }: Report.Report): ReadonlyArray<Finding> =>
   findings.filter(({ fails, kind }) => fails && kind !== "unknown")
 

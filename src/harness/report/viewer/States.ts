@@ -16,8 +16,7 @@ export interface StateTable {
 /** The width of a row of marks, in its own coordinates. It is stretched to fit its column. */
 const stripWidth = 1000
 
-const caption =
-  "Each line is what the components' describe says at the chosen time. A mark is a change of that node's line."
+const caption = "Each row has a node's state at the chosen time, from its describe function. A mark is a change."
 
 /** Draws the table, unless no node has a line. `seek` is called with a time that the user has chosen. */
 export const draw = (recording: Recording, seek: (moment: number) => void): StateTable | undefined => {

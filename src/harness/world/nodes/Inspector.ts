@@ -14,13 +14,13 @@ import type { Defect, Description } from "../../history/History.ts"
 import type { Time } from "../time/Time.ts"
 
 /** A defect, without the node and the time at which it showed. */
-export type Problem = Pick<Defect, "stack" | "text" | "where">
+export type DefectDetails = Pick<Defect, "stack" | "text" | "where">
 
-/** A violated invariant as a problem. */
-export const violation = (text: string): Problem => ({ where: "an invariant is broken", text, stack: [] })
+/** The defect for a violated invariant. */
+export const violation = (text: string): DefectDetails => ({ where: "an invariant is broken", text, stack: [] })
 
-/** An exception as a problem. */
-export const exception = (where: string, thrown: unknown): Problem => ({
+/** The defect for an exception. */
+export const exception = (where: string, thrown: unknown): DefectDetails => ({
   where,
   text: textOf(thrown),
   stack: stackOf(thrown)
@@ -31,7 +31,7 @@ interface Tracked {
   readonly states: Map<NodeId, unknown>
   /** The latest result of `describe` at each running node. */
   readonly lines: Map<NodeId, Result.Result<string, unknown>>
-  /** The texts of the problems that the latest call of `clusterViolations` found. */
+  /** The texts of the defects that the latest call of `clusterViolations` found. */
   violated: ReadonlySet<string>
 }
 
@@ -53,9 +53,9 @@ export class Inspector {
     this.#time = time
   }
 
-  /** Takes a node's states after a step. Returns the problems that have appeared, and not those that still hold. */
-  onStep(node: NodeId, slices: Slices, { parts }: Resolved): ReadonlyArray<Problem> {
-    const problems: Array<Problem> = []
+  /** Takes a node's states after a step. Returns the defects that have appeared, and not those that still hold. */
+  onStep(node: NodeId, slices: Slices, { parts }: Resolved): ReadonlyArray<DefectDetails> {
+    const defects: Array<DefectDetails> = []
     let hasChanged = false
     for (const { inspection, name } of parts) {
       if (inspection === undefined) continue
@@ -64,14 +64,14 @@ export class Inspector {
       if (tracked.states.has(node) && Object.is(tracked.states.get(node), state)) continue
       this.#components.set(name, tracked)
       tracked.states.set(node, state)
-      problems.push(
+      defects.push(
         ...checkCluster(name, inspection, tracked, this.#nodes),
         ...describeNode(name, inspection, tracked, node)
       )
       hasChanged = true
     }
     if (hasChanged) this.#updateLine(node)
-    return problems
+    return defects
   }
 
   /** Forgets the states of a node whose process was killed. */
@@ -114,7 +114,7 @@ const checkCluster = (
   { clusterViolations }: Inspection,
   tracked: Tracked,
   nodes: ReadonlyArray<NodeId>
-): ReadonlyArray<Problem> => {
+): ReadonlyArray<DefectDetails> => {
   if (clusterViolations === undefined) return []
   // In the order of the cluster, so that a restart does not turn "n0 and n1 lead" into a new sentence.
   const states = new Map<NodeId, unknown>()
@@ -133,7 +133,7 @@ const describeNode = (
   { describe }: Inspection,
   tracked: Tracked,
   node: NodeId
-): ReadonlyArray<Problem> => {
+): ReadonlyArray<DefectDetails> => {
   if (describe === undefined) return []
   const hasThrown = tracked.lines.get(node)?._tag === "Failure"
   const line = Result.try(() => oneLine(describe(tracked.states.get(node))))

@@ -9,7 +9,7 @@ import type { Turn } from "../../../node/runtime/step/Turn.ts"
 import { minCallId } from "../../../node/protocol/CallIds.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names } from "../../../node/kv/Services.ts"
-import { exception, type Problem, violation } from "./Inspector.ts"
+import { exception, type DefectDetails, violation } from "./Inspector.ts"
 
 /**
  * The invariants that a step violated, one sentence each. A node may send unsolicited messages only to cluster members,
@@ -44,14 +44,14 @@ export const violations = (
 }
 
 /** What the components' own `violations` find in a step. One that throws does not keep the others from being called. */
-export const checkComponents = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Problem> => {
-  const problems: Array<Problem> = []
+export const checkComponents = (before: State, after: State, { parts }: Resolved): ReadonlyArray<DefectDetails> => {
+  const defects: Array<DefectDetails> = []
   for (const part of parts) {
     try {
-      for (const text of part.violations(before.slices, after.slices)) problems.push(violation(`${part.name}: ${text}`))
+      for (const text of part.violations(before.slices, after.slices)) defects.push(violation(`${part.name}: ${text}`))
     } catch (thrown) {
-      problems.push(exception(`${part.name}, violations`, thrown))
+      defects.push(exception(`${part.name}, violations`, thrown))
     }
   }
-  return problems
+  return defects
 }

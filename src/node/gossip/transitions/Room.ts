@@ -26,7 +26,7 @@ export const catchUpIfFull = (state: State): State => (state.isFull && state.lin
 const pausePerPageMs = 100
 
 /** Makes a node that is out of memory pause after an attempt to pull. The more pages it took, the longer the pause. */
-export const rest = (state: State, { now }: Env): State => {
-  const restMs = Math.max(CatchUp.retryMs, pausePerPageMs * (state.pulls.active?.transfer.pages ?? 0))
-  return state.isFull ? updatePulls(state, { pausedUntilMs: now + restMs }) : state
+export const pause = (state: State, { now }: Env): State => {
+  const pauseMs = Math.max(CatchUp.retryMs, pausePerPageMs * (state.pulls.active?.transfer.pages ?? 0))
+  return state.isFull ? updatePulls(state, { pausedUntilMs: now + pauseMs }) : state
 }

@@ -36,8 +36,8 @@ const pollInterval = "2 millis"
 
 /**
  * A node with a disk drains for at least this long if a peer may have no disk. That peer may have got the same SIGTERM,
- * and its last writes survive only if this node still stores them. The transport's grace period also limits this wait,
- * so the longest shutdown is no longer for it.
+ * and its last writes survive only if this node still stores them. The wait counts towards the transport's grace
+ * period, so it does not raise the limit on the duration of a shutdown.
  */
 const lingerMs = 400
 

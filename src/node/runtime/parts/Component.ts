@@ -238,9 +238,9 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly clusterViolations?: Callback<[states: ReadonlyMap<NodeId, State>], ReadonlyArray<string>>
   /**
-   * Describes a state in one line, such as "leader of term 3". A line is cut to 200 characters. A defect shows the lines
-   * of up to 12 nodes, and the HTML report shows each node's line at any time. The simulator calls it when the state has
-   * changed. Neither a node in production nor a `TestCluster` calls it.
+   * Describes a state in one line, such as "leader of term 3". A line is cut to 200 characters. A defect shows the
+   * lines of up to 12 nodes, and the HTML report shows each node's line at any time. The simulator calls it when the
+   * state has changed. Neither a node in production nor a `TestCluster` calls it.
    *
    * @since 0.11.0
    */

@@ -45,7 +45,7 @@ export class ChangeLog {
     while (this.#changes.length > capacity.changes || this.#bytes > capacity.bytes) this.#trim()
   }
 
-  /** Stands for changes that are not logged, so that every watcher compares two snapshots. */
+  /** Leaves a gap in the log for changes that were not logged. Every watcher then compares two snapshots instead. */
   skip(): void {
     this.#changes = []
     this.#bytes = 0

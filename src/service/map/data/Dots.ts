@@ -37,7 +37,7 @@ const hashOf = (segment: Segment): number => (isRange(segment) ? hashOfRange(seg
  */
 const weightOf = (segment: Segment): number => (isRange(segment) ? 2 * (segment.end - segment.seq) : 1)
 
-/** Some ms of work. */
+/** How many segments `loadTrie` hashes between two pauses. That takes a few ms. */
 const hashesPerSlice = 10_000
 
 /** The result of removing a range. */

@@ -203,7 +203,7 @@ export class Keys {
   /** Adds and removes versions of a key, and logs what that changes for readers. */
   update(key: string, { added, cause, liftsMask = false, removed = [] }: Update, nowMs: number): void {
     const before = contentsOf(this.slots.get(key))
-    // The key's own array saves memory: one that `filter` returns has spare capacity.
+    // Skip `filter` if nothing is removed: the array that it returns has spare capacity, which wastes memory.
     const rest = removed.length === 0 ? before.versions : before.versions.filter((one) => !removed.includes(one))
     const versions = added === undefined ? rest : withVersion(rest, added)
     const mask = nextMask(liftsMask ? undefined : before.mask, cause === "removal" ? removed : [], versions, nowMs)

@@ -13,13 +13,10 @@ import type { Row } from "./Csv.ts"
 import { isComment, readData, type Shape } from "./Shape.ts"
 
 /** The index of the first cell after the address. In a hosts line, the address is the name after the sink. */
-const restIndexOf = ({ cells }: Row, column: number | undefined): number =>
-  1 +
-  (column ??
-    Math.max(
-      0,
-      cells.findIndex((cell) => beginsWithAddress(cell) && !sink.test(cell))
-    ))
+const restIndexOf = ({ cells }: Row, column: number | undefined): number => {
+  const addressIndex = column ?? cells.findIndex((cell) => beginsWithAddress(cell) && !sink.test(cell))
+  return Math.max(0, addressIndex) + 1
+}
 
 /** Drops the empty cells after the address of a row. */
 export const collapse = (row: Row, column: number | undefined): Row => {
