@@ -84,7 +84,8 @@ const namesOf = (docs: ReadonlyArray<Flags.Doc>): ReadonlyArray<string> =>
 
 /** Why a parameter cannot vary; undefined if it can. */
 const whyInvalid = (name: string, { args, command, docs, vary: { written } }: CommandLine): string | undefined => {
-  if ((written[name] ?? []).length > 0) return `--${name} is given too; leave out one of the two`
+  if (Object.hasOwn(written, name) && written[name]?.length !== 0)
+    return `--${name} is given too; leave out one of the two`
   const names = namesOf(docs)
   if (names.includes(name) || args.some((arg) => arg.includes(`{${name}}`))) return undefined
   const dashed = name.replaceAll("_", "-")

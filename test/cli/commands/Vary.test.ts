@@ -60,6 +60,7 @@ describe("simulate", () => {
 
   it.live.each([
     ["--vary fanuot=1,2", "fanuot"],
+    ["--vary constructor=1,2", "no flag"],
     ["--vary meeting_ms=1,2", "meeting-ms"],
     ["--vary fanout", "latency=10,100"],
     ["--vary fanout=1,-2", "-2"],
