@@ -1,4 +1,4 @@
-/** Estimates how much of V8's heap parsed JSON takes, so that callers can limit the memory of a batch. */
+/** Estimates how much of V8's heap a message takes, so that callers can limit the memory of a batch. */
 import { Printed } from "./JsonText.ts"
 
 /** About what V8 takes for an array or an object, however small. */
@@ -16,5 +16,24 @@ export const of = (json: unknown): number => {
   if (json instanceof Printed) return printedBytes
   let bytes = containerBytes
   for (const member of Array.isArray(json) ? json : Object.values(json)) bytes += of(member)
+  return bytes
+}
+
+/** Like {@link of}, for what a user's schema has decoded. That may have bytes, a `Map`, a `Set`, or a cycle. */
+export const ofDecoded = (message: object): number => {
+  let bytes = 0
+  // The loop also visits the objects that it adds, and each only once.
+  const objects = new Set([message])
+  for (const one of objects) {
+    bytes += containerBytes
+    if (ArrayBuffer.isView(one)) bytes += one.byteLength
+    else {
+      const members: Iterable<unknown> = one instanceof Map || one instanceof Set ? one : Object.values(one)
+      for (const member of members) {
+        if (typeof member === "object" && member !== null) objects.add(member)
+        else bytes += of(member)
+      }
+    }
+  }
   return bytes
 }

@@ -9,18 +9,26 @@ import { assertEachMentions } from "../../Mentions.ts"
 import { layerLog } from "./Cluster.ts"
 import { yieldToOthers } from "./SlowDisk.ts"
 
-const taskWith = (text: string): Task => {
-  const message = { type: "work", text }
+const hundredthOfLimit = Math.ceil(HeapLimit.current().oldBytes / 8 / 100)
+const longText = "x".repeat(hundredthOfLimit)
+const cycle = { text: longText, children: new Array<unknown>() }
+cycle.children.push({ parent: cycle })
+
+const taskWith = (payload: unknown): Task => {
+  const message = { type: "work", payload }
   const received = { _tag: "Received", from: "c1", to: "n1", id: 1, isReply: false, message } as const
   return { _tag: "Task", received, effect: Effect.succeed([]) }
 }
 
 it.effect.each([
-  { limit: "50,000 requests", length: 1, capacity: 50_000 },
-  { limit: "an eighth of the heap", length: Math.ceil(HeapLimit.current().oldBytes / 8 / 100), capacity: 100 }
+  { limit: "50,000 requests", payload: "x", capacity: 50_000 },
+  { limit: "an eighth of the heap", payload: longText, capacity: 100 },
+  { limit: "an eighth of the heap in byte arrays", payload: new Uint8Array(hundredthOfLimit), capacity: 100 },
+  { limit: "an eighth of the heap in maps", payload: new Map([["key", longText]]), capacity: 100 },
+  { limit: "an eighth of the heap in cyclic values", payload: cycle, capacity: 100 }
 ])(
   "beyond $limit, a joiner refuses requests with error 11, warns once, and runs the others",
-  ({ capacity, length }) => {
+  ({ capacity, payload }) => {
     const log: Array<string> = []
     return Effect.gen(function* () {
       const permits = Permits.make(() => true)
@@ -40,7 +48,7 @@ it.effect.each([
           refuse: (_, { code }) => Effect.sync(() => void codes.push(code))
         }
       )
-      const request = start(taskWith("x".repeat(length)))
+      const request = start(taskWith(payload))
       // The first request waits for its permit outside the backlog.
       yield* Effect.replicateEffect(request, 1 + capacity + 2, { discard: true })
       assert.deepStrictEqual(codes, [11, 11])

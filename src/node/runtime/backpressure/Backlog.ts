@@ -65,7 +65,7 @@ export const make = (
       yield* fullLog.warn(`${fullReason}: it refuses further requests`, { oncePer: "full" })
       return yield* refuse(task, new RequestError({ code: ErrorCode.temporarilyUnavailable, text: fullReason }))
     }
-    const bytes = overheadBytes + HeapSize.of(task.received.message)
+    const bytes = overheadBytes + HeapSize.ofDecoded(task.received.message)
     backlogBytes += bytes
     MutableList.append(backlog, { task, bytes })
     if (drained.closeUnsafe()) yield* fork(drain)
