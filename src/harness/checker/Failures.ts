@@ -4,7 +4,7 @@
  */
 import * as Arr from "effect/Array"
 import type { History, Operation, OperationCause } from "../history/History.ts"
-import { causeOf, isTimedOut } from "../history/OperationCause.ts"
+import { causeOf, isTimedOut, neverCompleted } from "../history/OperationCause.ts"
 import { isPending } from "../history/Pending.ts"
 import * as Unanswered from "../history/Unanswered.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -18,10 +18,12 @@ const ms = (time: number): string => `${Words.number(time)} ms`
 
 /** Describes an operation that did not succeed as #1: its node, its time and its cause. */
 export const describe = (operation: Operation): string => {
-  const { completed, f, invoked, node, reason } = operation
+  const { cause, completed, f, invoked, node, reason } = operation
+  // `causeOf` also says "error" where a history does not record why an operation ended.
+  const gotError = cause === "error" && reason !== neverCompleted
   const outcome: Record<OperationCause, string> = {
     timeout: `got no reply within ${ms(completed - invoked)}`,
-    error: `got an error: ${reason}`,
+    error: `${gotError ? "got an error" : "ended without success"}: ${reason}`,
     "malformed-reply": `got a malformed reply: ${reason}`,
     "client-crash": "is a client that crashes on purpose, which Maelstrom counts as a failed request"
   }

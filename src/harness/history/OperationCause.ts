@@ -18,6 +18,9 @@ export const operationCauses = [
 /** The `reason` of an operation that timed out. */
 export const timedOut = "no answer in time"
 
+/** The `reason` of an operation whose completion is missing from a Jepsen history. */
+export const neverCompleted = "it never completed"
+
 /** The `reason` of an operation that got an error reply: the error's text, which is optional, or else its code. */
 export const reasonOfError = ({ code, text }: RawBody): string => {
   if (typeof text === "string" && text !== "") return text

@@ -9,6 +9,7 @@ import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Issue from "../../node/protocol/Issue.ts"
 import type { Ending } from "../history/History.ts"
+import { neverCompleted } from "../history/OperationCause.ts"
 import type { Saved } from "../workload/Workload.ts"
 import type * as Workloads from "../workload/Workloads.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -170,7 +171,7 @@ class Pairing {
       completed: invoked,
       ending: "info",
       result: undefined,
-      failure: { reason: "it never completed", cause: "error" }
+      failure: { reason: neverCompleted, cause: "error" }
     }
     this.#pairs.push(pair)
     this.#pending.set(client, pair)

@@ -7,6 +7,7 @@ import * as Schema from "effect/Schema"
 import * as Failures from "../../../src/harness/checker/Failures.ts"
 import * as Problems from "../../../src/harness/checker/Problems.ts"
 import { unavailability } from "../../../src/harness/checker/Verdict.ts"
+import { neverCompleted } from "../../../src/harness/history/OperationCause.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
@@ -34,6 +35,17 @@ describe("requests that did not succeed", () => {
       assertEachMentions(verdict.problems, ["generate", "n0", "generate_ok", given.why])
     })
   )
+
+  it.each([
+    { cause: "error", reason: "no leader", gotError: true },
+    { cause: undefined, reason: "no answer", gotError: false },
+    { cause: "error", reason: neverCompleted, gotError: false }
+  ] as const)("a request is said to have got an error only if the history records one: $reason", (given) => {
+    const { cause, gotError, reason } = given
+    const text = Failures.describe({ ...unanswered({ type: "read" }, "info"), ending: "info", cause, reason })
+    assert.include(text, reason)
+    assert.strictEqual(text.includes("error"), gotError)
+  })
 
   it("an availability that falls just short is not rounded up to the one that is demanded", () => {
     assertEachMentions(unavailability({ ops: 11_034, availability: 11_029 / 11_034 }, 1), [
