@@ -304,8 +304,8 @@ export const test = Command.make("test", flags, (given) =>
       description: "Arguments after -- go to the nodes"
     },
     {
-      command: `${Process.executablePath()} test -w broadcast --vary bin=./old,./new --vary k=2,4 -- --fanout {k}`,
-      description: "Two programs, each with two values of its own flag, compared on the same requests"
+      command: `${Process.executablePath()} test -w g-set --bin ./node --vary k=2,4 -- -k {k}`,
+      description: "Two values of the node's own flag, compared on the same requests"
     }
   ])
 )
