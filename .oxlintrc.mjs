@@ -20,7 +20,7 @@ const layers = {
   service: ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/nats": ["runtime", "protocol", "text", "collections"],
   "service/journal": ["runtime", "protocol", "text"],
-  "service/map": ["api", "gossip", "runtime", "protocol", "text"],
+  "service/map": ["api", "gossip", "runtime", "protocol", "text", "collections"],
   "service/http": ["map", "api", "gossip", "runtime", "protocol", "text"],
   "service/metrics": ["http", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/client": ["http", "nats", "map", "api", "gossip", "runtime", "protocol", "text"],

@@ -3,20 +3,10 @@
  * bucket fits into the CPU's cache, and the caller can pause between two buckets.
  */
 import * as Arr from "effect/Array"
+import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 
 /** About how many items a bucket has. */
 export const bucketSize = 4096
-
-/** The number of pivots that are not above the item. */
-const rankOf = <A>(pivots: ReadonlyArray<A>, item: A, compare: (a: A, b: A) => number): number => {
-  let [low, high] = [0, pivots.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (compare(Arr.getUnsafe(pivots, middle), item) <= 0) low = middle + 1
-    else high = middle
-  }
-  return low
-}
 
 /**
  * Yields the sorted buckets in ascending order. Equal items are in the same bucket. While it distributes the items, it
@@ -28,7 +18,8 @@ export function* sort<A>(items: ReadonlyArray<A>, compare: (a: A, b: A) => numbe
   const buckets = Arr.makeBy(pivots.length + 1, (): Array<A> => [])
   for (let index = 0; index < items.length; index++) {
     const item = Arr.getUnsafe(items, index)
-    Arr.getUnsafe(buckets, rankOf(pivots, item, compare)).push(item)
+    const rank = firstIndexWhere(pivots, (pivot) => compare(pivot, item) > 0)
+    Arr.getUnsafe(buckets, rank).push(item)
     if (isSample(index)) yield []
   }
   for (let bucket = buckets.shift(); bucket !== undefined; bucket = buckets.shift()) yield bucket.toSorted(compare)
