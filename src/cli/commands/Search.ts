@@ -49,15 +49,15 @@ const flags = {
 
 type ParsedFlags = Command.Command.Config.Infer<typeof flags>
 
-const refuse = (message: string) => new Process.UsageError({ message })
-
 /** Fails if the nodes cannot have one of these kinds of fault. */
 const checkFaults = (nemesis: ReadonlyArray<Faults.Kind>, hasBin: boolean) => {
   const kinds: ReadonlyArray<Faults.Kind> = hasBin ? Faults.lockstepKinds : Faults.kinds
   const other = nemesis.find((kind) => !kinds.includes(kind))
   return other === undefined
     ? Effect.void
-    : refuse(`--nemesis: ${other} is not a fault ${hasBin ? "with" : "without"} --bin; those are ${kinds.join(", ")}`)
+    : Process.usage(
+        `--nemesis: ${other} is not a fault ${hasBin ? "with" : "without"} --bin; those are ${kinds.join(", ")}`
+      )
 }
 
 /**
@@ -70,7 +70,7 @@ const refuseNodeFlags = Effect.fnUntraced(function* ({ peers, profile, settings 
     ...(yield* Effect.orElseSucceed(Config.all(Settings.config), () => ({})))
   }
   const given = Object.entries({ profile, ...settings, peers }).find(([name, value]) => value !== withoutFlags[name])
-  if (given !== undefined) return yield* refuse(`--${flagOf(given[0])}: works only without --bin`)
+  if (given !== undefined) return yield* Process.usage(`--${flagOf(given[0])}: works only without --bin`)
 })
 
 /** The flags that work only with `--bin`. */
@@ -88,21 +88,21 @@ const checkFlags = Effect.fnUntraced(function* (given: ParsedFlags) {
   const { args, bin, nemesis, node_count, publish } = given
   yield* checkFaults(nemesis, bin !== undefined)
   const [unsupported] = nemesis.flatMap((kind) => unsupportedReason(kind, { publish }) ?? [])
-  if (unsupported !== undefined) return yield* refuse(`--nemesis: ${unsupported}`)
+  if (unsupported !== undefined) return yield* Process.usage(`--nemesis: ${unsupported}`)
   const clients = given.concurrency === undefined ? undefined : TestFlags.parseConcurrency(given.concurrency)
   if (clients?.isPerNode === false && clients.count < (node_count ?? 1)) {
-    return yield* refuse("--concurrency: is less than --node-count, but every node needs a client")
+    return yield* Process.usage("--concurrency: is less than --node-count, but every node needs a client")
   }
   if (bin === undefined) {
     const [[name] = []] = yield* ScenarioFlags.changed(described, Struct.pick(given, programFlags))
     if (name === undefined && args.length === 0) return
-    return yield* refuse(
+    return yield* Process.usage(
       `${name === undefined ? "arguments are" : `--${flagOf(name)} is`} for a program; name it with --bin`
     )
   }
-  if (publish) return yield* refuse("--publish: works only without --bin")
+  if (publish) return yield* Process.usage("--publish: works only without --bin")
   if (given.real_time && (given.virtual_time || given.lockstep || nemesis.includes("clock"))) {
-    return yield* refuse("--real-time: excludes --virtual-time, --lockstep and the fault clock")
+    return yield* Process.usage("--real-time: excludes --virtual-time, --lockstep and the fault clock")
   }
   yield* refuseNodeFlags(given.node)
 })
@@ -210,7 +210,7 @@ const explainRealTime = ({ advice, reason, subject }: Unsupported, { lockstep, n
 /** Searches a program: in virtual time for as long as that can run it, and otherwise in real time. */
 const searchProgram = Effect.fnUntraced(function* (given: ParsedFlags, bin: string, startedAt: number) {
   const workload = Workloads.names.find((known) => known === given.workload)
-  if (workload === undefined) return yield* refuse(`--workload: ${given.workload} works only without --bin`)
+  if (workload === undefined) return yield* Process.usage(`--workload: ${given.workload} works only without --bin`)
   const located = yield* Program.locate(bin, given.args)
   const subjectOf = (program: Program.Program) =>
     ProgramSubject.make(program, { workload, options: TestFlags.workloadOptionsOf(given) })

@@ -176,8 +176,6 @@ interface Planned extends Series<Job> {
   readonly note: ReadonlyArray<string>
 }
 
-const refuse = (message: string): Process.UsageError => new Process.UsageError({ message })
-
 /** The flags that determine a run, apart from those of its nodes. */
 const settingsOf = (given: ParsedFlags) =>
   Struct.omit(given, ["node", "vary", "jobs", "explain", "script", "shrink", "out", "force", "json"])
@@ -190,7 +188,7 @@ const fromScript = Effect.fnUntraced(function* (
   { script, workload }: { readonly script: Script.Script; readonly workload: Programs.WorkloadName }
 ) {
   yield* ScenarioFlags.refuseBesideScript(yield* ScenarioFlags.changed(described, settingsOf(given)), workload)
-  const scenario = yield* Effect.mapError(toSimulated(script), ({ message }) => refuse(`--script: ${message}`))
+  const scenario = yield* Effect.mapError(toSimulated(script), ({ message }) => Process.usage(`--script: ${message}`))
   yield* Memory.ensureEnough(scenario, undefined)
   const { replayCommand } = yield* SimulatedSubject.make(workload, given.node)
   const job: Job = {
@@ -208,10 +206,10 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
   const { explain, node, script } = given
   const { failure_timeout, publish, random_names, runs, workload, zone_latency, zones, ...settings } = settingsOf(given)
   if (Option.isSome(explain) && workload !== "broadcast") {
-    return yield* refuse(`--explain: works only with the workload broadcast, not with ${workload}`)
+    return yield* Process.usage(`--explain: works only with the workload broadcast, not with ${workload}`)
   }
   if (Option.isSome(script) && workload !== "broadcast" && workload !== "map") {
-    return yield* refuse(`--script: works only with the workloads broadcast and map, not with ${workload}`)
+    return yield* Process.usage(`--script: works only with the workloads broadcast and map, not with ${workload}`)
   }
   const { quiet, request_timeout } = defaults
   const base: Scenario.Scenario = {
@@ -225,11 +223,13 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
     faults: []
   }
   const lines = Option.isSome(script) ? yield* ScriptFile.read(script.value) : []
-  const scripted = yield* Effect.mapError(applyScript(base, lines), ({ message }) => refuse(`--script: ${message}`))
+  const scripted = yield* Effect.mapError(applyScript(base, lines), ({ message }) =>
+    Process.usage(`--script: ${message}`)
+  )
   if (workload !== "broadcast" && (scripted.requests ?? []).length > 0) {
-    return yield* refuse(`--script: the workload ${workload} has no broadcast`)
+    return yield* Process.usage(`--script: the workload ${workload} has no broadcast`)
   }
-  yield* Effect.mapError(Validation.validate(scripted, NodeNames.of(scripted)), ({ message }) => refuse(message))
+  yield* Effect.mapError(Validation.validate(scripted, NodeNames.of(scripted)), ({ message }) => Process.usage(message))
   const gossipSettings = Settings.change(Settings.profiles[node.profile], node.settings)
   yield* Memory.ensureEnough(base, workload === "broadcast" ? gossipSettings : undefined)
   const localDefaults = yield* nodeDefaults

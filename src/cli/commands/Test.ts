@@ -75,8 +75,6 @@ const settingFlags = [
 
 const needsVirtualTime = "which needs --virtual-time; in real time, test cannot set the clock of a process"
 
-const refuse = (message: string) => new Process.UsageError({ message })
-
 /** The runs of a command. */
 interface Series {
   /** The run with this index, from 0, and the command that repeats it. */
@@ -117,7 +115,9 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Prog
 /** The run of a script. */
 const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program, path: string) {
   const read = yield* ScriptFile.readJson(path, Workloads.names)
-  if (read === undefined) return yield* refuse(`--script: ${path} is not a file with a JSON object, as --out writes it`)
+  if (read === undefined) {
+    return yield* Process.usage(`--script: ${path} is not a file with a JSON object, as --out writes it`)
+  }
   const { script, workload } = read
   const settings = yield* ScenarioFlags.changed(
     TestFlags.described,
@@ -127,7 +127,7 @@ const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Pro
   const hasClockFault =
     Validation.faultKinds(Script.toScenario(script)).includes("clock") || (script.clock_skew ?? 0) > 0
   if (hasClockFault && program.launch === undefined)
-    return yield* refuse(`--script: ${path} has wrong clocks, ${needsVirtualTime}`)
+    return yield* Process.usage(`--script: ${path} has wrong clocks, ${needsVirtualTime}`)
   const options = TestFlags.workloadOptionsOf({ ...given, consistency_models: script.consistency_models })
   const command = Program.formatCommand(program, [
     ["script", path],
@@ -189,9 +189,9 @@ const hintAtStart = Effect.fnUntraced(function* (program: Program.Program) {
 /** The program of `--bin`, prepared for real or for virtual time until the scope closes. */
 const prepareProgram = Effect.fnUntraced(function* ({ args, bin, lockstep, nemesis, virtual_time }: ParsedFlags) {
   if (bin === undefined)
-    return yield* refuse("--bin: is missing; it names the program that each node runs (see --help)")
+    return yield* Process.usage("--bin: is missing; it names the program that each node runs (see --help)")
   const isVirtual = virtual_time || lockstep
-  if (!isVirtual && nemesis.includes("clock")) return yield* refuse(`--nemesis: has clock, ${needsVirtualTime}`)
+  if (!isVirtual && nemesis.includes("clock")) return yield* Process.usage(`--nemesis: has clock, ${needsVirtualTime}`)
   const located = yield* Program.locate(bin, args)
   if (!isVirtual) return yield* Effect.as(Program.checkForRealTime(located), located)
   return yield* Effect.mapError(
@@ -203,7 +203,9 @@ const prepareProgram = Effect.fnUntraced(function* ({ args, bin, lockstep, nemes
 /** Validates a command line, and plans its runs. They write their files into `folder`. */
 const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
   const { runs, script, tries } = given
-  if (tries > 1 && script === undefined) return yield* refuse("--tries: is for --script; --runs tries several seeds")
+  if (tries > 1 && script === undefined) {
+    return yield* Process.usage("--tries: is for --script; --runs tries several seeds")
+  }
   const program = yield* prepareProgram(given)
   const { command, runAt } = yield* script === undefined
     ? fromFlags(given, program)
@@ -223,7 +225,7 @@ const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | u
 
 /** A single run reports a missing program itself. A comparison would do so only after the runs of other variants. */
 const checkExists = Effect.fnUntraced(function* ({ bin }: Program.Program) {
-  if (!(yield* Bin.isFile(bin))) return yield* refuse(`--bin: there is no such file as ${quote(bin)}`)
+  if (!(yield* Bin.isFile(bin))) return yield* Process.usage(`--bin: there is no such file as ${quote(bin)}`)
 })
 
 const shrinkFirstFailure = (given: ParsedFlags, { folder, jobOf }: Printer.Series<ProgramJob>) => {

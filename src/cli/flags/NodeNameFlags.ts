@@ -65,18 +65,16 @@ export interface ParsedFlags {
   readonly nodes_file: Option.Option<string>
 }
 
-const refuse = (message: string) => new Process.UsageError({ message })
-
 const split = (list: string): ReadonlyArray<NodeId> => list.split(",").map((name) => name.trim())
 
 const readNames = Effect.fnUntraced(function* (path: string) {
   const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
-    Effect.mapError(({ reason }) => refuse(`--nodes-file: ${path} cannot be read (${reason._tag})`))
+    Effect.mapError(({ reason }) => Process.usage(`--nodes-file: ${path} cannot be read (${reason._tag})`))
   )
   const names = Encoding.decode(bytes)
     .split("\n")
     .flatMap((line) => line.trim() || [])
-  return names.length === 0 ? yield* refuse(`--nodes-file: ${path} names no node`) : names
+  return names.length === 0 ? yield* Process.usage(`--nodes-file: ${path} names no node`) : names
 })
 
 /** Resolves the flags to the names of the nodes, and to the shortest flags that give the same names. */
@@ -88,12 +86,12 @@ export const resolve = Effect.fnUntraced(function* ({ node, node_count, nodes, n
   const fromFile = Option.isSome(nodes_file) ? yield* readNames(nodes_file.value) : []
   const given = [...fromFile, ...Option.toArray(nodes).flatMap(split), ...node.flatMap(split)]
   if (given.length > countRange.maximum) {
-    return yield* refuse(
+    return yield* Process.usage(
       `--nodes: there are ${Range.format(given.length)}; the limit is ${Range.format(countRange.maximum)}`
     )
   }
   const names = given.length === 0 ? defaultNames : given
-  yield* Effect.mapError(NodeNames.validate(names, serviceNames), ({ message }) => refuse(`--${message}`))
+  yield* Effect.mapError(NodeNames.validate(names, serviceNames), ({ message }) => Process.usage(`--${message}`))
   const flags: FlagValues = names.join() === defaultNodes ? [] : [["nodes", names.join()]]
   return { names, flags }
 })

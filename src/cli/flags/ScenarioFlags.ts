@@ -248,7 +248,7 @@ export const zonesOf = ({
 }: Readonly<Record<keyof Zones.Zones, number | undefined>>): Effect.Effect<Zones.Zones, Process.UsageError> => {
   const settings = { ...(zones !== undefined && { zones }), ...(zone_latency !== undefined && { zone_latency }) }
   return Validation.validateZones(settings).pipe(
-    Effect.mapBoth({ onFailure: ({ message }) => new Process.UsageError({ message }), onSuccess: () => settings })
+    Effect.mapBoth({ onFailure: ({ message }) => Process.usage(message), onSuccess: () => settings })
   )
 }
 

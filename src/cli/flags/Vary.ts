@@ -43,7 +43,7 @@ const fixedFlags = new Set(
   executionFlags.concat("seed", "runs", "test-count", "tries", "workload", "script", "shrink", "explain", "vary")
 )
 
-const refuse = (message: string): Process.UsageError => new Process.UsageError({ message: `--vary ${message}` })
+const refuse = (message: string): Process.UsageError => Process.usage(`--vary ${message}`)
 
 const firstRepeat = (texts: ReadonlyArray<string>): string | undefined =>
   texts.toSorted().find((text, index, sorted) => text === sorted[index + 1])
