@@ -25,12 +25,14 @@ const topicIntervalMs = 10_000
 
 /** Makes the function that writes a line to the log. Each topic is a condition. */
 const makeLogger = (): ((line: Log) => Effect.Effect<void>) => {
+  /** The topics that have not ended. */
   const topics = new Map<string, ConditionLog.ConditionLog>()
   return ({ endsTopic, level, text, topic }) => {
     if (topic === undefined) return Effect.logWithLevel(level)(text)
     const log = topics.get(topic) ?? ConditionLog.make()
+    if (endsTopic === true) return topics.delete(topic) ? log.end(text) : Effect.void
     topics.set(topic, log)
-    return endsTopic === true ? log.end(text) : log.warn(text, { intervalMs: topicIntervalMs, level })
+    return log.warn(text, { intervalMs: topicIntervalMs, level })
   }
 }
 
