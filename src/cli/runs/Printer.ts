@@ -58,6 +58,10 @@ export interface Options {
   readonly comparisonCommand: string | undefined
 }
 
+/** Whether the command has a single run, and no `--vary`. That run gets a report instead of a row in a table. */
+export const isOnlyRun = ({ runs }: Options, variant: Variant.Variant | undefined): boolean =>
+  runs === 1 && variant === undefined
+
 const print = (lines: ReadonlyArray<string>): Effect.Effect<void> =>
   lines.length === 0 ? Effect.void : Console.log(lines.join("\n"))
 
@@ -73,22 +77,30 @@ const warnOfStorm = ({ findings, seed }: Outline, variant: Variant.Variant | und
   return text === undefined ? Effect.void : SetupLog.warn(`${prefix}seed ${seed}: ${text}`, StormWarning.kind)
 }
 
+/** The lines above the table of a series. */
+const formatHeader = ({ scenario, workload }: Spec, outline: Outline): ReadonlyArray<string> => [
+  ...Terminal.entry(`${workload}: `, describeScenario(scenario)),
+  "",
+  ...RunTable.header(outline)
+]
+
 /** Prints one run, and what explains it. The first run also gets the note and the table header. */
 export const run = Effect.fnUntraced(function* (
-  { isJson, note, runs }: Options,
+  options: Options,
   { jobOf, variant }: Series<Spec>,
   { explanation, figures, outline, report }: Result,
   isFirst: boolean
 ) {
-  const isOnly = runs === 1 && variant === undefined
+  const { isJson, note } = options
+  const isOnly = isOnlyRun(options, variant)
   if (isJson) yield* printJson({ variant, ...outline })
   else if (isOnly) yield* print([...note, ...report])
   else {
-    const { scenario, workload } = jobOf(0)
-    const heading = Terminal.entry(`${workload}: `, describeScenario(scenario))
-    const header = isFirst ? [...note, ...heading, "", ...RunTable.header(outline)] : []
     // The widths of a comparison's columns are known only at the end.
-    if (variant === undefined) yield* print([...header, RunTable.row({ outline, figures })])
+    if (variant === undefined) {
+      const header = isFirst ? [...note, ...formatHeader(jobOf(0), outline)] : []
+      yield* print([...header, RunTable.row({ outline, figures })])
+    }
     yield* warnOfStorm(outline, variant)
   }
   if (explanation.length === 0) return
@@ -158,11 +170,11 @@ export const summary = Effect.fnUntraced(function* (
     printed: some
   }))
   if (!Arr.isArrayNonEmpty(finished)) return
-  const isComparison = finished[0].variant !== undefined
+  const [{ variant }] = finished
   yield* (
-    isComparison ? compareSeries(options, finished, all.length * runs) : summarizeSeries(options, finished[0])
+    variant !== undefined ? compareSeries(options, finished, all.length * runs) : summarizeSeries(options, finished[0])
   ).pipe(Effect.mapError((error) => Folder.notWritten(folder ?? "", error)))
   if (folder === undefined) return
   const written = printed.map(({ files }) => files)
-  yield* Console.error(Folder.summarize(folder, written, runs === 1 && !isComparison).join("\n"))
+  yield* Console.error(Folder.summarize(folder, written, isOnlyRun(options, variant)).join("\n"))
 })

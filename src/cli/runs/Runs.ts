@@ -69,16 +69,16 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
 ) {
   const { runs, start, threads } = options
   const total = all.length * runs
-  const isOnly = runs === 1 && all[0]?.variant === undefined
+  const isOnly = Printer.isOnlyRun(options, all[0]?.variant)
   const seriesOf = (index: number) => Arr.getUnsafe(all, Math.floor(index / runs))
   const jobOf = (index: number): Run => seriesOf(index).jobOf(index % runs)
   const printedSoFar = yield* Ref.make<ReadonlyArray<Printer.PrintedRun>>([])
   const summary = Effect.flatMap(Ref.get(printedSoFar), (printed) => Printer.summary(options, all, printed))
-  const printRun = Effect.fnUntraced(function* (done: Result, index: number) {
+  const printRun = Effect.fnUntraced(function* (done: Result, command: string, index: number) {
     yield* Printer.run(options, seriesOf(index), done, index === 0)
     const { figures, files, hasDiverged = false, outline } = done
     const report = options.showsFirstFailure === true ? done.report : undefined
-    const one: Printer.PrintedRun = { outline, figures, command: jobOf(index).command, files, hasDiverged, report }
+    const one: Printer.PrintedRun = { outline, figures, command, files, hasDiverged, report }
     yield* Ref.update(printedSoFar, (printed) => [...printed, one])
   })
   const startedCount = yield* Ref.make(0)
@@ -99,13 +99,14 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
       Stream.mapEffect(
         Effect.fnUntraced(function* (index) {
           yield* Ref.set(startedCount, index + 1)
-          const done = yield* make(jobOf(index), (now) => progress.advance(index, now))
+          const job = jobOf(index)
+          const done = yield* make(job, (now) => progress.advance(index, now))
           yield* progress.finish(index)
-          return { done, index }
+          return { done, command: job.command, index }
         }),
         { concurrency: threads }
       ),
-      Stream.runForEach(({ done, index }) => Effect.andThen(progress.clear, printRun(done, index)))
+      Stream.runForEach(({ command, done, index }) => Effect.andThen(progress.clear, printRun(done, command, index)))
     )
   }).pipe(
     Effect.scoped,

@@ -108,14 +108,13 @@ const mainKeysOf = (workload: string, runs: ReadonlyArray<RunTable.Run>): Readon
   return ["coverage", ...costKeys, "spread_time_median", ...(isTraced ? [] : ["stable_latency_median"])]
 }
 
-/** Compares the variants that have at least one run. */
-export const summarize = (workload: string, all: ReadonlyArray<Results>): Comparison => {
-  const results = all.filter(({ runs }) => runs.length > 0)
+/** Compares variants, each of which has at least one run. */
+export const summarize = (workload: string, results: ReadonlyArray<Results>): Comparison => {
   const runs = results.flatMap((one) => one.runs)
   const columns = new Map(runs.flatMap(comparableFigures).map(({ key, label, unit }) => [key, { key, label, unit }]))
   const mainKeys = mainKeysOf(workload, runs)
   return {
-    heading: `${workload}: ${describeCommon(all.map(({ scenario }) => scenario))}`,
+    heading: `${workload}: ${describeCommon(results.map(({ scenario }) => scenario))}`,
     rows: results.map(rowOf),
     mainColumns: mainKeys.flatMap((key) => columns.get(key) ?? []),
     otherColumns: [...columns.values()].filter(({ key }) => !mainKeys.includes(key)),
