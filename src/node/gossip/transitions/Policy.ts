@@ -8,7 +8,7 @@
 import * as Chunk from "effect/Chunk"
 import { memoize } from "effect/Function"
 import type { NodeId } from "../../protocol/Message.ts"
-import { key } from "../../protocol/Value.ts"
+import { key, type Value } from "../../protocol/Value.ts"
 import * as Output from "../../runtime/contract/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import * as Admission from "../Admission.ts"
@@ -36,6 +36,12 @@ const normalizePeers = (peers: Decision<unknown>["peers"], sender: NodeId | unde
   return [...new Set(peers)].filter((node) => members.has(node) && node !== env.self && node !== sender)
 }
 
+/** Whether one message can carry both the value and the header. */
+const fitsWith = (state: State, { packed }: Item, header: Value): boolean => {
+  const roomBytes = Batches.roomBytes({ message_bytes: maxSharedBytes(state) }) - Batches.headerBytes(header)
+  return Admission.checkSize(state, packed, roomBytes) === undefined
+}
+
 /** Asks the policy about one value. Undefined if the value goes nowhere. Throws on a defect of the policy. */
 const ask = (state: State, policy: WirePolicy, item: Item, origin: Origin, env: Env): Decided | undefined => {
   const { sender, untilMs } = origin
@@ -44,8 +50,7 @@ const ask = (state: State, policy: WirePolicy, item: Item, origin: Origin, env: 
   const peers = normalizePeers(decision.peers, sender, env)
   if ((typeof peers === "number" ? peers : peers.length) === 0) return undefined
   // The value was admitted without a header. If the transport cannot carry both, the value travels alone.
-  const roomBytes = Batches.roomBytes({ message_bytes: maxSharedBytes(state) }) - Batches.headerBytes(decision.header)
-  const header = Admission.checkSize(state, item.packed, roomBytes) === undefined ? decision.header : undefined
+  const header = decision.header !== undefined && fitsWith(state, item, decision.header) ? decision.header : undefined
   return { item, sender, peers, header, untilMs }
 }
 
