@@ -115,7 +115,7 @@ browse("the page of a failed run", (it) => {
       Effect.gen(function* () {
         const cwd = yield* emptyFolder
         const flags = "-w broadcast --node-count 2 --rate 10 --time-limit 5 --nemesis kill --nemesis-interval 2"
-        const bin = `${root}/test/browser/keeps-files.cjs`
+        const bin = `${root}/test/browser/forwards-once.cjs`
         yield* run("", {
           args: ["test", "--bin", bin, ...flags.split(" "), "--virtual-time", "--out", "run"],
           cwd,

@@ -1,7 +1,10 @@
 #!/usr/bin/env node
 // A broadcast node that sends each value to its peers once, and so never repairs a lost message.
+// If RELOADS is set, it writes its values to a file. It restarts with those values if RELOADS is "true".
+const fs = require("node:fs")
+const reloads = process.env["RELOADS"]
 /** @type {Array<unknown>} */
-const values = []
+let values = []
 /** @type {Array<string>} */
 let peers = []
 require("node:readline")
@@ -10,8 +13,14 @@ require("node:readline")
     const { body, dest: self, src } = JSON.parse(line)
     /** @type {(dest: string, fields: object) => void} */
     const send = (dest, fields) => console.log(JSON.stringify({ src: self, dest, body: fields }))
-    if (body.type === "init") peers = body.node_ids
-    if ("message" in body) values.push(body.message)
+    if (body.type === "init") {
+      peers = body.node_ids
+      if (reloads === "true" && fs.existsSync(self)) values = JSON.parse(fs.readFileSync(self, "utf8"))
+    }
+    if ("message" in body) {
+      values.push(body.message)
+      if (reloads !== undefined) fs.writeFileSync(self, JSON.stringify(values))
+    }
     if (body.type === "tell") return
     if (body.type === "broadcast") {
       for (const peer of peers) if (peer !== self) send(peer, { type: "tell", message: body.message })
