@@ -87,7 +87,7 @@ export const election: Component.Component<State, Body, Body> = {
     if (input._tag === "Tick") return onTick(state, env)
     return input._tag === "Received" ? onMessage(state, input.from, input.message, env) : [state, []]
   },
-  // This pretends a disk. A real node needs `persistence` for its term and its vote: see durable-counter.ts.
+  // The term and the vote survive only a simulated crash. A real node needs `persistence`: see durable-counter.ts.
   recover: ({ term, votedFor }) => ({ ...initial, term, votedFor }),
   describe: ({ role, term }) => `${role} of term ${term}`,
   clusterViolations: (states) => {

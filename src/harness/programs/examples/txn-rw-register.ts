@@ -44,7 +44,7 @@ export const parts = Component.layer({
   requests: Request,
   sends: Sent,
   initial: { registers: {}, sentAt: 0 },
-  // This pretends a disk, so that the node passes simulated crashes. A real process would need `persistence`.
+  // The state survives only a simulated crash. A real process would need `persistence`.
   recover: (state) => state,
   // `awake` is when the node handled its first message. Until then it must not send anything.
   due: ({ sentAt }, awake) => Math.max(sentAt, awake) + 200,

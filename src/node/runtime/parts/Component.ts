@@ -179,8 +179,8 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash. A real process never calls it, so what it keeps beyond the
-   * journal pretends a disk. Default: the component restarts from `initial`. In a simulation with disks, the journal
+   * Returns the state that survives a simulated crash. A real process never calls it: a real crash loses all state
+   * that is not in the journal. Default: the component restarts from `initial`. In a simulation with disks, the journal
    * then restores what `persistence` stores.
    *
    * Where nodes have no disks, as in a `TestCluster`, `recover` decides about the whole state, its persistent part
