@@ -1,25 +1,6 @@
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 
-// Node 20 has no Map.groupBy, which vitest calls to report a failed test: without it the assertion is not shown.
-if (!("groupBy" in Map)) {
-  Object.defineProperty(Map, "groupBy", {
-    value: <K, V>(items: Iterable<V>, key: (item: V) => K) => {
-      const groups = new Map<K, Array<V>>()
-      for (const item of items) {
-        const group = groups.get(key(item))
-        if (group === undefined) groups.set(key(item), [item])
-        else group.push(item)
-      }
-      return groups
-    }
-  })
-}
-
-// Node 20 parses these certificates at every start, which takes longer than the start itself. The tests start many
-// processes, and none needs the network.
-delete process.env["NODE_EXTRA_CA_CERTS"]
-
 /** Files that are small and take long. */
 const slow = [
   "planning/Forecast.slow",

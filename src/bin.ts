@@ -3,18 +3,25 @@
  * The entry point of the executable. It loads only the bundle that its arguments need.
  *
  * A cluster starts many nodes, and each needs only a part of the code. So the build makes three bundles: the plain
- * node, `serve`, and the other commands. They are CommonJS, because Node 20 takes longer to load ES modules.
+ * node, `serve`, and the other commands. They are CommonJS, so that Node need not start its ES module loader.
  */
+import { writeSync } from "node:fs"
 import * as Module from "node:module"
 import type * as PlainNode from "./cli/node/Main.ts"
 
 /** `GossipFlags.names`, joined by spaces. The build inserts them, because importing that module would load Effect. */
 declare const gossipFlagNames: string
 
-// From version 22.1 on, Node can cache compiled code for the next start.
-Module.enableCompileCache?.()
 // oxlint-disable-next-line no-restricted-globals -- Effect is not loaded yet
-const { argv, env } = process
+const { argv, env, execPath, exit, versions } = process
+// An older Node would start, and then fail at the first function that it lacks.
+if (Number.parseInt(versions.node) < 26) {
+  writeSync(2, `maelstrom-gossip: needs Node.js 26 or later, but ${execPath} is ${versions.node}; see nodejs.org\n`)
+  exit(2)
+}
+
+// Cache the compiled code for the next start.
+Module.enableCompileCache()
 const args = argv.slice(2)
 // The plain node's bundle has no journal.
 const mayBePlain =
@@ -39,4 +46,4 @@ if (!mayBePlain) runFullParser()
 else if (args.length === 0) loadPlainNode().main()
 else loadPlainNode().mainWithFlags(args, runFullParser)
 // Node writes that cache only on exit, and Maelstrom stops its nodes with SIGKILL.
-Module.flushCompileCache?.()
+Module.flushCompileCache()

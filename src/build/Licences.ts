@@ -23,7 +23,7 @@ const packagesOf = ({ outputs }: Metafile): ReadonlyMap<string, ReadonlyArray<st
   const packages = new Map<string, Array<string>>()
   for (const file of new Set(files)) {
     const folder = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0]
-    if (folder !== undefined) packages.set(folder, [...(packages.get(folder) ?? []), file])
+    if (folder !== undefined) packages.getOrInsert(folder, []).push(file)
   }
   return packages
 }

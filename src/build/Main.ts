@@ -59,7 +59,7 @@ const writer = bundle({
   entryPoints: ["src/harness/playground/Page.ts"],
   format: "esm",
   platform: "node",
-  target: "node20",
+  target: "node26",
   outdir: "build/page",
   outExtension: { ".js": ".mjs" }
 })
@@ -80,7 +80,7 @@ const journalThread = bundle({
   entryPoints: ["src/service/journal/io/ThreadMain.ts"],
   format: "cjs",
   platform: "node",
-  target: "node20",
+  target: "node26",
   outdir: "build/journal",
   outExtension: { ".js": ".js.txt" }
 })
@@ -97,7 +97,7 @@ const forNode: esbuild.BuildOptions = {
   supported: { "dynamic-import": false },
   format: "cjs",
   platform: "node",
-  target: "node20",
+  target: "node26",
   outdir: "dist",
   outExtension: { ".js": ".cjs" }
 }
@@ -134,7 +134,7 @@ const writeShims = Effect.gen(function* () {
     minify: false,
     format: "cjs",
     platform: "node",
-    target: "node20",
+    target: "node26",
     outdir: "dist/cli/shims",
     outExtension: { ".js": ".cjs" }
   })

@@ -166,9 +166,9 @@ export const withStderrLogging = Effect.fnUntraced(
   function* <A, E, R>(program: Effect.Effect<A, E, R>, args: ReadonlyArray<string> = []) {
     const format = yield* Effect.orElseSucceed(Logging.formatOf(args), (): Logging.Format => "logfmt")
     const logged = format === "json" ? Effect.andThen(logWarnings, program) : program
-    return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
-      Effect.mapError(toUsageError),
-      Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
+    const level = Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(Effect.mapError(toUsageError))
+    return yield* logged.pipe(
+      Effect.provideServiceEffect(References.MinimumLogLevel, level),
       Effect.tapCause((cause) => report(cause, format)),
       Effect.provide(Logging.layer(format)),
       Effect.provideService(SetupLog.MutesProvidedLogger, true)

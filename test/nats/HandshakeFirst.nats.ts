@@ -11,7 +11,7 @@ import { openByName, preloadFlags } from "./Programs.ts"
 import { configured, node, pollSchedule, run, ServerExecutable } from "./Servers.ts"
 import { certificates, tlsBlock } from "./Tls.ts"
 
-const { CI, NEWER_NATS_SERVER, NODE_EXTRA_CA_CERTS } = process.env
+const { CI, NEWER_NATS_SERVER } = process.env
 const executable = NEWER_NATS_SERVER ?? "nats-server"
 
 const [version = ""] = /\d+\.\d+\.\d+/.exec(String(execFileSync(executable, ["--version"]))) ?? []
@@ -74,8 +74,6 @@ describe.skipIf(isTooOld).concurrent("TLS first, against a NATS server with hand
   ])("with the value auto, a fresh process connects although $delay", ({ preload }) =>
     live(
       Effect.gen(function* () {
-        // With this variable, Node builds the first context as it starts, which hides what that costs.
-        assert.isUndefined(NODE_EXTRA_CA_CERTS)
         const options = yield* serverWith("auto")
         // The preload delays every process, so a faulty client fails each time. A busy machine fails only some.
         const outcome = yield* Effect.repeat(openByName(["127.0.0.1"], options, preload), {

@@ -23,10 +23,10 @@ const nodeViaShell = Effect.fnUntraced(function* (command: string, folder: strin
 const decodeReply = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.JsonObject))
 
 /**
- * On Node 26, a varying part of a node's peak memory is freed buffers that glibc has kept. With this threshold, glibc
- * returns large buffers to the system when they are freed. Node 20 is measured with glibc's defaults.
+ * A varying part of a node's peak memory is freed buffers that glibc has kept. With this threshold, glibc returns large
+ * buffers to the system when they are freed.
  */
-const mallocVariables = process.version.startsWith("v20.") ? {} : { MALLOC_MMAP_THRESHOLD_: "65536" }
+const mallocVariables = { MALLOC_MMAP_THRESHOLD_: "65536" }
 
 describe.concurrent("a node on NATS at its limits", () => {
   it.live("a node whose disk is full exits with an error, and loses nothing that it acknowledged", () =>

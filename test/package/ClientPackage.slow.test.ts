@@ -21,7 +21,7 @@ const bundle = Effect.fnUntraced(function* (options: esbuild.BuildOptions) {
       .then((node) => node.close())
       .then(() => console.log("joined"), (error) => console.log(error.message))`
   const files = { stdin: { contents, resolveDir: yield* lib }, outfile: `${folder}/app.cjs` }
-  yield* Effect.promise(() => esbuild.build({ bundle: true, platform: "node", target: "node20", ...files, ...options }))
+  yield* Effect.promise(() => esbuild.build({ bundle: true, platform: "node", target: "node26", ...files, ...options }))
   return folder
 })
 

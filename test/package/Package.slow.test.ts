@@ -137,7 +137,6 @@ class Project extends Context.Service<
       yield* write("comments.test.ts", imports([...inComments.keys()].map((name) => name.replace(".ts", ""))))
       yield* write("answers.test.ts", answers)
       yield* write("rejected.ts", rejected)
-      yield* write("failing.test.js", 'import { expect, it } from "vitest"\nit("fails", () => expect(41).toBe(42))')
       return {
         folder,
         packed: packed.stdout.split("\n").flatMap((file) => (file === "" ? [] : [file.replace("./", "")])),
@@ -380,7 +379,6 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         assert.sameMembers(
           [...names],
           [
-            "vitest.config.ts",
             "root-import.ts",
             "echo.ts",
             "forget.ts",
@@ -479,16 +477,6 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     })
   )
 
-  it.effect("with the vitest.config.ts of docs/LIBRARY.md, a failing test shows its assertion, on Node 20 too", () =>
-    Effect.gen(function* () {
-      const { folder } = yield* Project
-      const { exitCode, stderr } = yield* run(folder, ["node_modules/vitest/vitest.mjs", "run", "failing.test.js"])
-      assert.strictEqual(exitCode, 1)
-      assert.include(stderr, "expected 41 to be 42")
-      assert.notInclude(stderr, "groupBy")
-    })
-  )
-
   it.effect("a program bundles without the NATS client, and says what to install only when it connects", () =>
     Effect.gen(function* () {
       const [{ folder }, alone] = [yield* Project, yield* emptyFolder]
@@ -498,7 +486,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         console.log(typeof Handler.layer)
         join({ servers: "127.0.0.1:${yield* freePort}", cluster: "c", data: "data" })
           .then((node) => node.close(), (error) => console.log(error.message))`
-      const flags = ["--bundle", "--platform=node", "--target=node20", `--outfile=${alone}/node.cjs`]
+      const flags = ["--bundle", "--platform=node", "--target=node26", `--outfile=${alone}/node.cjs`]
       yield* succeed(folder, ["node_modules/.bin/esbuild", ...flags], program)
       const { stdout } = yield* succeed(alone, [process.execPath, "node.cjs"])
       assert.match(stdout, /^function\n.*npm install @nats-io\/transport-node/)

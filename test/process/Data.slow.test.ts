@@ -161,7 +161,7 @@ describe.concurrent("a node with --data", () => {
         const folder = yield* emptyFolder
         // 38 MB of records, and one value. The records exceed the heap, of which an empty node needs about half.
         yield* write(folder, header + first.repeat(500_000))
-        // A large young generation, as in Node 24, would have room for the records.
+        // The default young generation would have room for the records.
         const env = { NODE_OPTIONS: "--max-old-space-size=32 --max-semi-space-size=4" }
         const { lines } = yield* run(`${init("n1")}\n${read(2)}\n`, { args: ["--data", folder], env })
         assert.include(lines[1], '"messages": ["first"]')

@@ -9,7 +9,7 @@ import * as Stream from "effect/Stream"
 import { maelstromHistory, ok } from "../harness/readers/Fixtures.ts"
 import { assertRefused, dist, emptyFolder, lib, live, run, text, writes } from "./Executable.ts"
 
-/** By default, this gives every version of Node the young generation of Node 24. */
+/** By default, the young generation is large, whatever memory this machine has. */
 const heapOf = (oldMb: number, semiSpaceMb = 64) => ({
   NODE_OPTIONS: `--max-old-space-size=${oldMb} --max-semi-space-size=${semiSpaceMb}`
 })
@@ -36,9 +36,7 @@ it.live.each([
     )
 )
 
-const hasPercentageFlag = process.allowedNodeEnvironmentFlags.has("--max-old-space-size-percentage")
-
-it.live.runIf(hasPercentageFlag)("judge gives advice with a heap that is a percentage of the memory", () => {
+it.live("judge gives advice with a heap that is a percentage of the memory", () => {
   const percentage = (100 * 64e6) / Math.min(totalmem(), process.constrainedMemory() || Infinity)
   const env = { NODE_OPTIONS: `--max-old-space-size-percentage=${percentage.toFixed(5)} --max-semi-space-size=64` }
   return live(Effect.map(judge(1000, env), (result) => assertRefused(result, "--max-old-space-size=")))
@@ -182,7 +180,7 @@ it.live.each<readonly [string, ReadonlyArray<string>, object | undefined, number
   live(Effect.map(replicaLimitMb(flags, worker), (limitMb) => assert.strictEqual(limitMb, expected)))
 )
 
-it.live.runIf(hasPercentageFlag)(
+it.live(
   "with a heap that is a percentage of the memory, a larger young generation does not raise a replica's limit",
   () =>
     live(

@@ -41,8 +41,6 @@ const lists = {
   }
 }
 
-const bundleAndRun = "src/build/Run.mjs"
-
 const [node = "", script = "", list = "", ...given] = process.argv
 const tools = new Map(Object.entries(lists[list] ?? {}))
 const [first = ""] = tools.keys()
@@ -56,7 +54,7 @@ if (tool === undefined) {
 }
 
 if (tool.builds === true && !args.some((argument) => /^--dist(=|$)/.test(argument))) {
-  const { status } = spawnSync(node, [bundleAndRun, "src/build/Main.ts"], { stdio: "inherit" })
+  const { status } = spawnSync(node, ["src/build/Main.ts"], { stdio: "inherit" })
   if (status !== 0) process.exit(1)
 }
 
@@ -66,5 +64,5 @@ if (list === "soak" && given.length === 0) {
 }
 
 // The tool runs in this process, so that signals reach it and it can stop the servers that it started.
-process.argv = [node, bundleAndRun, ...tool.files.split(" ").map((file) => `test/tools/${file}`), ...args]
-await import("../../src/build/Run.mjs")
+process.argv = [node, "test/tools/Bundle.mjs", ...tool.files.split(" ").map((file) => `test/tools/${file}`), ...args]
+await import("./Bundle.mjs")

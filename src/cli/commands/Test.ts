@@ -6,8 +6,10 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import type * as PlatformError from "effect/PlatformError"
+import type { Scope } from "effect/Scope"
 import * as Struct from "effect/Struct"
 import * as Argument from "effect/cli/Argument"
+import type { CliError } from "effect/cli/CliError"
 import * as Command from "effect/cli/Command"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
@@ -246,8 +248,12 @@ const shrinkFirstFailure = (given: ParsedFlags, { folder, jobOf }: Printer.Serie
 
 const docs = Object.values(TestFlags.described)
 
+type Failure = CliError | Folder.NotWritten | Process.NoResult | Process.UsageError | Runs.NotRun | Runs.RunFailed
+
 /** Executes and prints the runs, or with `--shrink` the first that fails. */
-const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
+const execute = Effect.fnUntraced(function* (
+  given: ParsedFlags
+): Effect.fn.Return<void, Failure, Command.Environment | Scope> {
   const { args, json: isJson, runs, vary } = given
   const folder = Option.getOrUndefined(given.out)
   const { all, comparisonCommand } = yield* Vary.plan(

@@ -22,7 +22,7 @@ export class RunFailed extends Data.TaggedError("RunFailed")<{ readonly message:
 }
 
 /** The nodes could not be run: exit code 3. */
-class NotRun extends Data.TaggedError("NotRun")<{ readonly message: string }> {
+export class NotRun extends Data.TaggedError("NotRun")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 3
   override readonly [Runtime.errorReported] = false
 }

@@ -2,7 +2,6 @@
  * Expected errors are normal results of a request: a missing key, a failed compare-and-set, a conflict. They show that
  * a node works, although Maelstrom counts their requests as failed.
  */
-import * as Arr from "effect/Array"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { History, Operation } from "../history/History.ts"
 import { bodyOf } from "../history/Transmissions.ts"
@@ -49,9 +48,7 @@ export const find = (
   const { errorCodes, operations, transmissions } = run
   const errors = transmissions.filter(({ type }) => type === "error")
   // A client has one request at a time, so both lists of a client are in time order.
-  const errorsOf = new Map(
-    Object.entries(Arr.groupBy(errors, ({ dest }) => dest)).map(([client, same]) => [client, same.toReversed()])
-  )
+  const errorsOf = Map.groupBy(errors.toReversed(), ({ dest }) => dest)
   const codeOf = ({ client, completed, invoked }: Operation): unknown => {
     const later = errorsOf.get(client) ?? []
     while ((later.at(-1)?.sent ?? Infinity) < invoked) later.pop()

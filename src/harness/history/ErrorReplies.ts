@@ -71,9 +71,7 @@ const pairWithoutId = ({ nodes, transmissions }: Traffic, { idOf, requestOf }: C
     (message) => {
       const read = links.get(`${message.src} ${message.dest}`)
       if (read === undefined || message.type === "error" || idOf(message) !== undefined) return
-      const same = read.get(message.type) ?? []
-      read.set(message.type, same)
-      same.push(message)
+      read.getOrInsert(message.type, []).push(message)
     }
   )
   return errors

@@ -184,10 +184,8 @@ export const renumberClients = (script: Script): Script => {
   const seen = new Map<NodeId, Map<number, number>>()
   const requests = script.requests.map((request) => {
     if (request.client === undefined) return request
-    const numbers = seen.get(request.node) ?? new Map<number, number>()
-    const client = numbers.get(request.client) ?? numbers.size
-    seen.set(request.node, numbers.set(request.client, client))
-    return { ...request, client }
+    const numbers = seen.getOrInsertComputed(request.node, () => new Map())
+    return { ...request, client: numbers.getOrInsert(request.client, numbers.size) }
   })
   return { ...Struct.omit(script, ["concurrency"]), requests }
 }

@@ -190,10 +190,7 @@ const updating: Kind = { isQuery: false, isDefiniteFailure: isDefiniteCode }
 const attempting: Kind = { isQuery: false, isDefiniteFailure: constFalse }
 const querying: Kind = { isQuery: true, isDefiniteFailure: constTrue }
 
-/**
- * An operation without its outcome. Add the outcome with `Object.assign`: a spread would give every operation its own
- * V8 hidden class, and slow down every property access.
- */
+/** An operation without its outcome. */
 const invocation = <Request extends Message.Tagged>(
   request: Request,
   isQuery: boolean,
@@ -212,7 +209,7 @@ const makeRestore = <Request extends Message.Tagged, Reply extends Message.Tagge
     if (saved.request["type"] !== type) return undefined
     const request = decode(saved.request)
     if (request instanceof Compiled.DecodeFailure) return Result.fail(Issue.format(request.issue, ["request"]))
-    return Result.map(end(saved), (ended) => Object.assign(invocation(request, isQuery, saved), ended))
+    return Result.map(end(saved), (ended) => ({ ...invocation(request, isQuery, saved), ...ended }))
   }
 }
 
@@ -252,7 +249,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
       end: (reply: RawBody | undefined, context: Circumstances) => Outcome<Reply>
     ): Asked<Operation<Request, Reply>> => ({
       body,
-      conclude: (context, reply) => Object.assign(invocation(request, isQuery, context), end(reply, context))
+      conclude: (context, reply) => ({ ...invocation(request, isQuery, context), ...end(reply, context) })
     })
     const first = asked(Compiled.encode(requestSchema)(recordSchema(request, requestSchema)), outcome)
     if (follow === undefined) return first
@@ -339,7 +336,7 @@ export const leave = <Request extends Message.Tagged>(
       isRequest(request)
         ? {
             body: Compiled.encode(schema)(recordSchema(request, schema)),
-            conclude: (context) => Object.assign(invocation(request, true, context), clientCrash),
+            conclude: (context) => ({ ...invocation(request, true, context), ...clientCrash }),
             leaves: true
           }
         : undefined,

@@ -434,51 +434,16 @@ export const initial = (
   readers: []
 })
 
-/**
- * The state with some fields replaced.
- *
- * This function and the next two copy field by field instead of using an object spread. On Node 20, a spread that
- * replaces a field takes 300 ns, and gives the result a hidden class of its own. A busy node updates its state several
- * times for each message.
- */
-export const update = (state: State, changes: Partial<State>): State => Object.assign(copy(state), changes)
-
-const copy = (state: State): State => ({
-  store: state.store,
-  isFull: state.isFull,
-  settings: state.settings,
-  options: state.options,
-  statistics: state.statistics,
-  selection: state.selection,
-  link: state.link,
-  startedMs: state.startedMs,
-  clock: state.clock,
-  unforwarded: state.unforwarded,
-  decided: state.decided,
-  publishing: state.publishing,
-  unlisted: state.unlisted,
-  meetings: state.meetings,
-  repair: state.repair,
-  pulls: state.pulls,
-  catchUp: state.catchUp,
-  initialSync: state.initialSync,
-  lease: state.lease,
-  snapshots: state.snapshots,
-  delivery: state.delivery,
-  readers: state.readers
-})
+/** The state with some fields replaced. */
+export const update = (state: State, changes: Partial<State>): State => ({ ...state, ...changes })
 
 /** The state with fields of its meetings replaced. */
-export const updateMeetings = (state: State, changes: Partial<Meetings>): State => {
-  const { dueMs, listed, hasMissed, hosted, hosting, waitMs } = state.meetings
-  return update(state, { meetings: Object.assign({ dueMs, hasMissed, hosting, hosted, waitMs, listed }, changes) })
-}
+export const updateMeetings = (state: State, changes: Partial<Meetings>): State =>
+  update(state, { meetings: { ...state.meetings, ...changes } })
 
 /** The state with fields of its repair replaced. */
-export const updateRepair = (state: State, changes: Partial<Repair>): State => {
-  const { backoff, busyUntilMs, groups, host, prepared } = state.repair
-  return update(state, { repair: Object.assign({ backoff, busyUntilMs, host, groups, prepared }, changes) })
-}
+export const updateRepair = (state: State, changes: Partial<Repair>): State =>
+  update(state, { repair: { ...state.repair, ...changes } })
 
 /** The state with fields of its pulls replaced. */
 export const updatePulls = (state: State, changes: Partial<Pulls>): State =>

@@ -2,15 +2,12 @@
  * Checks that JSON can hold a value unaltered. A schema does not ensure that: `Schema.Number` allows NaN, which would
  * be printed as `null`, and `Schema.Unknown` allows a Set, which would be printed as `{}`.
  */
+/// <reference lib="es2026.json" />
 import * as Issue from "./Issue.ts"
 import { Printed } from "./JsonText.ts"
 
 /** Deep enough for a message around the deepest value that a node accepts, and shallow enough to be printed. */
 const maxDepth = 2000
-
-/** Whether `JSON.rawJSON` has made an object. Node 20 lacks that function. */
-const isRawJson = (object: object): boolean =>
-  "isRawJSON" in JSON && typeof JSON.isRawJSON === "function" && JSON.isRawJSON(object) === true
 
 /**
  * Whether an object is plain, and not an instance of a class. A plain object from another realm, such as a `vm`
@@ -19,7 +16,7 @@ const isRawJson = (object: object): boolean =>
  */
 export const isPlain = (object: object): boolean => {
   const prototype = Object.getPrototypeOf(object)
-  if (prototype === null) return !isRawJson(object)
+  if (prototype === null) return !JSON.isRawJSON(object)
   return prototype === Object.prototype || Object.getPrototypeOf(prototype) === null
 }
 
@@ -60,7 +57,7 @@ const find = (value: unknown, depth: number): Flaw | undefined => {
   if (depth === maxDepth) return tooDeep
   if (Array.isArray(value)) return findInArray(value, depth + 1)
   if (isPlain(value)) return findInObject(value, depth + 1)
-  if (isRawJson(value)) return { path: [], what: "a JSON.rawJSON" }
+  if (JSON.isRawJSON(value)) return { path: [], what: "a JSON.rawJSON" }
   return value instanceof Printed ? undefined : { path: [], what: `an instance of ${value.constructor.name}` }
 }
 

@@ -220,7 +220,7 @@ export const listen = Effect.fnUntraced(function* (
     requestTimeout: limits.requestTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
     connectionsCheckingInterval: 1000,
-    // How much a connection buffers in each direction. Since Node 22, the default is four times this size.
+    // How much a connection buffers in each direction. Node's default is four times this size.
     highWaterMark: limits.smallBodyBytes,
     // Let the app refuse a request without `Host`, so that the response gives a reason.
     requireHostHeader: false

@@ -63,7 +63,7 @@ export const make = (socket: Socket, later: (run: () => void) => void): Pipeline
     socket.resume()
   }
 
-  const onData = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer<ArrayBuffer>): void => {
     hasPaused = false
     for (let from = 0; from < chunk.length && !socket.destroyed;) {
       const isInBody = request?.complete === false

@@ -77,11 +77,10 @@ export const split = (url: string): Target => {
 
 const badRequest = (detail: string): Result.Result<never, BadRequest> => Result.fail(new BadRequest({ detail }))
 
-/** Node either refuses unescaped bytes beyond ASCII or, in older versions, hands them over as Latin-1. */
 const percentDecode = (encoded: string, name: string): Result.Result<string, BadRequest> => {
-  if (!/[%\x80-\xff]/.test(encoded)) return Result.succeed(encoded)
+  if (!encoded.includes("%")) return Result.succeed(encoded)
   return Result.try({
-    try: () => decodeURIComponent(encoded.replaceAll(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)),
+    try: () => decodeURIComponent(encoded),
     catch: () => new BadRequest({ detail: `${name}: must be percent-encoded UTF-8; a percent sign is %25` })
   })
 }
@@ -172,8 +171,8 @@ export const make = (handlers: Handlers<"map"> & Handlers<"set"> & Handlers<"nod
 
   const byPath = new Map<string, Map<string, Route>>()
   for (const route of routes) {
-    const byMethod = byPath.get(route.path) ?? new Map<string, Route>()
-    for (const method of methodsOf(route)) byPath.set(route.path, byMethod.set(method, route))
+    const byMethod = byPath.getOrInsertComputed(route.path, () => new Map())
+    for (const method of methodsOf(route)) byMethod.set(method, route)
   }
   const allowedMethods = ({ path }: Target): string => [...(byPath.get(path)?.keys() ?? [])].join(", ")
 

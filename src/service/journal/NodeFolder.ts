@@ -17,8 +17,7 @@ export type Lock = (
 ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
 
 /** Escapes a node's name for use as a folder name. */
-export const nameOf = (node: NodeId): string =>
-  encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
+export const nameOf = (node: NodeId): string => encodeURIComponent(node.toWellFormed()).replace(/^\./, "%2E")
 
 /** The node that a folder is named after. */
 export const nodeOf = (name: string): NodeId =>

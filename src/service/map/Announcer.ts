@@ -38,9 +38,7 @@ export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effe
 
   const acquire = Effect.fnUntraced(function* (key: string, claim: Claim<E>) {
     const holder: Holder<E> = { ...claim, version: yield* claim.announce }
-    const stack = stacks.get(key) ?? []
-    stack.push(holder)
-    stacks.set(key, stack)
+    stacks.getOrInsert(key, []).push(holder)
     return holder
   })
 

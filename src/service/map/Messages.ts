@@ -30,7 +30,7 @@ export const limits = {
 export const Key = Schema.String.check(
   Schema.makeFilter(
     (key) =>
-      (key !== "" && byteLength(key) <= limits.keyBytes && !/\p{Surrogate}/u.test(key)) ||
+      (key !== "" && byteLength(key) <= limits.keyBytes && key.isWellFormed()) ||
       `must be Unicode text of 1 to ${limits.keyBytes} bytes`
   )
 )

@@ -111,7 +111,7 @@ export const make = Effect.fnUntraced(function* (
         yield* Effect.acquireRelease(
           Effect.suspend(() => {
             unseen = refresh()
-            byPrefix.set(prefix, (byPrefix.get(prefix) ?? new Set<Watcher>()).add(watcher))
+            byPrefix.getOrInsertComputed(prefix, () => new Set()).add(watcher)
             Prefixes.add(prefixes, prefix)
             return Effect.asVoid(startOrStopFollower)
           }),

@@ -35,7 +35,7 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
   const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
   // Under NODE_USE_ENV_PROXY or --use-env-proxy, Node.js gives the proxy's variables only to its global agents.
-  const options = { ca, cert, key, proxyEnv: Reflect.get(globalAgent.options, "proxyEnv") }
+  const options = { ca, cert, key, proxyEnv: globalAgent.options.proxyEnv }
   const agent = await httpAgentFactoryFromOptions(options)(new URL(url).protocol)
   // An abort closes the connection. With the agent's `signal` option, a later socket would throw an uncaught error.
   signal.addEventListener("abort", () => agent.destroy())

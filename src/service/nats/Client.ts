@@ -33,8 +33,8 @@ const authenticatorOf = async ({ password, user }: Login): Promise<Authenticator
 }
 
 /**
- * The TLS options that check a certificate against the names of an endpoint. Without them, version 3.4 of the NATS
- * client would check the certificate of any IP address against the name `localhost`.
+ * The TLS options that check a certificate against the names of an endpoint. The NATS client would check it against
+ * only one name.
  */
 const identityOptions = ({ tlsNames }: Endpoint) => {
   const isLoopback = tlsNames[0] === "127.0.0.1" || tlsNames[0] === "::1"
@@ -206,15 +206,12 @@ const probeIfUnclear = async (
   return ServerError.probe(socket, handshakeTimeoutMs, signal)
 }
 
-/**
- * Makes the client stop at its first error. Version 3.4 would take the function for `true` and never stop, so this
- * option is given only to a client that has turned to another server, which 3.4 does not do.
- */
-const stopAtFirstError: object = { waitOnFirstConnect: () => false }
+/** Makes the client stop at its first error. */
+const stopAtFirstError: Partial<ConnectionOptions> = { waitOnFirstConnect: () => false }
 
 /**
- * Connects, or fails with the error of the endpoint's own server. After a failed handshake, the client from version 3.5
- * dials the servers that the greeting has advertised, and reports only the last error.
+ * Connects, or fails with the error of the endpoint's own server. After a failed handshake, the client dials the
+ * servers that the greeting has advertised, and reports only the last error.
  *
  * `prepare` returns the client's settings. With TLS first, it also opens the socket that the client is to use.
  */
@@ -223,7 +220,7 @@ const handshake = async (
   options: Options,
   signal: AbortSignal,
   prepare: () => Promise<ConnectionOptions>,
-  overrides?: object
+  overrides?: Partial<ConnectionOptions>
 ): Promise<Session> => {
   const { connect } = await ClientPackage.load()
   let socket: Socket | undefined

@@ -21,7 +21,7 @@ export const disconnect = async (tcpSocket: Socket | undefined, connection?: Nat
   await new Promise((resolve) => timers.setImmediate(resolve))
   if (tcpSocket?.destroyed === false) {
     // Destroy the TLS socket first. If it outlives its TCP socket, it writes to a closed file descriptor (EBADF), or
-    // Node 20 segfaults. The client does not expose the TLS socket, but Node destroys it when the TCP socket emits
+    // Node segfaults. The client does not expose the TLS socket, but Node destroys it when the TCP socket emits
     // `close`. So emit that event early; `false` is its argument `hadError`.
     tcpSocket.emit("close", false)
     tcpSocket.destroy()

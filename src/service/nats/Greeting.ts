@@ -3,8 +3,7 @@
  * network path may have forged it. It is still needed, because nats-server 2.9 lists the other servers of its cluster
  * only there, unless that cluster changes later.
  *
- * The greeting is read directly from the socket. Version 3.4 of the NATS client does not distinguish it from an `INFO`
- * that came through TLS, and version 3.5 discards its list of servers.
+ * The greeting is read directly from the socket, because the NATS client discards its list of servers.
  */
 import type { Socket } from "node:net"
 import { isDeepStrictEqual } from "node:util"
@@ -14,10 +13,7 @@ import type { Advertised } from "./Endpoints.ts"
 /** The fields of an `INFO`. */
 export type Greeting = Readonly<Record<string, unknown>>
 
-/**
- * Parses a greeting. Returns undefined unless the text is exactly one `INFO`, because version 3.4 of the NATS client
- * would treat any unencrypted text after it as if it had come through TLS.
- */
+/** Parses a greeting. Returns undefined unless the text is exactly one `INFO`. */
 const parse = (text: string): Greeting | undefined => {
   try {
     return JSON.parse(/^INFO\s+(\{[^\r\n]*)\r\n$/i.exec(text)?.[1] ?? "")

@@ -1,9 +1,8 @@
 /**
  * Captures the sockets that the NATS client opens, which it does not expose. Without access to them, there would be
- * three problems:
+ * two problems:
  *
  * - A connection attempt could not be cancelled.
- * - An attempt that times out would leak its socket, with version 3.4 of the client.
  * - While a large message arrives over a slow link, the link would look dead until the last byte.
  */
 import { AsyncLocalStorage } from "node:async_hooks"

@@ -28,11 +28,7 @@ const plainName = /^[\w-]+$/
 
 /** Encodes a name as one subject token. */
 export const encode = (name: string): string =>
-  plainName.test(name)
-    ? name
-    : encodeURIComponent(name.replaceAll(/\p{Surrogate}/gu, "\uFFFD"))
-        .replaceAll(".", "%2E")
-        .replaceAll("*", "%2A")
+  plainName.test(name) ? name : encodeURIComponent(name.toWellFormed()).replaceAll(".", "%2E").replaceAll("*", "%2A")
 
 /**
  * Decodes a subject token; undefined if it is not a valid name. White space is invalid, because it would be mistaken

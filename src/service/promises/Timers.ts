@@ -8,9 +8,9 @@ import * as Effect from "effect/Effect"
 /** The timers get this many waits of real time. A blocked event loop uses up only one of them. */
 const timeout = { waits: 10, waitMs: 100 }
 
-/** Fake timers replace every timer of Node.js, but not this function of V8, which the types of ES2023 lack. */
-const sleepInRealTime = (ms: number): Promise<unknown> =>
-  Reflect.get(Atomics, "waitAsync")(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms).value
+/** Fake timers replace every timer of Node.js, but not this function of V8. */
+const sleepInRealTime = async (ms: number): Promise<string> =>
+  Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms).value
 
 const isFulfilledSoon = async (promise: Promise<unknown>, waits: number): Promise<boolean> =>
   waits > 0 &&

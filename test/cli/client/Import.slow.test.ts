@@ -55,7 +55,7 @@ it.live("import takes a pipe of more than 256 MiB, and leaves no file behind eve
       )
       const { stderr, stdout } = yield* run(input, {
         args: ["import", "--url", url, "-"],
-        // From version 22.1 on, Node would keep its compile cache in that folder.
+        // Node would keep its compile cache in that folder.
         env: { ...env, TMPDIR: folder, NODE_DISABLE_COMPILE_CACHE: "1" }
       })
       assertMentions(stdout + stderr, "260 keys")

@@ -26,6 +26,7 @@ import { sharedSet } from "../drivers/simulation/Programs.ts"
 const make = Effect.fnUntraced(function* (clocks: Partial<ClockSettings> = {}, seed = "clock") {
   const time = new VirtualTime()
   const clock = new NodeClock(time, yield* seeded(seed), { ...Scenario.defaults, ...clocks })
+  const context = yield* Effect.context()
   return {
     time,
     clock,
@@ -36,7 +37,7 @@ const make = Effect.fnUntraced(function* (clocks: Partial<ClockSettings> = {}, s
           clock.service((wake) => wake())
         ),
         Effect.provideService(Scheduler.Scheduler, time.scheduler),
-        Effect.runFork
+        Effect.runForkWith(context)
       )
       while (!time.isIdle) time.step()
     }

@@ -56,7 +56,10 @@ const exchange = Effect.fnUntraced(function* (x: Field, value: unknown, json: un
   return { received, reply: JSON.parse(output.split("\n")[1] ?? "").body }
 })
 
-class Stamp extends Schema.Class<Stamp>("Stamp")({ at: Schema.Date, n: Schema.FiniteFromString }) {}
+class Stamp extends Schema.Class<Stamp, { readonly brand: unique symbol }>("Stamp")({
+  at: Schema.Date,
+  n: Schema.FiniteFromString
+}) {}
 const chain = (): Field => Schema.Union([Ints, Schema.Struct({ next: Schema.suspend(chain) })])
 const nest = (leaf: unknown, depth: number): unknown => (depth === 0 ? leaf : { next: nest(leaf, depth - 1) })
 

@@ -68,7 +68,7 @@ it("a node without schemas of its own refuses to start if a second copy of effec
 
 it.effect("with one copy of effect, no kind of schema is refused", () =>
   Effect.gen(function* () {
-    class Point extends Schema.Class<Point>("Point")({ x: Schema.Int }) {}
+    class Point extends Schema.Class<Point, { readonly brand: unique symbol }>("Point")({ x: Schema.Int }) {}
     const Tree: Schema.Codec<unknown> = Schema.Struct({ left: Schema.optionalKey(Schema.suspend(() => Tree)) })
     const { Any, BigInt, Boolean, Json, Never, Null, ObjectKeyword, Symbol, Undefined, Unknown, Void } = Schema
     const request = body("go", {

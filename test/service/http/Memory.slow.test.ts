@@ -25,7 +25,7 @@ const skipTo = ({ socket }: Effect.Success<ReturnType<typeof bare>>, pattern: Re
   Effect.callback<boolean>((resume) => {
     let tail = ""
     socket.on("close", () => resume(Effect.succeed(false)))
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       tail = (tail + chunk.subarray(-200).toString()).slice(-200)
       if (pattern.test(tail)) resume(Effect.succeed(true))
     })

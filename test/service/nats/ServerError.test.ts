@@ -1,8 +1,7 @@
 /**
  * An attempt to connect reports the error of the server that it asked. The servers are mocks, because a real one leaves
- * the order of events to chance. The tests with advertised servers matter from version 3.5 of the NATS client.
+ * the order of events to chance.
  */
-import { readFileSync } from "node:fs"
 import { createServer, type Socket } from "node:net"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -76,10 +75,6 @@ const openInBackground = Effect.fnUntraced(function* (options: Connection.Option
   return { ...connection, linesWith: (text: string) => log.filter((line) => line.includes(text)) }
 })
 
-const clientVersion: string = JSON.parse(
-  readFileSync("node_modules/@nats-io/transport-node/package.json", "utf8")
-).version
-
 describe.concurrent("a NATS server that advertises another", () => {
   it.live("a refused login is a misconfiguration, and the advertised server is not dialled", () =>
     Effect.gen(function* () {
@@ -105,7 +100,7 @@ describe.concurrent("a NATS server that advertises another", () => {
     })
   )
 
-  it.live.skipIf(clientVersion.startsWith("3.4."))("a newer client goes on from a full server to one with room", () =>
+  it.live("the client goes on from a full server to one with room", () =>
     Effect.gen(function* () {
       const other = yield* mock(admits())
       const { address } = yield* mock(answers(info({ connect_urls: [other.address] }), err(full)))

@@ -1,4 +1,3 @@
-/** `JSON.rawJSON`, which Node 20 has only with a flag of V8. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
@@ -16,8 +15,7 @@ await close()`
 it.live("every write refuses a JSON.rawJSON, and takes an object that only looks like one", () =>
   live(
     Effect.gen(function* () {
-      const flags = "rawJSON" in JSON ? [] : ["--harmony-json-parse-with-source"]
-      const args = [...flags, "--input-type=module", "-e", program, `${yield* lib}/promises.js`]
+      const args = ["--input-type=module", "-e", program, `${yield* lib}/promises.js`]
       const child = yield* ChildProcess.make(process.execPath, args)
       const [refused, taken] = ["rejected,rejected,rejected", "fulfilled,fulfilled,fulfilled"]
       assert.deepStrictEqual((yield* text(child.stdout)).trim().split("\n"), [refused, refused, taken])

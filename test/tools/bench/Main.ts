@@ -30,9 +30,6 @@ const node = [executable]
 const bare = [resolveFromBundle("Bare.mjs")]
 const idle = ["-e", "process.stdin.resume()"]
 
-// Node 20 parses these certificates at every start. That would slow the baselines too, and so flatter the ratios.
-delete process.env["NODE_EXTRA_CA_CERTS"]
-
 const broadcasts = 200_000
 
 const inputFile = Effect.acquireRelease(

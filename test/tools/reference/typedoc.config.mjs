@@ -60,6 +60,8 @@ export default {
   plugin: ["typedoc-plugin-markdown", publicPaths, services, parameterNames],
   entryPoints: [...paths.keys()].map((module) => `../../../src/${module}.ts`),
   tsconfig: "../../../src/build/tsconfig.lib.json",
+  // typedoc needs TypeScript 6, which lacks some types of ES2026. `npm run check` checks the types.
+  skipErrorChecking: true,
   out: "../../../docs/reference",
   name: "Reference",
   readme: "none",

@@ -16,7 +16,8 @@ export const make = Effect.fnUntraced(function* (delayMs: number) {
     publicPort: roundRobin(ports, 3 * site + 1),
     clientPort: roundRobin(ports, 3 * site + 2)
   }))
-  // In a thread of its own, so that a busy client does not add to the delay. Run.mjs puts both bundles into one folder.
+  // In a thread of its own, so that a busy client does not add to the delay.
+  // Bundle.mjs puts both bundles into one folder.
   const workerData: Setup = { delayMs, sites }
   const proxy = yield* Effect.acquireRelease(
     Effect.sync(() => new Worker(new URL("Proxy.mjs", import.meta.url), { workerData })),

@@ -186,8 +186,7 @@ const groupByLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string
     else requests.push(operation)
   }
   for (const operation of operations) {
-    const keys = known.get(operation.client) ?? new Set()
-    known.set(operation.client, keys)
+    const keys = known.getOrInsertComputed(operation.client, () => new Set())
     const track = (key: string) => {
       keys.add(key)
       add(key, operation)

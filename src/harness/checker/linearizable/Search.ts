@@ -206,8 +206,7 @@ export const findsLinearization = (steps: ReadonlyArray<RegisterStep>, value: st
       if (first === undefined) break
       state = first
       if (others.length === 0) continue
-      const before = visited.get(index) ?? new StateSet(budget)
-      visited.set(index, before)
+      const before = visited.getOrInsertComputed(index, () => new StateSet(budget))
       for (const other of others.toReversed()) if (before.add(other)) stack.push({ index, state: other })
       if (!before.add(first)) break
     }

@@ -150,8 +150,7 @@ export const check = ({ events, observations, updates }: KeyHistory, context: Co
   ]
   const readers = new Map<NodeId, Reader>()
   for (const { apply, by } of steps.toSorted((a, b) => a.by.completed - b.by.completed)) {
-    const reader = readers.get(by.node) ?? new Reader(context, removals)
-    readers.set(by.node, reader)
+    const reader = readers.getOrInsertComputed(by.node, () => new Reader(context, removals))
     apply(reader)
   }
   return [...readers.values()].flatMap(({ anomalies }) => anomalies)

@@ -225,8 +225,7 @@ const findAllVanished = (
   const shownAt = new Map<NodeId, Map<Announce, Read>>()
   const byReads = observations.flatMap((observation) => {
     const { announcements, read } = observation
-    const shown = shownAt.get(read.node) ?? new Map<Announce, Read>()
-    shownAt.set(read.node, shown)
+    const shown = shownAt.getOrInsertComputed(read.node, () => new Map())
     const gone = [...shown].filter(([announce, by]) => by.completed < read.invoked && !shows(observation, announce))
     for (const [announce] of gone) shown.delete(announce)
     for (const announce of announcements) shown.set(announce, read)

@@ -3,7 +3,6 @@
  * fault are never all unready for longer than {@link maxOutageMs}, if one of them has been ready before. All times are
  * in ms since the start.
  */
-import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number, shortList } from "../../../node/text/Words.ts"
 import type { History, ReadinessChange } from "../../history/History.ts"
@@ -34,7 +33,7 @@ export const check = (history: History, disturbances: Disturbances): ReadonlyArr
   const { nodes, operations, readiness = [] } = history
   const endMs = operations.reduce((max, { completed }) => Math.max(max, completed), history.lastRequestsAt)
   const windowMs = maxOutageMs + 10 * disturbances.delayMs
-  const byNode = new Map(Object.entries(Arr.groupBy(readiness, ({ node }) => node)))
+  const byNode = Map.groupBy(readiness, ({ node }) => node)
   const phases = new Map([...byNode].map(([node, changes]) => [node, phasesOf(changes, endMs, disturbances)]))
   const during = (node: NodeId, fromMs: number, toMs: number): ReadonlyArray<Phase> =>
     phases.get(node)?.overlapping(fromMs, toMs) ?? []

@@ -111,9 +111,7 @@ const makeTaker = (
   const unseen = new Map<NodeId, Array<Put>>()
   for (const update of updates.toReversed()) {
     if (update.f !== "map_put") continue
-    const puts = unseen.get(update.node) ?? []
-    puts.push(update)
-    unseen.set(update.node, puts)
+    unseen.getOrInsert(update.node, []).push(update)
   }
   return (write) => {
     const taken = (write.request.replaces ?? []).flatMap((version) => byVersion.get(version) ?? [])

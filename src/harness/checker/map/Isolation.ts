@@ -79,9 +79,9 @@ export class Isolation {
   }
 
   #periods(name: string, isIncluded: (fault: Fault) => boolean): Periods {
-    const periods =
-      this.#cache.get(name) ?? new Periods(this.#disturbances.faults.filter(({ fault }) => isIncluded(fault)))
-    this.#cache.set(name, periods)
-    return periods
+    return this.#cache.getOrInsertComputed(
+      name,
+      () => new Periods(this.#disturbances.faults.filter(({ fault }) => isIncluded(fault)))
+    )
   }
 }

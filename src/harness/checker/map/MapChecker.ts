@@ -61,8 +61,7 @@ const checkWrites = (
     ...history.events.map((one) => ({ operation: one.watch, apply: (replica: Replica) => replica.onEvent(one) }))
   ]
   for (const { apply, operation } of events.toSorted((a, b) => a.operation.completed - b.operation.completed)) {
-    const replica = replicas.get(operation.node) ?? new Replica(context)
-    replicas.set(operation.node, replica)
+    const replica = replicas.getOrInsertComputed(operation.node, () => new Replica(context))
     apply(replica)
   }
   return [...anomalies, ...masks.anomalies(history, wasRepaired)]

@@ -24,9 +24,7 @@ export const repairsOf = ({ transmissions }: History): WasRepaired => {
   const pages = new Map<NodeId, Array<Period>>()
   for (const { dest, fate, sent, text, type } of transmissions) {
     if (type !== "gossip_map" || fate._tag !== "Delivered" || !text.includes('"gossip_page"')) continue
-    const own = pages.get(dest) ?? []
-    own.push({ from: sent, to: fate.read ?? fate.at })
-    pages.set(dest, own)
+    pages.getOrInsert(dest, []).push({ from: sent, to: fate.read ?? fate.at })
   }
   const byNode = new Map([...pages].map(([node, own]) => [node, new Periods(own)]))
   return (node, fromMs, toMs) => byNode.get(node)?.overlaps(fromMs, toMs) === true
@@ -62,9 +60,7 @@ export class Masks {
    */
   onReplaced(put: Put, evidence: MapOperation, replacement: Put): void {
     if (!this.#isSoonAfter(evidence, replacement)) return
-    const replaced = this.#replaced.get(replacement) ?? []
-    replaced.push(put)
-    this.#replaced.set(replacement, replaced)
+    this.#replaced.getOrInsert(replacement, []).push(put)
   }
 
   onShown(put: Put, by: MapOperation): void {

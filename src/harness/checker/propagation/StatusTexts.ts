@@ -34,7 +34,7 @@ export const strip = (history: History, clientValues: ReadonlyArray<Value>): Rea
   const isReply = (message: Transmission): boolean => message.type === "error" || requestOf(message) !== undefined
   const idsByType = new Map<string, Set<string>>()
   for (const { id, transmission } of suspects.filter((one) => !isReply(one.transmission))) {
-    idsByType.set(transmission.type, (idsByType.get(transmission.type) ?? new Set<string>()).add(id))
+    idsByType.getOrInsertComputed(transmission.type, () => new Set()).add(id)
   }
   const withStatusText = new Set(
     suspects

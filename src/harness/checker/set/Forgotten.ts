@@ -71,11 +71,8 @@ const deliveryTimes = (
     const node = transmission.dest
     for (const { id } of values) {
       if (!wanted.has(id)) continue
-      const byNode = found.get(id) ?? new Map<NodeId, Array<number>>()
-      found.set(id, byNode)
-      const times = byNode.get(node) ?? []
-      byNode.set(node, times)
-      times.push(arrived)
+      const byNode = found.getOrInsertComputed(id, () => new Map())
+      byNode.getOrInsert(node, []).push(arrived)
     }
   }
   return found

@@ -37,9 +37,7 @@ const groupCopies = (messages: ReadonlyArray<Transmission>): ReadonlyArray<Copie
     if (text !== previous?.text) previous = { text, hash: hashCopy(message) }
     const { hash } = previous
     if (hash === undefined) continue
-    const copies = byHash.get(hash) ?? new Copies(message)
-    byHash.set(hash, copies)
-    copies.add(message)
+    byHash.getOrInsertComputed(hash, () => new Copies(message)).add(message)
   }
   return [...byHash.values()]
 }

@@ -46,8 +46,7 @@ export class WriteIndex {
       for (const [f, key, value] of steps(transaction)) {
         if (f === "r") continue
         const name = canonical(key)
-        const values = this.#byKey.get(name) ?? new Map<string, Written>()
-        this.#byKey.set(name, values)
+        const values = this.#byKey.getOrInsertComputed(name, () => new Map())
         const before = values.get(canonical(value))
         const isFailed = transaction.ending === "fail"
         // A failed transaction has no effect, so a read of this value saw the other write.

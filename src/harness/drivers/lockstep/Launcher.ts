@@ -38,9 +38,7 @@ const node = ({ args, file }: Options, shims: string): ChildProcesses.Command =>
     NODE_OPTIONS: `--require "${join(shims, "node.cjs").replaceAll(/["\\]/g, "\\$&")}" ${NODE_OPTIONS}`,
     // With one thread and no io_uring, work completes in the order in which it began.
     UV_THREADPOOL_SIZE: "1",
-    UV_USE_IO_URING: "0",
-    // Loading certificates takes longer than all the rest of Node's start, and there is no network in virtual time.
-    NODE_EXTRA_CA_CERTS: undefined
+    UV_USE_IO_URING: "0"
   })
 })
 
@@ -115,7 +113,7 @@ const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) 
     // run.
     args: ["--liftoff-only", join(shims, "go.cjs"), yield* findWasmExec(file), file, ...args],
     hasShim: true,
-    env: () => ({ NODE_EXTRA_CA_CERTS: undefined })
+    env: () => ({})
   }
   return command
 })

@@ -7,7 +7,6 @@
  * Background traffic that coincides with a request may be attributed to it. So the result only selects the messages
  * to show: no note may assign a message between servers to a request.
  */
-import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { type Calls, replay } from "../../history/Calls.ts"
 import type { History, Operation, Transmission } from "../../history/History.ts"
@@ -124,7 +123,7 @@ class EventLoop {
 
 /** Makes a function that finds the operation of each client request. It must get them in the order of sending. */
 const requestMatcher = (operations: ReadonlyArray<Operation>) => {
-  const queues = new Map(Object.entries(Arr.groupBy(operations, ({ client }) => client)))
+  const queues = Map.groupBy(operations, ({ client }) => client)
   const positions = new Map<NodeId, number>()
   return ({ sent, src, type }: Transmission): Operation | undefined => {
     const queue = queues.get(src) ?? []

@@ -258,9 +258,9 @@ const problems = (report: Report.BroadcastReport): ReadonlyArray<Problem> => {
     ["never read", neverRead.filter((value) => !unacknowledged.has(key(value)))],
     ["read, but never broadcast", set.unexpected]
   ]
-  const descriptions = new Map<string, ReadonlyArray<string>>()
+  const descriptions = new Map<string, Array<string>>()
   for (const [what, values] of found) {
-    for (const id of values.map(key)) descriptions.set(id, [...(descriptions.get(id) ?? []), what])
+    for (const id of values.map(key)) descriptions.getOrInsert(id, []).push(what)
   }
   const nodesOf = new Map(missing.map(({ nodes, value }) => [key(value), nodes]))
   return [...descriptions].map(([value, what]) => ({ value, what: what.join(", "), nodes: nodesOf.get(value) ?? [] }))

@@ -64,9 +64,7 @@ export class Backlogs {
   }
 
   throttle(node: NodeId, eachMs: number): Undo {
-    const throttle = this.#throttles.get(node) ?? new Throttle(this.#time)
-    this.#throttles.set(node, throttle)
-    return throttle.set(eachMs)
+    return this.#throttles.getOrInsertComputed(node, () => new Throttle(this.#time)).set(eachMs)
   }
 
   /**

@@ -88,8 +88,8 @@ export class Broker implements BrokerControl {
 
   /** Returns the function that unsubscribes. A subscription outlasts reconnects, because clients restore theirs. */
   subscribe(subscription: Subscription): () => void {
-    const same = this.#subscriptions.get(subscription.subject) ?? new Set()
-    this.#subscriptions.set(subscription.subject, same.add(subscription))
+    const same = this.#subscriptions.getOrInsertComputed(subscription.subject, () => new Set())
+    same.add(subscription)
     return () => void same.delete(subscription)
   }
 

@@ -25,11 +25,10 @@ export class Lanes {
 
   /** Appends a message to the lane from `src` to `dest`. Call the result when the message's latency has elapsed. */
   enter(src: NodeId, dest: NodeId): Release {
-    const bySender = this.#lanes.get(dest) ?? new Map<NodeId, Array<Parcel>>()
-    const lane = bySender.get(src) ?? []
+    const bySender = this.#lanes.getOrInsertComputed(dest, () => new Map())
+    const lane = bySender.getOrInsert(src, [])
     const parcel: Parcel = { arrive: undefined }
     lane.push(parcel)
-    this.#lanes.set(dest, bySender.set(src, lane))
     return (arrive) => {
       parcel.arrive = arrive
       this.#drain(src, dest, lane)

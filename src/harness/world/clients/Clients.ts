@@ -324,9 +324,7 @@ export class Clients<Op extends Operation> {
   }
 
   #backlogOf(slot: number): Array<SlotRequest<Op>> {
-    const backlog = this.#backlogs.get(slot) ?? []
-    this.#backlogs.set(slot, backlog)
-    return backlog
+    return this.#backlogs.getOrInsert(slot, [])
   }
 
   #issue({ ask, id, slot }: SlotRequest<Op>): void {

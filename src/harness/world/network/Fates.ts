@@ -2,7 +2,6 @@
  * Decides when each message between servers arrives, and whether it is lost, late or duplicated. Such a per-message
  * fault is called a fate. Fates are chosen at random while a network fault is active, or are listed in a script.
  */
-import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Conditions } from "../../faults/Injector.ts"
@@ -59,7 +58,7 @@ export class Fates {
 
   /** Sets the scripted per-message faults. They apply until the next call. */
   script(fates: ReadonlyArray<MessageFate>): void {
-    this.#scripted = new Map(Object.entries(Arr.groupBy(fates, keyOf)))
+    this.#scripted = Map.groupBy(fates, keyOf)
   }
 
   /**

@@ -49,12 +49,11 @@ export class MessageNames {
     const received = this.#lastReceived.get(sender)
     const { now, reactionMs } = this.#time
     const cause = received !== undefined && now - received.at <= reactionMs ? received.cause : "timer"
-    const counts = this.#counts.get(cause) ?? new Map<string, number>()
+    const counts = this.#counts.getOrInsertComputed(cause, () => new Map())
     const key = `${frame.src} ${frame.dest} ${frame.type}`
     const nth = (counts.get(key) ?? 0) + 1
-    this.#counts.set(cause, counts.set(key, nth))
-    // Not `{ ...frame, cause, nth }`: Node 20 takes microseconds to add fields to a spread copy.
-    return Object.assign({}, frame, { cause, nth })
+    counts.set(key, nth)
+    return { ...frame, cause, nth }
   }
 
   /**

@@ -54,21 +54,12 @@ export const oldestMs = (unlisted: Unlisted): number =>
 export const earliestMs = (unlisted: Unlisted): number =>
   unlisted.reduce((min, { notBeforeMs }) => Math.min(min, notBeforeMs), Infinity)
 
-/**
- * A copy of a cohort with other items. The fields are written out, because an object spread that replaces a field takes
- * thirty times as long on Node 20.
- */
-const withItems = (cohort: Cohort, others: Chunk.Chunk<Item>): Cohort => {
-  const { attempts, lastMeetingMs, learnedMs, notBeforeMs } = cohort
-  return { items: others, attempts, lastMeetingMs, notBeforeMs, learnedMs }
-}
-
 const append = (unlisted: Unlisted, cohort: Cohort): Unlisted => {
   if (cohort.items.length === 0) return unlisted
   const last = unlisted.at(-1)
   const { attempts, lastMeetingMs, notBeforeMs } = cohort
   return last?.attempts === attempts && last.lastMeetingMs === lastMeetingMs && last.notBeforeMs === notBeforeMs
-    ? unlisted.with(unlisted.length - 1, withItems(last, Chunk.appendAll(last.items, cohort.items)))
+    ? unlisted.with(unlisted.length - 1, { ...last, items: Chunk.appendAll(last.items, cohort.items) })
     : [...unlisted, cohort]
 }
 
@@ -136,7 +127,7 @@ export const takeListed = (
   for (const cohort of unlisted) {
     const left: Array<Item> = []
     for (const item of Chunk.toReadonlyArray(cohort.items)) (hashes.has(item.hash) ? listed : left).push(item)
-    if (left.length > 0) rest = append(rest, withItems(cohort, Chunk.fromArrayUnsafe(left)))
+    if (left.length > 0) rest = append(rest, { ...cohort, items: Chunk.fromArrayUnsafe(left) })
   }
   return [listed, listed.length === 0 ? unlisted : rest]
 }

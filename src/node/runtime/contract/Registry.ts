@@ -342,9 +342,9 @@ export class DuplicateHandler extends Data.TaggedError("DuplicateHandler")<{
  * @category errors
  * @since 0.1.0
  */
-export class DuplicateName extends Data.TaggedError("DuplicateName")<{ readonly name: string }> {
+export class DuplicateName extends Data.TaggedError("DuplicateName")<{ readonly component: string }> {
   override get message(): string {
-    return `two components are named "${this.name}": give one of them another name`
+    return `two components are named "${this.component}": give one of them another name`
   }
 }
 
@@ -412,7 +412,8 @@ const assignTypes = (
   const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
   const names = new Set<string>()
   for (const part of parts) {
-    if (part.hooks !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
+    if (part.hooks !== undefined && names.has(part.name))
+      return Effect.fail(new DuplicateName({ component: part.name }))
     names.add(part.name)
     const byType = part.override ? overrides : plain
     const notOwned = new Set([...(part.shares ?? []), ...(part.observes ?? [])])

@@ -2,8 +2,8 @@
  * How much data V8's heap can hold.
  *
  * V8 aborts the process when its old generation is full, but reports only `heap_size_limit`, the sum of both
- * generations. The young generation takes up to 48 MB of that sum on Node 20 and up to 192 MB on Node 24, however small
- * the user has made the old generation. So the old generation's limit is derived from the options of Node.js.
+ * generations. The young generation can take 96 MB of that sum, however small the user has made the old generation. So
+ * the old generation's limit is derived from the options of Node.js.
  */
 import { memoize } from "effect/Function"
 import * as Predicate from "effect/Predicate"

@@ -217,12 +217,8 @@ const envForParts = (
 /** Hands a message to the part that handles its type. If the part throws, its state stays as it was. */
 const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Identity, env: StepEnv): void => {
   const { latestReplyMs = Infinity, now } = env
-  const { from, id, isReply, message, to } = read
-  // The fields are copied one by one, because a spread would cost as much as all the other handling of a message.
-  const received: Received<Tagged> =
-    latestReplyMs === Infinity
-      ? read
-      : { _tag: "Received", from, to, id, isReply, message, replyBy: now + latestReplyMs }
+  const { from, message } = read
+  const received: Received<Tagged> = latestReplyMs === Infinity ? read : { ...read, replyBy: now + latestReplyMs }
   let outcome: Outcome
   try {
     outcome = part.receive(next.state.slices, received, envForParts(identity, env))

@@ -92,26 +92,7 @@ export class Draft implements Turn {
   readonly perStepRecords: ReadonlyMap<Part, Array<JournalRecord>> | undefined
 
   constructor(before: State, now: number, perStepParts: ReadonlyArray<Part> = []) {
-    // The fields are copied one by one. If a spread copies an object that a spread has made, Node 20 gives each copy a
-    // new hidden class, which slows down all code that reads the state.
-    this.state = {
-      identity: before.identity,
-      nextId: before.nextId,
-      nextCallId: before.nextCallId,
-      calls: before.calls,
-      lines: before.lines,
-      time: now,
-      awake: before.awake,
-      alarm: before.alarm,
-      suspendedUntilMs: before.suspendedUntilMs,
-      skipLogLimit: before.skipLogLimit,
-      loggedErrorCodes: before.loggedErrorCodes,
-      slices: before.slices,
-      health: before.health,
-      availability: before.availability,
-      initialSync: before.initialSync,
-      earlyReads: before.earlyReads
-    }
+    this.state = { ...before, time: now }
     this.messages = []
     this.counts = []
     this.actions = []

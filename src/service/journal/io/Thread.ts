@@ -64,7 +64,7 @@ export const start = Effect.fnUntraced(function* (watch: Watch) {
     port.close()
     for (const reply of pending.splice(0)) reply({ results: [], failure: exitError })
   }
-  worker.on("error", (error) => onExit(error.message))
+  worker.on("error", (error: Error) => onExit(error.message))
   worker.on("exit", (code) => onExit(`exit code ${code}`))
   // Like any file I/O, the thread keeps the process alive only while it has work. `test --virtual-time` relies on that:
   // it stops the clock while a worker is referenced or has a listener for messages. Hence also the separate port.

@@ -6,7 +6,7 @@
  * rewrite it. It does without Effect, which every thread would have to load.
  */
 import * as Fs from "node:fs"
-import { MessageChannel, type MessagePort, workerData } from "node:worker_threads"
+import { type MessagePort, workerData } from "node:worker_threads"
 import { findMismatch, freeBytesOf, type Operation, type Outcome, type Result } from "./Operation.ts"
 
 /** What a thread is started with. */
@@ -17,7 +17,11 @@ export interface ThreadData {
 }
 
 /** An error of a system call as plain data, because a cloned `Error` loses `code` and `errno`. */
-export type SystemError = Pick<NodeJS.ErrnoException, "code" | "errno" | "message">
+export interface SystemError {
+  readonly code: string | undefined
+  readonly errno: number | undefined
+  readonly message: string
+}
 
 const { port, progress }: ThreadData = workerData
 
@@ -82,19 +86,16 @@ const performAll = (operations: ReadonlyArray<Operation>): Outcome<SystemError> 
   return { results }
 }
 
-const { port1: closedPort } = new MessageChannel()
-closedPort.close()
-
 /**
- * Frees the buffers that were written or read, by a transfer to a closed port (Node 20 lacks `ArrayBuffer.transfer`).
- * Left to the garbage collector, tens of megabytes of them would pile up in each thread.
+ * Frees the buffers that were written or read. Left to the garbage collector, tens of megabytes of them would pile up
+ * in each thread.
  */
 const freeBuffers = (operations: ReadonlyArray<Operation>, results: ReadonlyArray<Result>): void => {
   const written = operations.filter((operation) => operation.call === "write").map(({ bytes }) => bytes)
   const read = results.filter((result) => result instanceof Uint8Array)
-  const buffers = new Set([...written, ...read].map(({ buffer }) => buffer))
-  const transferList = [...buffers].filter((buffer) => buffer instanceof ArrayBuffer)
-  closedPort.postMessage(undefined, transferList)
+  for (const { buffer } of [...written, ...read]) {
+    if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0)
+  }
 }
 
 port.on("message", (operations: ReadonlyArray<Operation>) => {

@@ -94,7 +94,7 @@ export class Draft implements Parts {
     pendingCause: PendingCause = cause === "expiry" ? cause : "write"
   ): void {
     if (ranges.length === 0) return void (added && this.#add(added))
-    const removedByKey = new Map<string, ReadonlyArray<Version>>()
+    const removedByKey = new Map<string, Array<Version>>()
     for (const range of ranges) {
       // A batch of expired versions is applied whole, although it also touches the ranges next to it. The digests that
       // peers compare do not account for a postponed rest, so it would start needless pulls.
@@ -104,7 +104,7 @@ export class Draft implements Parts {
       // Single dots are not charged to the budget, because the size of a message already bounds their number.
       if (dotCount > 1) this.budget -= isWhole ? versions.length : work
       if (rest !== undefined) this.#postpone(rest, pendingCause)
-      for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
+      for (const version of versions) removedByKey.getOrInsert(version.key, []).push(version)
     }
     if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
     for (const [key, removed] of removedByKey) {

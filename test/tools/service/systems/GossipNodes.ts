@@ -9,7 +9,7 @@ import * as Nodes from "../Nodes.ts"
 import * as Processes from "../Processes.ts"
 import type { StartOptions } from "./System.ts"
 
-// Run.mjs puts the bundles of a command and of its programs into one folder.
+// Bundle.mjs puts the bundles of a command and of its programs into one folder.
 const member = fileURLToPath(new URL("Member.mjs", import.meta.url))
 
 /** Starts a server and nodes with journals. `watched` is the part whose writes go to the watcher. */

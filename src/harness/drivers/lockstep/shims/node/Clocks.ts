@@ -33,27 +33,18 @@ const installIntl = (channel: Channel): void => {
   }
 }
 
-/** Node has Temporal since version 26. Its types lack it. */
-declare const Temporal:
-  | {
-      readonly Now: { readonly timeZoneId: () => string }
-      readonly Instant: new (epochNs: bigint) => {
-        readonly toZonedDateTimeISO: (zone: unknown) => Record<`toPlain${"Date" | "Time" | "DateTime"}`, () => unknown>
-      }
-    }
-  | undefined
-
 const installTemporal = (channel: Channel): void => {
+  // Node can be built without Temporal.
   if (typeof Temporal === "undefined") return
   const { Instant, Now } = Temporal
   const instant = () => new Instant(channel.readWallNs())
-  const zoned = (zone: unknown = Now.timeZoneId()) => instant().toZonedDateTimeISO(zone)
+  const zoned = (zone: Temporal.TimeZoneLike = Now.timeZoneId()) => instant().toZonedDateTimeISO(zone)
   Object.assign(Now, {
     instant,
     zonedDateTimeISO: zoned,
-    plainDateTimeISO: (zone: unknown) => zoned(zone).toPlainDateTime(),
-    plainDateISO: (zone: unknown) => zoned(zone).toPlainDate(),
-    plainTimeISO: (zone: unknown) => zoned(zone).toPlainTime()
+    plainDateTimeISO: (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainDateTime(),
+    plainDateISO: (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainDate(),
+    plainTimeISO: (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainTime()
   })
 }
 

@@ -189,8 +189,7 @@ const installAtomicsWait = (channel: Channel): void => {
  * task that Node's async hooks do not report.
  */
 const installAtomicsWaitAsync = (api: CallbackApi): void => {
-  const { notify, wait } = Atomics
-  const realWaitAsync: (...args: Array<unknown>) => { readonly value: unknown } = Reflect.get(Atomics, "waitAsync")
+  const { notify, wait, waitAsync: realWaitAsync } = Atomics
   const waiters = new Set<{ readonly buffer: unknown; readonly offset: number; readonly end: (how: unknown) => void }>()
   const offsetOf = (array: Int32Array, index: number) => array.byteOffset + index * array.BYTES_PER_ELEMENT
   Object.assign(Atomics, {

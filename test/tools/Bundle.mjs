@@ -1,7 +1,7 @@
 /**
- * Bundles and runs a TypeScript program of this project, because Node 20 cannot run TypeScript:
- * `node src/build/Run.mjs FILE.ts`. Further `.ts` files are programs that the first one spawns, and are bundled beside
- * it. The remaining arguments are passed on.
+ * Bundles and runs a tool: `node test/tools/Bundle.mjs FILE.ts`. Node could not run it as it is, because the journal
+ * and the report pages import text files. Further `.ts` files are programs that the first one spawns, and are bundled
+ * beside it. The remaining arguments are passed on.
  */
 import { basename, dirname, resolve } from "node:path"
 import process from "node:process"
@@ -21,7 +21,7 @@ await build({
   packages: "external",
   platform: "node",
   format: "esm",
-  target: "node20",
+  target: "node26",
   outExtension: { ".js": ".mjs" },
   logLevel: "warning"
 })
