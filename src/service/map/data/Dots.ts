@@ -85,14 +85,21 @@ export class Dots {
 
   /** Builds the trie in bulk, and yields after each slice of work. Returns the live versions, in the order of dots. */
   *loadTrie(): Generator<void, ReadonlyArray<Version>> {
-    const items = this.#segments.keysArray()
-    const hashes = Array<number>(items.length)
-    for (let from = 0; from < items.length; from += hashesPerSlice) {
-      if (from > 0) yield
-      items.slice(from, from + hashesPerSlice).forEach((segment, index) => (hashes[from + index] = hashOf(segment)))
+    const { size } = this.#segments
+    const [hashes, items, versions] = [
+      Array<number>(size),
+      Array<Segment>(size),
+      Array<Version>(size - this.rangeCount)
+    ]
+    let [index, versionCount] = [0, 0]
+    for (const segment of this.#segments.keys()) {
+      if (!isRange(segment)) versions[versionCount++] = segment
+      hashes[index] = hashOf(segment)
+      items[index] = segment
+      if (++index % hashesPerSlice === 0) yield
     }
     this.trie = yield* HashTrie.load({ hashes, items })
-    return items.filter((segment): segment is Version => !isRange(segment))
+    return versions
   }
 
   /** The last segment that begins before a dot of this writer. */

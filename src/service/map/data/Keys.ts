@@ -177,19 +177,21 @@ export class Keys {
    */
   static *load(versions: ReadonlyArray<Version>, changes: ChangeLog, nowMs: number): Generator<void, Keys> {
     const loaded = new Keys()
-    const slots: Array<Slot> = []
-    const keys: Array<string> = []
+    // An array that grows leaves twice its size as garbage, which an idle node never collects.
+    const [keys, slots] = [Array<string>(versions.length), Array<Slot>(versions.length)]
+    let last = -1
     for (const bucket of SampleSort.sort(versions, compareKeys)) {
       for (const version of bucket) {
-        const siblings = keys.at(-1) === version.key ? contentsOf(slots.pop()) : noContents
-        if (siblings === noContents) keys.push(version.key)
+        const siblings = keys[last] === version.key ? contentsOf(slots[last]) : noContents
+        if (siblings === noContents) keys[++last] = version.key
         const slot = slotOf(version.key, withVersion(siblings.versions, version), undefined, nowMs)
-        slots.push(slot)
+        slots[last] = slot
         loaded.#countVersion(version, 1)
         loaded.#countChange(siblings, contentsOf(slot))
       }
       yield
     }
+    keys.length = slots.length = last + 1
     loaded.slots = SortedMap.fromSorted(keys, slots, SortedMap.ascending)
     yield
     const expiring = versions.filter(({ deadlineMs }) => deadlineMs !== undefined)

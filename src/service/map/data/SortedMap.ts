@@ -18,7 +18,6 @@ export interface SortedMap<K, V> {
   /** The iterators begin at `from`, or else at the first key. Changing the map invalidates them. */
   keys(from?: K): IterableIterator<K>
   values(from?: K): IterableIterator<V>
-  keysArray(): Array<K>
   clone(): this
 }
 
