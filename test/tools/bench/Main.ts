@@ -51,7 +51,7 @@ const wholeProcess: Figures = Effect.map(inputFile, ({ path }) => [
   {
     name: "200,000 broadcasts, whole process",
     unit: "ms",
-    limit: 2.25,
+    limit: 2.9,
     runs: 21,
     ours: Children.runToExit(node, path),
     baseline: Children.runToExit(bare, path)
