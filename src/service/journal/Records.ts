@@ -5,6 +5,7 @@
  * line), which says that everything before it has reached the disk.
  */
 import * as Predicate from "effect/Predicate"
+import * as Crc32 from "effect/encoding/Crc32"
 import * as JsonParse from "../../node/protocol/JsonParse.ts"
 import type { Entry } from "../../node/runtime/persistence/Journal.ts"
 
@@ -22,19 +23,6 @@ const checksumBytes = 9
 const encoder = new TextEncoder()
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true })
 
-const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ 0xedb88320
-  return crc
-})
-
-/** CRC-32, as in gzip. Not that of `node:zlib`, because the simulator also runs in a browser. */
-const crc32 = (bytes: Uint8Array, from: number, to: number): number => {
-  let crc = -1
-  for (let index = from; index < to; index++) crc = (crc >>> 8) ^ (crcTable[(crc ^ (bytes[index] ?? 0)) & 0xff] ?? 0)
-  return ~crc
-}
-
 /** The byte at `index` of a line's checksum field, for this CRC. */
 const checksumByte = (crc: number, index: number): number =>
   index === 8 ? 0x20 : "0123456789abcdef".charCodeAt((crc >>> (28 - 4 * index)) & 0xf)
@@ -47,7 +35,7 @@ export const frame = (texts: ReadonlyArray<string>): Uint8Array => {
   const bytes = encoder.encode(texts.map((json) => `00000000 ${json}\n`).join(""))
   for (let start = 0; start < bytes.length;) {
     const end = bytes.indexOf(lineFeed, start)
-    const crc = crc32(bytes, start + checksumBytes, end)
+    const crc = Crc32.compute(bytes.subarray(start + checksumBytes, end))
     for (let index = 0; index < checksumBytes; index++) bytes[start + index] = checksumByte(crc, index)
     start = end + 1
   }
@@ -66,7 +54,7 @@ export const marker: Uint8Array = Uint8Array.of(lineFeed)
 
 /** Whether a line, without its line feed, has the right checksum. */
 export const isIntact = (line: Uint8Array): boolean => {
-  const crc = crc32(line, checksumBytes, line.length)
+  const crc = Crc32.compute(line.subarray(checksumBytes))
   for (let index = 0; index < checksumBytes; index++) if (line[index] !== checksumByte(crc, index)) return false
   return true
 }
