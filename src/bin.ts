@@ -45,5 +45,5 @@ const runFullParser = (): void => {
 if (!mayBePlain) runFullParser()
 else if (args.length === 0) loadPlainNode().main()
 else loadPlainNode().mainWithFlags(args, runFullParser)
-// Node writes that cache only on exit, and Maelstrom stops its nodes with SIGKILL.
+// Node writes the compile cache only on exit, and Maelstrom stops its nodes with SIGKILL.
 Module.flushCompileCache()

@@ -49,7 +49,7 @@ const playground = bundle({
   ],
   plugins: [withoutSchemaJit],
   format: "iife",
-  target: "es2022",
+  target: "es2025",
   outdir: "build/page",
   outExtension: { ".js": ".js.txt", ".css": ".css.txt" }
 })

@@ -9,7 +9,7 @@ import * as Stream from "effect/Stream"
 import { maelstromHistory, ok } from "../harness/readers/Fixtures.ts"
 import { assertRefused, dist, emptyFolder, lib, live, run, text, writes } from "./Executable.ts"
 
-/** By default, the young generation is large, whatever memory this machine has. */
+/** Sizes both generations. The default of `semiSpaceMb` gives a large young generation on every machine. */
 const heapOf = (oldMb: number, semiSpaceMb = 64) => ({
   NODE_OPTIONS: `--max-old-space-size=${oldMb} --max-semi-space-size=${semiSpaceMb}`
 })
@@ -80,8 +80,7 @@ it.live("judge prints the same verdicts, warnings and errors with a sized heap a
 it.live("judge gives its verdict with a sized heap where worker threads are forbidden", () =>
   live(
     Effect.gen(function* () {
-      const flag = process.allowedNodeEnvironmentFlags.has("--permission") ? "permission" : "experimental-permission"
-      const env = { NODE_OPTIONS: `--max-old-space-size=100 --${flag} --allow-fs-read=*` }
+      const env = { NODE_OPTIONS: "--max-old-space-size=100 --permission --allow-fs-read=*" }
       const { stderr, stdout } = yield* run(maelstromHistory("lin-kv-54"), { args: ["judge"], env })
       assert.include(stdout, "nonlinearizable", stderr)
     })

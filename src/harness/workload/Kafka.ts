@@ -176,7 +176,7 @@ const withJepsenRestore = <Op extends Operation>(call: Workload.Call<Op>): Workl
   restore: (saved) => {
     const restored = call.restore?.(fromJepsen(saved))
     if (restored === undefined || saved.request["type"] !== "assign") return restored
-    return Result.map(restored, (operation) => Object.assign(operation, { lacksOffsets: true }))
+    return Result.map(restored, (operation) => ({ ...operation, lacksOffsets: true }))
   }
 })
 

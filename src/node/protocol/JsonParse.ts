@@ -1,11 +1,10 @@
 /**
  * `JSON.parse` for texts with users' values. On a sound Node.js, {@link parse} is that very function.
  *
- * Node 26.0 to 26.10 alter field names (nodejs/node#63785). V8 reuses the name of an earlier object's
- * field if that name matches the beginning of the new name's escaped text: after `{"\\":1}`, it reads `{"\n":1}` as the
- * same object. The earlier object may be anything that the process has parsed, such as a peer's value or the
- * application's own data. So on such a release, a text with an escape in a field name is parsed a second time, with its
- * names percent-encoded.
+ * Node 26.0 to 26.10 can alter field names (nodejs/node#63785). V8 reuses the name of an earlier object's field if that
+ * name matches the beginning of the new name's escaped text: after `{"\\":1}`, it reads `{"\n":1}` as the same object.
+ * The earlier object may be anything that the process has parsed, such as a peer's value or the application's own data.
+ * So on such a release, a text with an escape in a field name is parsed a second time, with its names percent-encoded.
  */
 import type * as Schema from "effect/Schema"
 import { codeOf, Scanner } from "./Scanner.ts"

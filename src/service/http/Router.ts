@@ -77,6 +77,7 @@ export const split = (url: string): Target => {
 
 const badRequest = (detail: string): Result.Result<never, BadRequest> => Result.fail(new BadRequest({ detail }))
 
+/** Node refuses a URL with unescaped bytes beyond ASCII, so a text without `%` needs no decoding. */
 const percentDecode = (encoded: string, name: string): Result.Result<string, BadRequest> => {
   if (!encoded.includes("%")) return Result.succeed(encoded)
   return Result.try({

@@ -116,41 +116,8 @@ export const initial = (gossip: Gossip.State): State => ({
   idlePolls: IdlePolls.make([], 0)
 })
 
-/**
- * A state with some fields replaced. It is copied field by field (see `Gossip.update`), which saves up to a tenth of
- * the time of a put.
- */
-export const update = (state: State, changes: Partial<State>): State => {
-  const {
-    announcements,
-    checkpointMs,
-    gossip,
-    idlePolls,
-    lastStep,
-    nextBatchMs,
-    nextDot,
-    nextReapMs,
-    nodes,
-    process,
-    pendingPolls
-  } = state
-  return Object.assign(
-    {
-      gossip,
-      process,
-      nodes,
-      nextDot,
-      lastStep,
-      checkpointMs,
-      nextBatchMs,
-      nextReapMs,
-      announcements,
-      pendingPolls,
-      idlePolls
-    },
-    changes
-  )
-}
+/** The state with some fields replaced. */
+export const update = (state: State, changes: Partial<State>): State => ({ ...state, ...changes })
 
 /** The replica. */
 export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)

@@ -206,7 +206,7 @@ const probeIfUnclear = async (
   return ServerError.probe(socket, handshakeTimeoutMs, signal)
 }
 
-/** Makes the client stop at its first error. */
+/** Makes the client stop at its first error. It is only for a retry: a first attempt goes on from a full server. */
 const stopAtFirstError: Partial<ConnectionOptions> = { waitOnFirstConnect: () => false }
 
 /**

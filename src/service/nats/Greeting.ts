@@ -3,7 +3,8 @@
  * network path may have forged it. It is still needed, because nats-server 2.9 lists the other servers of its cluster
  * only there, unless that cluster changes later.
  *
- * The greeting is read directly from the socket, because the NATS client discards its list of servers.
+ * The greeting is read directly from the socket, because the NATS client discards its list of servers when it upgrades
+ * to TLS.
  */
 import type { Socket } from "node:net"
 import { isDeepStrictEqual } from "node:util"
@@ -13,7 +14,10 @@ import type { Advertised } from "./Endpoints.ts"
 /** The fields of an `INFO`. */
 export type Greeting = Readonly<Record<string, unknown>>
 
-/** Parses a greeting. Returns undefined unless the text is exactly one `INFO`. */
+/**
+ * Parses a greeting. Returns undefined unless the text is exactly one `INFO`: further unencrypted text may be forged,
+ * and must not pass for an `INFO` that came through TLS.
+ */
 const parse = (text: string): Greeting | undefined => {
   try {
     return JSON.parse(/^INFO\s+(\{[^\r\n]*)\r\n$/i.exec(text)?.[1] ?? "")

@@ -18,6 +18,14 @@ shared("the HTTP API of a standalone node", (it) => {
     }).pipe(Random.withSeed(1))
   )
 
+  it.effect("a key with unescaped bytes beyond ASCII is refused, and not taken for Latin-1", () =>
+    Effect.gen(function* () {
+      const { read, socket } = yield* bare((yield* Node).port)
+      socket.write(`${head("PUT /v1/keys/é", "Content-Length: 1")}1`)
+      assert.match(yield* read(/HTTP\/1.1 \d+/), /^HTTP\/1.1 400/)
+    })
+  )
+
   it.effect("pipelined requests take effect in their order, also many, behind a refusal, and after a half-close", () =>
     Effect.gen(function* () {
       const { read, socket } = yield* bare((yield* Node).port)

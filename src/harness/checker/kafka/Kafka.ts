@@ -180,11 +180,7 @@ const findOrderAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
 const groupByLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string, ReadonlyArray<LogOperation>> => {
   const logs = new Map<string, Array<LogOperation>>()
   const known = new Map<string, Set<string>>()
-  const add = (key: string, operation: LogOperation) => {
-    const requests = logs.get(key)
-    if (requests === undefined) logs.set(key, [operation])
-    else requests.push(operation)
-  }
+  const add = (key: string, operation: LogOperation) => logs.getOrInsert(key, []).push(operation)
   for (const operation of operations) {
     const keys = known.getOrInsertComputed(operation.client, () => new Set())
     const track = (key: string) => {

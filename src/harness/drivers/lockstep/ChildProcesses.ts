@@ -12,10 +12,7 @@ import type { Launch, Options, Outcome, SteppedProcess } from "./SteppedProcess.
 export interface Command {
   readonly file: string
   readonly args: ReadonlyArray<string>
-  /**
-   * Returns the environment variables to change, given the inherited environment and the seed of the process. A value
-   * of undefined unsets the variable.
-   */
+  /** Returns the environment variables to change, given the inherited environment and the seed of the process. */
   readonly env: (inherited: NodeJS.ProcessEnv, seed: number) => NodeJS.ProcessEnv
   /**
    * Whether the program runs under a shim. A shim prints an extra end-of-step marker at startup, to show that it has

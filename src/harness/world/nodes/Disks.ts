@@ -135,11 +135,10 @@ export const make = Effect.fnUntraced(function* ({ onError, nodes, nodeSeeds, se
     return new TracedDisk(new Disk(time, random, maxSyncMs), time.now)
   }
   const attach: Disks = (node, { backupMs = -Infinity, gate, remembers }) => {
-    const own = all.get(node) ?? []
+    const own = all.getOrInsert(node, [])
     const backup = () => own.findLast(({ sinceMs }) => sinceMs <= backupMs)?.backup(backupMs, time.now)
     const traced = (remembers ? own.at(-1) : backup()) ?? emptyDisk(node)
     if (traced !== own.at(-1)) own.push(traced)
-    all.set(node, own)
     const { cutPower, files } = traced.disk.start(gate)
     return {
       withJournal: (process) =>

@@ -29,10 +29,14 @@ const makeLogger = (): ((line: Log) => Effect.Effect<void>) => {
   const topics = new Map<string, ConditionLog.ConditionLog>()
   return ({ endsTopic, level, text, topic }) => {
     if (topic === undefined) return Effect.logWithLevel(level)(text)
-    const log = topics.get(topic) ?? ConditionLog.make()
-    if (endsTopic === true) return topics.delete(topic) ? log.end(text) : Effect.void
-    topics.set(topic, log)
-    return log.warn(text, { intervalMs: topicIntervalMs, level })
+    if (endsTopic !== true) {
+      return topics
+        .getOrInsertComputed(topic, () => ConditionLog.make())
+        .warn(text, { intervalMs: topicIntervalMs, level })
+    }
+    const log = topics.get(topic)
+    topics.delete(topic)
+    return log?.end(text) ?? Effect.void
   }
 }
 

@@ -18,7 +18,7 @@ export type Liveness = "alive" | "dead" | "unknown"
 /** Whether this is a name that {@link listen} gives. */
 export const isName = (name: string): boolean => /^lock\.[\da-f]{16}$/.test(name)
 
-/** The longest path of a socket on macOS; Linux allows 107 bytes. Node cuts off the rest without an error. */
+/** The longest path of a socket on macOS; Linux allows 107 bytes. */
 const maxPathBytes = 103
 
 /** A path to a socket that is short enough, valid until the scope closes; undefined if there is none. */

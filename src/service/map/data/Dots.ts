@@ -83,14 +83,16 @@ export class Dots {
     return this.#segments.keys()
   }
 
-  /** Builds the trie in bulk, and yields after each slice of work. Returns the live versions, in the order of dots. */
+  /**
+   * Builds the trie in bulk, and returns the live versions in the order of their dots. It yields after each slice of
+   * work. The dots must not change until it has returned.
+   */
   *loadTrie(): Generator<void, ReadonlyArray<Version>> {
+    // The arrays get their final size at once, as in `Keys.load`.
     const { size } = this.#segments
-    const [hashes, items, versions] = [
-      Array<number>(size),
-      Array<Segment>(size),
-      Array<Version>(size - this.rangeCount)
-    ]
+    const hashes = Array<number>(size)
+    const items = Array<Segment>(size)
+    const versions = Array<Version>(size - this.rangeCount)
     let [index, versionCount] = [0, 0]
     for (const segment of this.#segments.keys()) {
       if (!isRange(segment)) versions[versionCount++] = segment
