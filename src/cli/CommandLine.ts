@@ -117,14 +117,10 @@ export const run =
     Command.runWith(commands, { version: manifest.version })(normalizeArgs(args, commands)).pipe(
       Effect.catchIf(isShowHelp, ({ errors: [error] }) =>
         // Report only the first error. The parser mistakes the word after an unknown flag for a subcommand.
-        error === undefined
-          ? Effect.void
-          : new Process.UsageError({ message: `${formatParseError(error)} (see --help)` })
+        error === undefined ? Effect.void : Process.usage(`${formatParseError(error)} (see --help)`)
       ),
       Effect.mapError((error) =>
-        error instanceof Process.UsageError
-          ? new Process.UsageError({ message: error.message + maelstromHint(args) })
-          : error
+        error instanceof Process.UsageError ? Process.usage(error.message + maelstromHint(args)) : error
       ),
       Effect.provide([presenter, Completion.layer, Layer.sync(CliOutput.Formatter, Help.formatter)])
     )

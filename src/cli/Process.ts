@@ -159,7 +159,7 @@ const logWarnings = Effect.map(Effect.context<never>(), (context) => {
     .on("warning", (warning) => Effect.runForkWith(context)(Effect.logWarning(String(warning))))
 })
 
-const toUsageError = (error: Config.ConfigError): UsageError => new UsageError({ message: formatConfigError(error) })
+const toUsageError = (error: Config.ConfigError): UsageError => usage(formatConfigError(error))
 
 /** Sends a program's logs, and the report of its failure, to stderr, as its arguments and the variables say. */
 export const withStderrLogging = Effect.fnUntraced(

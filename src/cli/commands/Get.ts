@@ -25,7 +25,7 @@ export const get = Command.make(
   Effect.fnUntraced(function* ({ isRaw, key, withConflicts, ...options }) {
     yield* Input.checkKey(key)
     if (isRaw && withConflicts) {
-      return yield* new Process.UsageError({ message: "--raw: prints one value; leave out either it or --conflicts" })
+      return yield* Process.usage("--raw: prints one value; leave out either it or --conflicts")
     }
     const { entries, omitted } = yield* Cluster.withClient(options, (client) => client.get(key)).pipe(
       Effect.catchTag("Failed", ({ message }) => new Process.NoResult({ message }))

@@ -68,7 +68,7 @@ export const list = Command.make(
   },
   Effect.fnUntraced(function* ({ argument, countOnly, flag, keysOnly, ...options }) {
     if (argument !== undefined && flag !== undefined) {
-      return yield* new Process.UsageError({ message: "--prefix: is the same as PREFIX; leave out one of the two" })
+      return yield* Process.usage("--prefix: is the same as PREFIX; leave out one of the two")
     }
     yield* Cluster.withClient(options, (client) => {
       const pages = client.list(argument ?? flag ?? "")

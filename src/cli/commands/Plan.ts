@@ -162,7 +162,7 @@ export const plan = Command.make(
   Flags.parsers(described),
   Effect.fnUntraced(function* ({ check, down, maximum, median, ...given }) {
     if (down >= given.node_count) {
-      return yield* new Process.UsageError({ message: `--down: must be less than the ${given.node_count} nodes` })
+      return yield* Process.usage(`--down: must be less than the ${given.node_count} nodes`)
     }
     const limits = { median, maximum, down }
     const found = Plan.make(given, limits)

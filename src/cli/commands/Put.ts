@@ -28,7 +28,7 @@ export const put = Command.make(
   Effect.fnUntraced(function* ({ argument, file, isText, key, ttlMs, ...options }) {
     yield* Input.checkKey(key)
     if (argument !== undefined && file !== undefined) {
-      return yield* new Process.UsageError({ message: "--file: has the value; leave out either it or VALUE" })
+      return yield* Process.usage("--file: has the value; leave out either it or VALUE")
     }
     if (argument !== undefined && argument !== "-") {
       const value = isText ? argument : yield* Input.parseArgument(argument, ", or with --text; --file reads a file")
@@ -36,9 +36,7 @@ export const put = Command.make(
     }
     const source = argument ?? file
     if (source === undefined) {
-      return yield* new Process.UsageError({
-        message: "VALUE: is missing; give it, or - for standard input, or --file"
-      })
+      return yield* Process.usage("VALUE: is missing; give it, or - for standard input, or --file")
     }
     const text = yield* Input.readText(source)
     yield* Cluster.withClient(

@@ -307,7 +307,7 @@ export const refuseBesideScript = (flags: FlagValues, scripted: string): Effect.
   const [name] = flags.find(([flag, value]) => flag !== "workload" || value !== scripted) ?? []
   return name === undefined
     ? Effect.void
-    : new Process.UsageError({ message: `--${flagOf(name)}: a JSON script has its own settings; edit them there` })
+    : Process.usage(`--${flagOf(name)}: a JSON script has its own settings; edit them there`)
 }
 
 /** Formats a shell command with these flags. */

@@ -32,7 +32,7 @@ export interface Loaded extends Restore.Restored {
 
 /** Converts an error in a history to one that names its file. */
 export const refuse = (source: string, error: Invalid.Invalid): Process.UsageError =>
-  new Process.UsageError({ message: `${source}: ${Numbers.unseal(Invalid.format(error))}` })
+  Process.usage(`${source}: ${Numbers.unseal(Invalid.format(error))}`)
 
 /** The error for a history whose bytes cannot be read. */
 export const unreadable = (cause: unknown): Invalid.Invalid =>
@@ -57,7 +57,7 @@ export interface Input {
 const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
   const { stdin, stdinIsTerminal } = yield* Stdio.Stdio
   if (!isNamed && (yield* stdinIsTerminal)) {
-    return yield* new Process.UsageError({ message: `name a history, or pipe one in; ${Reader.forms}` })
+    return yield* Process.usage(`name a history, or pipe one in; ${Reader.forms}`)
   }
   const input: Input = {
     source: "standard input",
@@ -81,7 +81,7 @@ const openPath = Effect.fnUntraced(
     const input: Input = { source: file, bytes: streamFile(file), run, workload }
     return input
   },
-  Effect.catchTag("FolderError", ({ message }) => new Process.UsageError({ message }))
+  Effect.catchTag("FolderError", ({ message }) => Process.usage(message))
 )
 
 /** Finds the history at a path, or on standard input if the path is `-` or absent. */

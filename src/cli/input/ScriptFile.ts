@@ -21,7 +21,7 @@ const maxBytes = 100_000
 /** The script of a run with a million requests is about this long. */
 const maxJsonBytes = 200_000_000
 
-const refusal = (path: string, reason: string) => new Process.UsageError({ message: `--script: ${path} ${reason}` })
+const refusal = (path: string, reason: string) => Process.usage(`--script: ${path} ${reason}`)
 
 /** The lines of a file, which must not be blank. */
 const readLines = Effect.fnUntraced(function* (path: string, limitBytes: number) {

@@ -61,7 +61,7 @@ const chooseModels = Effect.fnUntraced(function* (
 ) {
   if (given !== undefined && !isTransactional(workload)) {
     const message = `--consistency-models: works only with transactions, not with ${workload}`
-    return yield* new Process.UsageError({ message })
+    return yield* Process.usage(message)
   }
   if (given !== undefined) return { models: given }
   if (run === undefined || !isTransactional(workload)) return { models: [defaultModel] as const }
@@ -72,7 +72,7 @@ const chooseModels = Effect.fnUntraced(function* (
   const models = yield* Effect.forEach(run.consistencyModels, (name) => {
     const model = Models.names.find((one) => one === name)
     const message = `${source}: its run checked ${JSON.stringify(name)}, which judge cannot; give --consistency-models`
-    return model === undefined ? new Process.UsageError({ message }) : Effect.succeed(model)
+    return model === undefined ? Process.usage(message) : Effect.succeed(model)
   })
   return { models }
 })

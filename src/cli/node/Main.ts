@@ -12,7 +12,7 @@ import * as Node from "./Node.ts"
 export const main = (): void =>
   Process.warnOfUnknownVariables.pipe(
     Effect.andThen(Effect.flatMap(Config.all(Node.config), Node.serve)),
-    Effect.catchTag("ConfigError", (error) => new Process.UsageError({ message: Process.formatConfigError(error) })),
+    Effect.catchTag("ConfigError", (error) => Process.usage(Process.formatConfigError(error))),
     Process.run
   )
 

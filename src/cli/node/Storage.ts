@@ -52,7 +52,7 @@ export const toProcessError = ({
   during,
   message
 }: FileJournal.JournalError): Process.UsageError | Process.OutputFailed =>
-  during === "start" ? new Process.UsageError({ message }) : new Process.OutputFailed({ message })
+  during === "start" ? Process.usage(message) : new Process.OutputFailed({ message })
 
 /** Runs a node on standard input and output, with a journal if it has a data folder. */
 export const serve = Effect.fnUntraced(function* (options: Flags & Node.Options) {
