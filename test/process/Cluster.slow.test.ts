@@ -32,7 +32,7 @@ const cluster = Effect.fnUntraced(function* (size: number, args: ReadonlyArray<s
     const node = nodes.get(dest)
     assert.isDefined(node, `${dest} is not a node`)
     const values = valuesOf(message)
-    if (values.length > 0) delivered.getOrInsert(dest, []).push(...values)
+    if (values.length > 0) delivered.set(dest, [...(delivered.get(dest) ?? []), ...values])
     return node.send(line)
   }
   const route = Effect.fnUntraced(function* (line: string) {
