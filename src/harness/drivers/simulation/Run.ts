@@ -14,6 +14,7 @@ import type * as Scope from "effect/Scope"
 import * as Issue from "../../../node/protocol/Issue.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
+import * as EngineCheck from "../../../node/runtime/setup/EngineCheck.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Fault, Operation } from "../../history/History.ts"
 import type * as Workload from "../../workload/Workload.ts"
@@ -94,6 +95,7 @@ export const start: <A, E, R, Op extends Operation>(
     options: Options<A, E, R, Op>,
     progress: (progress: Progress) => Effect.Effect<void> = () => Effect.void
   ) {
+    yield* EngineCheck.check
     const { parts, scenario, topology = "whole", workload } = options
     const disks = options.disks ?? scenario.disks
     const nodes = yield* validate(scenario, options.nodes)
