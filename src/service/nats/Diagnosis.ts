@@ -48,8 +48,9 @@ export const codeOf = (error: unknown): string => {
   return "code" in error ? String(error.code) : codeOf(error.cause)
 }
 
-/** Whether the server answered a TLS handshake with unencrypted text. */
-export const isNotTls = (error: unknown): boolean => codeOf(error) === "ERR_SSL_WRONG_VERSION_NUMBER"
+/** Whether the server answered a TLS handshake with unencrypted text. Node 26.0's OpenSSL gives the second code. */
+export const isNotTls = (error: unknown): boolean =>
+  codeOf(error) === "ERR_SSL_WRONG_VERSION_NUMBER" || codeOf(error) === "ERR_SSL_PACKET_LENGTH_TOO_LONG"
 
 /**
  * The readable text of an error. OpenSSL's `message` begins with memory addresses and ends with source locations, so

@@ -59,8 +59,9 @@ describe("OpenTelemetry's variables", () => {
         for (const [key, stringValue] of Object.entries(expected)) {
           assert.deepInclude(resource.attributes, { key, value: { stringValue } })
         }
+        // Protobuf's JSON may leave out a field that has its default value.
         assert.deepStrictEqual(
-          scopeMetrics[0].metrics.map(({ unit }: { unit: string }) => unit),
+          scopeMetrics[0].metrics.map(({ unit = "" }: { unit?: string }) => unit),
           ["s", "By", ""]
         )
       })
