@@ -2,7 +2,7 @@
 import dns from "node:dns"
 import { Socket } from "node:net"
 import { afterEach, assert, beforeEach, it, vi } from "@effect/vitest"
-import { Misconfiguration, NotTlsFirst } from "../../../src/service/nats/Diagnosis.ts"
+import { isNotTls, Misconfiguration, NotTlsFirst } from "../../../src/service/nats/Diagnosis.ts"
 import { ServerError } from "../../../src/service/nats/ServerError.ts"
 import { tryEachAddress } from "../../../src/service/nats/TlsFirst.ts"
 import { lookupOf } from "../../nats/Dns.ts"
@@ -125,4 +125,14 @@ it("with TLS first, the most useful error of two addresses is reported, whicheve
     const reports = [await reportOf(better, worse), await reportOf(worse, better)]
     for (const report of reports) assert.strictEqual(report, better)
   }
+})
+
+// No Node.js in CI gives the second code, which is that of Node 26.0.
+it.each([
+  ["ERR_SSL_WRONG_VERSION_NUMBER", true],
+  ["ERR_SSL_PACKET_LENGTH_TOO_LONG", true],
+  ["ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED", false]
+])("whether OpenSSL's error %s means that the server has sent unencrypted text: %s", (code, expected) => {
+  const cause = Object.assign(new Error("handshake"), { code })
+  assert.strictEqual(isNotTls(new Error("connection", { cause })), expected)
 })
