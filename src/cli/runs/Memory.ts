@@ -10,7 +10,7 @@ import type * as Settings from "../../node/gossip/Settings.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import { number, size } from "../../node/text/Words.ts"
-import { UsageError } from "../Process.ts"
+import { usage, type UsageError } from "../Process.ts"
 import * as Zones from "../../harness/history/Zones.ts"
 
 /** Bytes per item, measured in broadcast runs with 5 to 2,000 nodes. */
@@ -66,5 +66,5 @@ export const ensureEnough = (
     `${number((rate * time_limit) / 1000)} requests to ${number(node_count)} nodes take at least ${size(neededBytes)} of memory, and ` +
     `Node.js has ${size(limitBytes)}; lower --time-limit, --rate or --node-count, or give it more, as in ` +
     `NODE_OPTIONS=--max-old-space-size=${Math.ceil((1.5 * neededBytes) / 2 ** 20)}`
-  return Effect.fail(new UsageError({ message }))
+  return Effect.fail(usage(message))
 }
