@@ -10,12 +10,18 @@ it.live.each([{ args: [] }, { args: ["serve", "--standalone"] }, { args: ["simul
     live(Effect.map(run("", { args, execArgv: ["--import", asNode24] }), (one) => assertRefused(one, "26", "24.20.0")))
 )
 
-it.live("a node does not start on a runtime that lacks the functions of Node.js 26", () =>
+const withoutBuiltIns =
+  "data:text/javascript,delete Map.prototype.getOrInsert; delete Map.prototype.getOrInsertComputed"
+
+it.live.each([
+  { what: "a node", args: [] },
+  { what: "a simulation", args: ["simulate"] }
+])("$what does not start on an engine that lacks the built-ins of Node.js 26", ({ args }) =>
   live(
     Effect.gen(function* () {
-      const execArgv = ["--import", "data:text/javascript,delete Map.prototype.getOrInsert"]
+      const execArgv = ["--import", withoutBuiltIns]
       const init = { src: "c1", dest: "n1", body: { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] } }
-      const { exitCode, stderr, stdout } = yield* run(`${JSON.stringify(init)}\n`, { execArgv })
+      const { exitCode, stderr, stdout } = yield* run(`${JSON.stringify(init)}\n`, { args, execArgv })
       assert.include(stderr, "Node.js 26")
       assert.strictEqual(stdout, "")
       assert.notStrictEqual(exitCode, 0)

@@ -27,6 +27,13 @@ it.live("a dry run prints each key once, and the warnings and the format on stan
   })
 )
 
+it.live("a list with text after a semicolon is refused, and the error shows that text", () =>
+  Effect.map(dryRun("192.0.2.1 ; block\n192.0.2.2 ; allow"), ({ exitCode, stderr, stdout }) => {
+    assert.deepStrictEqual([exitCode, stdout], [2, ""])
+    assertMentions(stderr, "allow")
+  })
+)
+
 it.live("import reads a pipe that has a name, as the shell's <(…) does", () =>
   live(
     Effect.gen(function* () {

@@ -5,7 +5,9 @@ import { gzipSync } from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as RunFiles from "../../../src/cli/output/RunFiles.ts"
 import { histories, lines } from "../../harness/checker/Jepsen.ts"
+import * as Proxy from "../../harness/checker/Proxy.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { run, simulate } from "../CommandLine.ts"
 import { event, maelstromHistories, maelstromHistory, ok } from "../../harness/readers/Fixtures.ts"
@@ -513,6 +515,20 @@ it.live.each(["broadcast", "add"])("judge shows the stable latency of a history 
       ]
       const { stdout } = yield* judge("", history.map((fields) => echo(fields)).join("\n"))
       assertMentions(stdout, "stable latency 675 ms")
+    })
+  )
+)
+
+it.live("judge finds the node that has exited in the folder of an aborted run", () =>
+  live(
+    Effect.gen(function* () {
+      const [{ report }, folder] = [
+        yield* Proxy.run("echo", { fails: ({ count }) => count === 14 }),
+        yield* emptyFolder
+      ]
+      yield* RunFiles.write(folder, report, "")
+      const { signature, valid } = JSON.parse((yield* run(["judge", "--json", folder])).stdout)
+      assert.deepStrictEqual([valid, signature], [false, [Proxy.exitKind]])
     })
   )
 )

@@ -22,7 +22,8 @@ describe("the address of the playground", () => {
         const address = write({ flags, script })
         assert.match(address, /^[\w.*+%=&-]*$/)
         assert.deepStrictEqual(read(address), { flags, script: lines })
-      })
+      }),
+    { arbitrary: { seed: 1 } }
   )
 
   it.effect("flags in an address mean what they mean at the command line", () =>

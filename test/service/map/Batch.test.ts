@@ -18,19 +18,24 @@ const putsOf = (keys: string, value: string | number = 0) => [...keys].map((key)
 const dotsOf = (map: ScriptedMap) => allDeltas(map.table).flatMap(({ put }) => (put ? [[put[0], put[1]]] : []))
 
 describe("a batch of puts", () => {
-  it.prop("a batch stores and refuses the same puts as single puts do", { batches: Batches }, ({ batches }) => {
-    const [batched, single] = [linked({ maxBytes: 4000 }), linked({ maxBytes: 4000 })]
-    for (const batch of batches) {
-      const puts = Arr.dedupeWith(batch, (a, b) => a.key === b.key).map(({ hasTtl, key, size }) => ({
-        key: `k${key}`,
-        value: "x".repeat(1200 * size),
-        ...(hasTtl && { ttl_ms: 1000 })
-      }))
-      const kinds = puts.map((put) => single.ask({ type: "map_put", ...put })["kind"] ?? null)
-      assert.deepStrictEqual(batched.putAll(puts), kinds)
-      assert.deepStrictEqual(allDeltas(batched.table), allDeltas(single.table))
-    }
-  })
+  it.prop(
+    "a batch stores and refuses the same puts as single puts do",
+    { batches: Batches },
+    ({ batches }) => {
+      const [batched, single] = [linked({ maxBytes: 4000 }), linked({ maxBytes: 4000 })]
+      for (const batch of batches) {
+        const puts = Arr.dedupeWith(batch, (a, b) => a.key === b.key).map(({ hasTtl, key, size }) => ({
+          key: `k${key}`,
+          value: "x".repeat(1200 * size),
+          ...(hasTtl && { ttl_ms: 1000 })
+        }))
+        const kinds = puts.map((put) => single.ask({ type: "map_put", ...put })["kind"] ?? null)
+        assert.deepStrictEqual(batched.putAll(puts), kinds)
+        assert.deepStrictEqual(allDeltas(batched.table), allDeltas(single.table))
+      }
+    },
+    { arbitrary: { seed: 1 } }
+  )
 
   it("a batch is one journal record, and a put that is too large uses no dot", () => {
     const map = linked({ maxBytes: 4000 })

@@ -127,7 +127,7 @@ it("with TLS first, the most useful error of two addresses is reported, whicheve
   }
 })
 
-// No Node.js in CI gives the second code, which is that of Node 26.0.
+// Node 26.0 gives ERR_SSL_PACKET_LENGTH_TOO_LONG, and CI does not run that version.
 it.each([
   ["ERR_SSL_WRONG_VERSION_NUMBER", true],
   ["ERR_SSL_PACKET_LENGTH_TOO_LONG", true],

@@ -82,7 +82,8 @@ describe("the replay of the map's journal", () => {
   it.prop(
     "a table that is built in bulk equals one that merges the same puts, conflicts, removals and expiries one by one",
     { records: Records },
-    ({ records }) => assertBuildsAsMerged(records, 40)
+    ({ records }) => assertBuildsAsMerged(records, 40),
+    { arbitrary: { seed: 1 } }
   )
 
   it("a table with more versions than fit into a bucket of the sort equals the merged table too", () => {

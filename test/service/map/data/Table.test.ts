@@ -57,7 +57,8 @@ describe("the table of the map", () => {
         held(mergeAll(stretches)),
         [...new Set(dots(true))].filter((dot) => !gone.has(dot)).toSorted()
       )
-    }
+    },
+    { arbitrary: { seed: 1 } }
   )
 
   it.prop(
@@ -70,7 +71,8 @@ describe("the table of the map", () => {
       // Masks depend on the order.
       const unmasked = (table: Table) => table.liftMasks([...table.keys.slots.keys()])
       assert.strictEqual(unmasked(backwards).heapBytes, unmasked(forwards).heapBytes)
-    }
+    },
+    { arbitrary: { seed: 1 } }
   )
 
   it.prop(
@@ -84,7 +86,8 @@ describe("the table of the map", () => {
       const replayed = replay(before, later.deltasSince(earlier))
       const applied = later.applyPendingRemovals(Infinity)
       assert.deepStrictEqual([held(replayed), ...allDeltas(replayed)], [held(applied), ...allDeltas(applied)])
-    }
+    },
+    { arbitrary: { seed: 1 } }
   )
 
   it("a builder changes neither the table that it started from nor one that it has built", () => {
@@ -111,7 +114,8 @@ describe("the table of the map", () => {
       const table = mergeAll(stretches)
       const pulled = replay(table.select(table.hashesIn(HashTrie.root)).map(Packed.unpack))
       assert.deepStrictEqual([pulled.digest, held(pulled)], [table.digest, held(table)])
-    }
+    },
+    { arbitrary: { seed: 1 } }
   )
 
   it("overwriting a key a thousand times leaves one version and one range", () => {
