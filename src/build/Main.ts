@@ -25,6 +25,7 @@ const page = bundle({
     "src/harness/report/page/browser/Style.css"
   ],
   format: "iife",
+  // Reports are shared, so they must also open in older browsers.
   target: "es2022",
   outdir: "build/page",
   outExtension: { ".js": ".js.txt", ".css": ".css.txt" }

@@ -2,7 +2,7 @@
  * Checks that JSON can hold a value unaltered. A schema does not ensure that: `Schema.Number` allows NaN, which would
  * be printed as `null`, and `Schema.Unknown` allows a Set, which would be printed as `{}`.
  */
-// This lib is not in tsconfig.json, because the TypeScript 6 that typedoc needs would refuse that file.
+// typedoc needs TypeScript 6, which would refuse a tsconfig.json that lists this lib.
 /// <reference lib="es2026.json" />
 import * as Issue from "./Issue.ts"
 import { Printed } from "./JsonText.ts"

@@ -206,7 +206,10 @@ const probeIfUnclear = async (
   return ServerError.probe(socket, handshakeTimeoutMs, signal)
 }
 
-/** Makes the client stop at its first error. It is only for a retry: a first attempt goes on from a full server. */
+/**
+ * Makes the client stop at its first error. Only a retry uses it: in a first attempt, the client must try another
+ * server if this one is at its `max_connections`.
+ */
 const stopAtFirstError: Partial<ConnectionOptions> = { waitOnFirstConnect: () => false }
 
 /**

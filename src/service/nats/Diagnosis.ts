@@ -48,7 +48,7 @@ export const codeOf = (error: unknown): string => {
   return "code" in error ? String(error.code) : codeOf(error.cause)
 }
 
-/** Whether the server answered a TLS handshake with unencrypted text. Node 26.0's OpenSSL gives the second code. */
+/** Whether the server answered a TLS handshake with unencrypted text. Node 26.0 takes it for too long a packet. */
 export const isNotTls = (error: unknown): boolean =>
   codeOf(error) === "ERR_SSL_WRONG_VERSION_NUMBER" || codeOf(error) === "ERR_SSL_PACKET_LENGTH_TOO_LONG"
 

@@ -45,9 +45,9 @@ export interface Options extends Omit<Connection.Options, "name"> {
   readonly node?: string | undefined
   /**
    * What a starting node does if no NATS server answers. If true, it waits for one attempt at each server, and then
-   * fails. If false, it starts within about a second, and keeps trying in the background, as a test needs that starts
-   * its server at the same time. Default: true, but false for a service or `join` with a journal, whose node can answer
-   * from its disk.
+   * fails. If false, it starts within about a second, and keeps trying in the background. Use false in a test that
+   * starts the node and its server together. Default: true, but false for a service or `join` with a journal, whose
+   * node can answer from its disk.
    *
    * @since 0.3.0
    */

@@ -95,6 +95,7 @@ export const start: <A, E, R, Op extends Operation>(
     options: Options<A, E, R, Op>,
     progress: (progress: Progress) => Effect.Effect<void> = () => Effect.void
   ) {
+    // The simulator uses the new built-ins before any node makes this check.
     yield* EngineCheck.check
     const { parts, scenario, topology = "whole", workload } = options
     const disks = options.disks ?? scenario.disks

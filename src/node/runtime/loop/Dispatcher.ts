@@ -55,7 +55,7 @@ export const make = Effect.fnUntraced(function* (
   const [{ awake }, { batches }, { stalls }] = [yield* Self, yield* Transport, yield* Journal.Journal]
 
   // A step's effects lead to further steps: a handler ends, a call returns, the timer fires. So the definitions here
-  // are circular: `dispatch` and `signalAwake` refer to constants below, which all exist before the first step runs.
+  // are circular: the next three refer to constants below, which all exist before the first step runs.
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
     Effect.flatMap(step(input), input._tag === "Lines" && batches === true ? applyChunk : apply)
   const tick = (atMs: number): Effect.Effect<void> =>

@@ -1,6 +1,6 @@
 /**
- * Refuses a JavaScript engine that is too old. A node on it would join its cluster, and then fail at the first function
- * that is missing. The check asks for the newest function that we use, because a browser has no version of Node.js.
+ * Refuses a JavaScript engine that is too old. Otherwise a node would join its cluster, and then crash at the first
+ * missing built-in. It uses feature detection, because the playground's browser has no `process.versions`.
  */
 import * as Effect from "effect/Effect"
 import { refuse } from "../diagnostics/InvalidSetup.ts"

@@ -15,7 +15,7 @@ import type { Watch } from "../Watchdog.ts"
 import type { Executor, Pool } from "./Executor.ts"
 import * as Thread from "./Thread.ts"
 
-/** The backoff after a thread has failed to start. Without it, every job would first wait for another such failure. */
+/** The backoff after a thread has failed to start. Without it, every job would wait for a start that fails. */
 const backoffNanos = 60_000_000_000n
 
 interface PooledThread extends Thread.Thread {
