@@ -15,7 +15,7 @@ const withoutBuiltIns =
 
 it.live.each([
   { what: "a node", args: [] },
-  { what: "a simulation", args: ["simulate"] }
+  { what: "a simulation with disks", args: ["simulate", "--nemesis", "crash"] }
 ])("$what does not start on an engine that lacks the built-ins of Node.js 26", ({ args }) =>
   live(
     Effect.gen(function* () {
