@@ -13,6 +13,7 @@ import * as Layer from "effect/Layer"
 import type { Env } from "../runtime/parts/Component.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import * as Hosts from "./Hosts.ts"
+import * as NodeIndex from "./data/NodeIndex.ts"
 import * as Ring from "./data/Ring.ts"
 
 /**
@@ -57,19 +58,29 @@ export interface Selection {
 
 const rendezvousHosts: Selection["hosts"] = (begin, count, { nodes }) => Hosts.of(nodes, begin, count)
 
+/** The neighbours that are members, in the order of the members. */
+const membersAmong = (neighbours: ReadonlyArray<NodeId>, members: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => {
+  const indices = NodeIndex.of(members)
+  return neighbours
+    .map((node) => indices.get(node))
+    .filter((index) => index !== undefined)
+    .toSorted((a, b) => a - b)
+    .map((index) => members[index] ?? "")
+}
+
 /** Samples peers from a shuffled ring. A class, because a new instance is made for nearly every message sent. */
 class RingSelection implements Selection {
   /**
-   * Undefined at first, because the selection is created before the node knows its peers. If it is still undefined at
-   * the first `take`, a ring of all nodes is made.
+   * Undefined at first, because the selection is created before the node knows its peers. While it is undefined, `take`
+   * uses a ring of all nodes.
    */
   readonly ring: Ring.Ring | undefined
   readonly followsTopology: boolean
   /** The topology's neighbours; undefined before there is a topology, or if it is ignored. */
-  readonly neighbours: ReadonlySet<NodeId> | undefined
+  readonly neighbours: ReadonlyArray<NodeId> | undefined
   readonly hosts: Selection["hosts"]
 
-  constructor(ring: Ring.Ring | undefined, followsTopology: boolean, neighbours?: ReadonlySet<NodeId>) {
+  constructor(ring: Ring.Ring | undefined, followsTopology: boolean, neighbours?: ReadonlyArray<NodeId>) {
     this.ring = ring
     this.followsTopology = followsTopology
     this.neighbours = neighbours
@@ -78,22 +89,20 @@ class RingSelection implements Selection {
   }
 
   take(count: number, except: NodeId | undefined, env: Env) {
-    const [peers, next] = Ring.take(this.ring ?? Ring.make(env.nodes, env.self), count, except, env.random)
-    return [peers, next === this.ring ? this : new RingSelection(next, this.followsTopology, this.neighbours)] as const
+    const ring = this.ring ?? Ring.make(env.nodes, env.self)
+    const [peers, next] = Ring.take(ring, count, except, env.random)
+    return [peers, next === ring ? this : new RingSelection(next, this.followsTopology, this.neighbours)] as const
   }
 
   withTopology(topology: Topology, env: Env): Selection {
     if (!this.followsTopology) return this
-    return new RingSelection(
-      undefined,
-      true,
-      new Set(Object.hasOwn(topology, env.self) ? topology[env.self] : [])
-    ).withMembers(env)
+    const neighbours = Object.hasOwn(topology, env.self) ? topology[env.self] : undefined
+    return new RingSelection(undefined, true, neighbours ?? []).withMembers(env)
   }
 
   withMembers(env: Env): Selection {
     const { followsTopology, neighbours } = this
-    const candidates = neighbours === undefined ? env.nodes : env.nodes.filter((node) => neighbours.has(node))
+    const candidates = neighbours === undefined ? env.nodes : membersAmong(neighbours, env.nodes)
     return new RingSelection(Ring.make(candidates, env.self), followsTopology, neighbours)
   }
 }

@@ -3,40 +3,30 @@
  *
  * The node shuffles its peers and walks through the list. One such walk is a *lap*, after which it shuffles again. So
  * the choice is random, but every peer is chosen once in each lap, and no peer is left out for long. That spreads a
- * value better than independent random choices do. With more than 1,000 peers, each lap covers only a random sample of
- * them.
+ * value better than independent random choices do. A node with more than 1,000 peers makes no laps: each of its choices
+ * is an independent random sample.
  */
-import { memoize } from "effect/Function"
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../protocol/Message.ts"
 import { randomIndex } from "../../runtime/environment/RandomIndex.ts"
+import { PeerSet } from "./PeerSet.ts"
 
 /** A position on the ring. Immutable. */
 export interface Ring {
-  /** The peers, and perhaps the node itself. All nodes of a simulation share this list. */
+  /** The distinct peers. A ring without laps has the list that it was made of, which may name the node itself. */
   readonly nodes: ReadonlyArray<NodeId>
   /** The node itself, which is never chosen. */
   readonly self: NodeId | undefined
-  /** How many peers there are, not counting the node itself. */
-  readonly size: number
-  /** The indices of the peers in `nodes`, in the shuffled order of the current lap. */
-  readonly lap: Uint32Array
+  /** The peers in the shuffled order of the current lap. */
+  readonly lap: ReadonlyArray<NodeId>
   /** How many peers of the lap have been passed. */
   readonly position: number
   /** Peers that were skipped because they were excluded or already chosen; they come first next time. */
   readonly skipped: ReadonlyArray<NodeId>
 }
 
-const distinct = memoize((nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => [...new Set(nodes)])
-
-const noLap = new Uint32Array()
-
-/** A ring of these nodes except `self`, before its first lap. Duplicates count once. */
-export const make = (named: ReadonlyArray<NodeId>, self?: NodeId): Ring => {
-  const nodes = distinct(named)
-  const size = self !== undefined && nodes.includes(self) ? nodes.length - 1 : nodes.length
-  return { nodes, self, size, lap: noLap, position: 0, skipped: [] }
-}
+/** The chosen peers, and the ring to use for the next choice. */
+type Choice = readonly [peers: ReadonlyArray<NodeId>, ring: Ring]
 
 /**
  * The most peers that are shuffled as a whole. A lap around more peers would hardly ever end, and shuffling them would
@@ -44,69 +34,85 @@ export const make = (named: ReadonlyArray<NodeId>, self?: NodeId): Ring => {
  */
 const maxShuffledPeers = 1000
 
-/** In a larger cluster, each lap is a new random sample of this size. */
-const sampleSize = 100
+const hasLaps = (nodes: ReadonlyArray<NodeId>): boolean => nodes.length - 1 <= maxShuffledPeers
 
-/** A real generator fills a sample with hardly more than `sampleSize` draws. A constant stub would never fill it. */
-const maxSampleDraws = 2 * sampleSize
+const none: ReadonlyArray<NodeId> = []
 
-const allIndices = ({ nodes, self }: Ring): Uint32Array =>
-  Uint32Array.from(nodes.keys()).filter((index) => nodes[index] !== self)
-
-/**
- * The indices of the peers that the next lap has: either all peers, or a sample of more than `wanted` peers. So one lap
- * is always enough for {@link take}, even if the lap has the excluded peer.
- */
-const sampleIndices = (ring: Ring, wanted: number, random: Random.Random): Uint32Array => {
-  const { nodes, self, size } = ring
-  if (size <= maxShuffledPeers || wanted >= sampleSize) return allIndices(ring)
-  const indices = new Set<number>()
-  for (let draws = 0; draws < maxSampleDraws; draws++) {
-    const index = randomIndex(random, nodes.length)
-    if (nodes[index] !== self) indices.add(index)
-    if (indices.size === sampleSize) return Uint32Array.from(indices)
-  }
-  return allIndices(ring)
+/** The distinct nodes, apart from `self` and `except`. */
+const distinctPeers = (nodes: ReadonlyArray<NodeId>, self?: NodeId, except?: NodeId): ReadonlyArray<NodeId> => {
+  const peers = new Set(nodes)
+  for (const excluded of [self, except]) if (excluded !== undefined) peers.delete(excluded)
+  return [...peers]
 }
 
+/** A ring of these nodes except `self`, before its first lap. Duplicates count once. */
+export const make = (named: ReadonlyArray<NodeId>, self?: NodeId): Ring => ({
+  nodes: hasLaps(named) ? distinctPeers(named, self) : named,
+  self,
+  lap: none,
+  position: 0,
+  skipped: none
+})
+
 /** Fisher–Yates: every order is equally likely. */
-const shuffle = (order: Uint32Array, random: Random.Random): Uint32Array => {
+const shuffle = (nodes: ReadonlyArray<NodeId>, random: Random.Random): ReadonlyArray<NodeId> => {
+  const order = nodes.slice()
   for (let last = order.length - 1; last > 0; last--) {
     const other = randomIndex(random, last + 1)
-    const moved = order[last] ?? 0
-    order[last] = order[other] ?? 0
+    const moved = order[last] ?? ""
+    order[last] = order[other] ?? ""
     order[other] = moved
   }
   return order
 }
 
 /**
- * Chooses the next `count` peers, all different and none of them `except`. It returns fewer only if there are no
- * others. A fraction is rounded up, and a negative count or NaN chooses no peer. The second result is the ring to use
- * for the next choice.
+ * Rejection sampling: draws nodes until `count` of them are distinct peers. It gives way to a shuffle of all peers if
+ * too many draws fail, because nearly all peers are wanted, or because `random` is a constant stub.
  */
-export const take = (
-  ring: Ring,
+const sample = (
+  { nodes, self }: Ring,
   count: number,
   except: NodeId | undefined,
   random: Random.Random
-): readonly [peers: ReadonlyArray<NodeId>, ring: Ring] => {
-  const { nodes, self, size } = ring
+): ReadonlyArray<NodeId> => {
+  const taken = new PeerSet()
+  for (let draws = Math.min(2 * count, nodes.length); draws > 0; draws--) {
+    const peer = nodes[randomIndex(random, nodes.length)] ?? ""
+    if (peer !== self && peer !== except && taken.add(peer) && taken.list.length === count) return taken.list
+  }
+  return shuffle(distinctPeers(nodes, self, except), random).slice(0, count)
+}
+
+/** Takes the skipped peers first, and then walks on, into a new lap if necessary. */
+const walk = (ring: Ring, count: number, except: NodeId | undefined, random: Random.Random): Choice => {
+  const { nodes, self } = ring
   // Whether `except` is among the peers only matters when all the others are wanted.
-  const isPeer = count > size - 1 && except !== undefined && except !== self && nodes.includes(except)
-  const wanted = count > 0 ? Math.min(Math.ceil(count), isPeer ? size - 1 : size) : 0
-  if (wanted === 0) return [[], ring]
-  const taken: Array<NodeId> = []
-  const skipped: Array<NodeId> = []
+  const isPeer = count >= nodes.length && except !== undefined && nodes.includes(except)
+  const wanted = Math.min(count, isPeer ? nodes.length - 1 : nodes.length)
+  if (wanted === 0) return [none, ring]
+  const taken = new PeerSet()
+  const skipped = new PeerSet()
   let { lap, position } = ring
-  for (let turn = 0; turn < ring.skipped.length || taken.length < wanted; turn++) {
-    if (turn >= ring.skipped.length && position === lap.length) {
-      lap = shuffle(sampleIndices(ring, wanted, random), random)
+  for (let turn = 0; turn < ring.skipped.length || taken.list.length < wanted; turn++) {
+    const isInLap = turn >= ring.skipped.length
+    if (isInLap && position === lap.length) {
+      lap = shuffle(nodes, random)
       position = 0
     }
-    const peer = ring.skipped[turn] ?? nodes[lap[position++] ?? 0] ?? ""
-    if (taken.length < wanted && peer !== except && !taken.includes(peer)) taken.push(peer)
-    else if (!skipped.includes(peer)) skipped.push(peer)
+    const peer = (isInLap ? lap[position++] : ring.skipped[turn]) ?? ""
+    if (taken.list.length === wanted || peer === except || !taken.add(peer)) skipped.add(peer)
   }
-  return [taken, { nodes, self, size, lap, position, skipped }]
+  // The ring lives long, and a copy has no spare capacity.
+  return [taken.list, { nodes, self, lap, position, skipped: skipped.list.length === 0 ? none : skipped.list.slice() }]
+}
+
+/**
+ * Chooses the next `count` peers, all different and none of them `except`. It returns fewer only if there are no
+ * others. A fraction is rounded up, and a negative count or NaN chooses no peer.
+ */
+export const take = (ring: Ring, count: number, except: NodeId | undefined, random: Random.Random): Choice => {
+  if (!(count > 0)) return [none, ring]
+  const whole = Math.ceil(count)
+  return hasLaps(ring.nodes) ? walk(ring, whole, except, random) : [sample(ring, whole, except, random), ring]
 }

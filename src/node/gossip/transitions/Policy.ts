@@ -6,13 +6,13 @@
  * peers once for each group.
  */
 import * as Chunk from "effect/Chunk"
-import { memoize } from "effect/Function"
 import type { NodeId } from "../../protocol/Message.ts"
 import { key, type Value } from "../../protocol/Value.ts"
 import * as Output from "../../runtime/contract/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import * as Admission from "../Admission.ts"
 import * as Batches from "../data/Batches.ts"
+import * as NodeIndex from "../data/NodeIndex.ts"
 import { unpack } from "../data/Packed.ts"
 import type { Item } from "../data/Replica.ts"
 import type { Decision, WirePolicy } from "../Forwarding.ts"
@@ -23,16 +23,18 @@ interface Origin extends Pick<Decided, "sender" | "untilMs"> {
   readonly header?: unknown
 }
 
-const membersOf = memoize((nodes: ReadonlyArray<NodeId>): ReadonlySet<NodeId> => new Set(nodes))
-
 /** A whole number of peers, or a list of distinct peers other than the sender. Throws if `peers` is invalid. */
-const normalizePeers = (peers: Decision<unknown>["peers"], sender: NodeId | undefined, env: Env): Decided["peers"] => {
+export const normalizePeers = (
+  peers: Decision<unknown>["peers"],
+  sender: NodeId | undefined,
+  env: Env
+): Decided["peers"] => {
   if (typeof peers === "number" && peers >= 0) return Math.min(Math.ceil(peers), env.nodes.length)
   if (!Array.isArray(peers)) {
     const found = typeof peers === "number" || peers === undefined ? peers : `of the type ${typeof peers}`
     throw new TypeError(`peers is ${found}: return a number that is at least 0, or an array of nodes`)
   }
-  const members = membersOf(env.nodes)
+  const members = NodeIndex.of(env.nodes)
   return [...new Set(peers)].filter((node) => members.has(node) && node !== env.self && node !== sender)
 }
 

@@ -6,4 +6,4 @@ import type * as Random from "effect/Random"
  * other number. So the index is clamped, and NaN counts as 0.
  */
 export const randomIndex = (random: Random.Random, length: number): number =>
-  Math.max(0, Math.min(Math.floor(random.nextDoubleUnsafe() * length), length - 1)) || 0
+  Math.max(0, Math.min((random.nextDoubleUnsafe() * length) | 0, length - 1))

@@ -143,6 +143,14 @@ describe("Ring", () => {
     })
   )
 
+  it("a choice among more than 1,000 peers draws once for each peer, and leaves the ring as it is", () => {
+    let draws = 0
+    const random = { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => ++draws / 100 }
+    const ring = Ring.make(names(1002), "n1")
+    const [peers, next] = Ring.take(ring, 40, undefined, random)
+    assert.deepStrictEqual([new Set(peers).size, draws, next === ring], [40, 40, true])
+  })
+
   it.effect("a peer that is named twice is on the ring once", () =>
     Effect.gen(function* () {
       const [taken] = Ring.take(Ring.make(["n2", "n3", "n2"]), 10, undefined, yield* seeded(1))
