@@ -22,7 +22,7 @@ export class RealTime extends Time {
   readonly #timers: Timers
   readonly #start: number
   readonly #fail: (thrown: unknown) => void
-  readonly #events = new EventQueue()
+  readonly #events = new EventQueue<Event>()
   readonly #due: Array<Event> = []
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
   #state: "waiting" | "busy" | "stopped" = "waiting"

@@ -6,24 +6,27 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 export const shapes = ["grid", "line", "tree", "tree2", "tree3", "tree4", "total"] as const
 export type Shape = (typeof shapes)[number]
 
-const link = (nodes: ReadonlyArray<NodeId>, isLinked: (a: number, b: number) => boolean) =>
-  Object.fromEntries(
-    nodes.map((node, a) => [node, nodes.filter((_, b) => a !== b && (isLinked(a, b) || isLinked(b, a)))])
-  )
+/** The indices of a node's neighbours, ascending. It may include indices at which there is no node. */
+type Links = (index: number, size: number) => ReadonlyArray<number>
 
-const tree = (branching: number) => (parent: number, child: number) =>
-  Math.floor((child - 1) / branching) === parent && child > 0
+const tree =
+  (branching: number): Links =>
+  (index) => [
+    Math.floor((index - 1) / branching),
+    ...Array.from({ length: branching }, (_, child) => branching * index + 1 + child)
+  ]
 
-const links: Record<Shape, (size: number) => (a: number, b: number) => boolean> = {
-  line: () => (a, b) => a + 1 === b,
-  total: () => () => true,
-  tree: () => tree(2),
-  tree2: () => tree(2),
-  tree3: () => tree(3),
-  tree4: () => tree(4),
-  grid: (size) => {
+const links: Record<Shape, Links> = {
+  line: (index) => [index - 1, index + 1],
+  total: (index, size) => Array.from({ length: size - 1 }, (_, other) => (other < index ? other : other + 1)),
+  tree: tree(2),
+  tree2: tree(2),
+  tree3: tree(3),
+  tree4: tree(4),
+  grid: (index, size) => {
     const side = Math.ceil(Math.sqrt(size))
-    return (a, b) => (a + 1 === b && b % side !== 0) || a + side === b
+    const column = index % side
+    return [index - side, column > 0 ? index - 1 : -1, column < side - 1 ? index + 1 : -1, index + side]
   }
 }
 
@@ -31,4 +34,10 @@ const links: Record<Shape, (size: number) => (a: number, b: number) => boolean> 
 export const neighbours = (
   shape: Shape,
   nodes: ReadonlyArray<NodeId>
-): Readonly<Record<NodeId, ReadonlyArray<NodeId>>> => link(nodes, links[shape](nodes.length))
+): Readonly<Record<NodeId, ReadonlyArray<NodeId>>> => {
+  const neighboursOf = (index: number): ReadonlyArray<NodeId> =>
+    links[shape](index, nodes.length)
+      .filter((other) => other >= 0 && other < nodes.length)
+      .map((other) => nodes[other] ?? "")
+  return Object.fromEntries(nodes.values().map((node, index) => [node, neighboursOf(index)]))
+}

@@ -1,85 +1,80 @@
 /**
  * The priority queue of scheduled events.
  */
-import type { Event } from "./Time.ts"
+
+/** The events of one time, in the order of their insertion. Those before `head` have been removed. */
+interface Bucket<Event> {
+  readonly time: number
+  readonly events: Array<Event>
+  head: number
+}
 
 /**
  * Orders events by time, and events of the same time by insertion.
  *
- * It is a binary heap in struct-of-arrays layout. A large cluster has thousands of pending events, and comparing
- * adjacent numbers is faster than chasing pointers to objects that are mostly not in the CPU cache.
+ * It is a binary heap of buckets, one for each distinct time. Latencies are whole ms, so the many pending events of a
+ * large cluster share few times, and most operations touch no heap.
  */
-export class EventQueue {
-  readonly #times: Array<number> = []
-  /** The insertion sequence number of each event, which breaks ties. */
-  readonly #sequences: Array<number> = []
-  readonly #events: Array<Event> = []
-  #count = 0
+export class EventQueue<Event> {
+  readonly #heap: Array<Bucket<Event>> = []
+  readonly #buckets = new Map<number, Bucket<Event>>()
+  #size = 0
 
   /** The number of pending events. */
   get size(): number {
-    return this.#events.length
+    return this.#size
   }
 
   /** The time of the next event; undefined if there is none. */
   get nextTime(): number | undefined {
-    return this.#times[0]
+    return this.#heap[0]?.time
   }
 
   /** Adds an event. */
   push(time: number, event: Event): void {
-    const sequence = this.#count++
-    let index = this.size
-    while (index > 0) {
-      const parent = (index - 1) >> 1
-      if (this.#isBefore(parent, time, sequence)) break
-      this.#move(parent, index)
-      index = parent
-    }
-    this.#put(index, time, sequence, event)
+    const bucket = this.#buckets.get(time)
+    if (bucket === undefined) this.#insert({ time, events: [event], head: 0 })
+    else bucket.events.push(event)
+    this.#size++
   }
 
   /** Removes and returns the earliest event. */
   pop(): Event | undefined {
-    const [next] = this.#events
-    const time = this.#times.pop()
-    const sequence = this.#sequences.pop()
-    const event = this.#events.pop()
-    const { size } = this
-    if (time === undefined || sequence === undefined || event === undefined || size === 0) return next
-    let index = 0
-    for (let child = 1; child < size; child = 2 * index + 1) {
-      if (child + 1 < size && this.#isBefore(child + 1, this.#timeAt(child), this.#sequenceAt(child))) child++
-      if (!this.#isBefore(child, time, sequence)) break
-      this.#move(child, index)
-      index = child
+    const bucket = this.#heap[0]
+    if (bucket === undefined) return undefined
+    const event = bucket.events[bucket.head++]
+    if (bucket.head === bucket.events.length) this.#removeRoot(bucket)
+    this.#size--
+    return event
+  }
+
+  #insert(bucket: Bucket<Event>): void {
+    const heap = this.#heap
+    this.#buckets.set(bucket.time, bucket)
+    let index = heap.length
+    while (index > 0) {
+      const parentIndex = (index - 1) >> 1
+      const parent = heap[parentIndex]
+      if (parent === undefined || parent.time < bucket.time) break
+      heap[index] = parent
+      index = parentIndex
     }
-    this.#put(index, time, sequence, event)
-    return next
+    heap[index] = bucket
   }
 
-  #timeAt(index: number): number {
-    return this.#times[index] ?? Infinity
-  }
-
-  #sequenceAt(index: number): number {
-    return this.#sequences[index] ?? Infinity
-  }
-
-  /** Whether the event at `index` precedes one with this time and sequence number. */
-  #isBefore(index: number, time: number, sequence: number): boolean {
-    const timeAtIndex = this.#timeAt(index)
-    return timeAtIndex < time || (timeAtIndex === time && this.#sequenceAt(index) < sequence)
-  }
-
-  #move(from: number, to: number): void {
-    const event = this.#events[from]
-    if (event !== undefined) this.#put(to, this.#timeAt(from), this.#sequenceAt(from), event)
-  }
-
-  #put(index: number, time: number, sequence: number, event: Event): void {
-    this.#times[index] = time
-    this.#sequences[index] = sequence
-    this.#events[index] = event
+  #removeRoot(root: Bucket<Event>): void {
+    const heap = this.#heap
+    this.#buckets.delete(root.time)
+    const last = heap.pop()
+    if (last === undefined || last === root) return
+    let index = 0
+    for (let left = 1; left < heap.length; left = 2 * index + 1) {
+      const childIndex = (heap[left + 1]?.time ?? Infinity) < (heap[left]?.time ?? Infinity) ? left + 1 : left
+      const child = heap[childIndex]
+      if (child === undefined || last.time < child.time) break
+      heap[index] = child
+      index = childIndex
+    }
+    heap[index] = last
   }
 }

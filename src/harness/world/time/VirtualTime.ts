@@ -16,14 +16,14 @@ const openGate: Gate = (run) => run()
 /** A virtual clock with its event queue, and a scheduler that runs fibers between events. */
 export class VirtualTime extends Time {
   #now = 0
-  readonly #future = new EventQueue()
+  readonly #future = new EventQueue<Event>()
   /** Events that were scheduled for the current time. They run after the queue's events of the same time. */
   readonly #present: Array<Event> = []
   /**
    * The actions scheduled with `act`. They run before the events in `#future` that have the same time. That is the same
    * order as when a caller advances to that time and then acts manually.
    */
-  readonly #actions = new EventQueue()
+  readonly #actions = new EventQueue<Event>()
   readonly #tasks: Array<() => void> = []
   /** Work outside virtual time that must complete before the next event. */
   readonly #blockers: Array<Effect.Effect<void>> = []
