@@ -1,7 +1,7 @@
 /**
  * Inlines into `dist/lib` the imports that would not resolve in a user's installation, because the compiler leaves them
  * as they are: the text assets of the report page, the program of the journal's threads, Effect's Node platform, the
- * map's B+ tree, and the decoding of files.
+ * map's B+ tree, the decoding of files, and the writing of CSV.
  */
 import { resolve } from "node:path"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -54,6 +54,7 @@ NodeRuntime.runMain(
     inline("dist/lib/service/journal/io/ThreadSource.js", "node"),
     inline("dist/lib/service/map/data/SortedMap.js", "browser"),
     inline("dist/lib/node/text/Encoding.js", "node"),
+    inline("dist/lib/harness/comparison/Csv.js", "node"),
     page
   ])
 )

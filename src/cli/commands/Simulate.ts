@@ -21,11 +21,13 @@ import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
+import * as OutputFlags from "../flags/OutputFlags.ts"
 import * as Folder from "../output/Folder.ts"
 import { type Job, Simulator } from "../runs/Job.ts"
 import * as Memory from "../runs/Memory.ts"
 import type * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
+import type { Subject } from "../../harness/report/ScenarioText.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as Runs from "../runs/Runs.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
@@ -65,13 +67,8 @@ export const described = {
     "scatter",
     "The mean CPU time that a node needs to send, in ms. Nodes that send at the same moment queue for the CPU, as on one machine. Has no effect with --network ideal"
   ),
-  topology: shared.topology,
-  network: ScenarioFlags.choice(
-    "network",
-    Scenario.networks,
-    defaults.network,
-    "The network model: maelstrom gives each node one inbox, with head-of-line blocking; in ideal, no message waits for another"
-  ),
+  topology: ScenarioFlags.topology("With --peers topology"),
+  network: shared.network,
   service_faults: shared.service_faults,
   publish: Flags.toggle(
     "publish",
@@ -127,7 +124,7 @@ export const described = {
   ),
   out: ScenarioFlags.out("the script, results, operations, messages (compressed above 10 MB) and an HTML report"),
   force: shared.force,
-  json: shared.json
+  ...OutputFlags.described
 }
 
 const flags = { node: NodeFlags.options, ...Flags.parsers(described) }
@@ -176,9 +173,15 @@ interface Planned extends Series<Job> {
   readonly note: ReadonlyArray<string>
 }
 
+/** What a heading says about the nodes. Only broadcast and map send them a topology. */
+const subjectOf = ({ node }: ParsedFlags, workload: Programs.WorkloadName): Subject => ({
+  settings: nodeFlagsOf(node, builtInNodeDefaults).map(([name, value]) => `${flagOf(name)} ${String(value)}`),
+  mayUseTopology: node.peers === "topology" && (workload === "broadcast" || workload === "map")
+})
+
 /** The flags that determine a run, apart from those of its nodes. */
 const settingsOf = (given: ParsedFlags) =>
-  Struct.omit(given, ["node", "vary", "jobs", "explain", "script", "shrink", "out", "force", "json"])
+  Struct.omit(given, ["node", "vary", "jobs", "explain", "script", "shrink", "out", "force", "json", "csv", "show"])
 
 /** The run of a JSON script. */
 const fromScript = Effect.fnUntraced(function* (
@@ -197,7 +200,8 @@ const fromScript = Effect.fnUntraced(function* (
     explain: Option.toArray(given.explain),
     folder
   }
-  const planned: Planned = { jobOf: () => job, command: job.command, folder, note: Programs.note(workload) }
+  const subject = subjectOf(given, workload)
+  const planned: Planned = { jobOf: () => job, command: job.command, subject, folder, note: Programs.note(workload) }
   return planned
 })
 
@@ -250,7 +254,8 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
     Option.isSome(script) && workload === "broadcast" && zones === undefined
       ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
       : Programs.note(workload)
-  const planned: Planned = { jobOf, command: `${jobOf(0).command} --runs ${runs}`, folder, note }
+  const subject = subjectOf(given, workload)
+  const planned: Planned = { jobOf, command: `${jobOf(0).command} --runs ${runs}`, subject, folder, note }
   return planned
 })
 
@@ -267,9 +272,10 @@ const docs = [...Object.values(described), NodeFlags.profile, NodeFlags.peers, .
 
 /** Executes and prints the runs, or with `--shrink` the first that fails. */
 const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
-  const { force, jobs, json: isJson, runs, shrink, vary } = given
+  const { force, jobs, json: isJson, runs, show, shrink, vary } = given
+  const format = yield* OutputFlags.check(given)
   const folder = Option.getOrUndefined(given.out)
-  const { all, comparisonCommand } = yield* Vary.plan(
+  const { all, origin } = yield* Vary.plan(
     { command: "simulate", config: flags, docs, given, vary, args: [], runs, folder },
     plan
   )
@@ -287,10 +293,11 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
     start,
     threads: jobs,
     time: "virtual",
-    note: comparisonCommand === undefined ? note : Programs.note(workload),
-    isJson,
+    note: vary.texts.length === 0 ? note : Programs.note(workload),
+    format,
+    show,
     folder,
-    comparisonCommand
+    origin
   })
 })
 

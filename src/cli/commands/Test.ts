@@ -14,11 +14,13 @@ import * as Command from "effect/cli/Command"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
+import { isPassed } from "../../harness/report/Summary.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeNameFlags from "../flags/NodeNameFlags.ts"
+import * as OutputFlags from "../flags/OutputFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as TestFlags from "../flags/TestFlags.ts"
 import * as Bin from "../input/Bin.ts"
@@ -54,6 +56,7 @@ const scenarioFlags = [
   "latency",
   "latency_dist",
   "topology",
+  "network",
   "nemesis",
   "nemesis_interval",
   "loss_rate",
@@ -176,7 +179,7 @@ const perform = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob
 const performUntilFailed = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob, progress: Job.OnProgress) {
   for (let count = 1; ; count++) {
     const done = yield* perform(given, job, progress)
-    const hasPassed = done.outline.valid === true && done.outline.complete
+    const hasPassed = isPassed(done.outline)
     if (given.tries > 1) yield* Console.error(`Try ${count} of ${given.tries} ${hasPassed ? "passes" : "fails"}.`)
     if (!hasPassed || count === given.tries) return done
   }
@@ -221,7 +224,11 @@ const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | u
       isRepeated: index === 0
     }
   }
-  const series: Printer.Series<ProgramJob> = { jobOf, command, folder }
+  const subject = {
+    settings: program.args.length === 0 ? [] : [program.args.map(quote).join(" ")],
+    mayUseTopology: runAt(0).workload === "broadcast"
+  }
+  const series: Printer.Series<ProgramJob> = { jobOf, command, subject, folder }
   return series
 })
 
@@ -254,14 +261,15 @@ type Failure = CliError | Folder.NotWritten | Process.NoResult | Process.UsageEr
 const execute = Effect.fnUntraced(function* (
   given: ParsedFlags
 ): Effect.fn.Return<void, Failure, Command.Environment | Scope> {
-  const { args, json: isJson, runs, vary } = given
+  const { args, runs, show, vary } = given
+  const format = yield* OutputFlags.check(given)
   const folder = Option.getOrUndefined(given.out)
-  const { all, comparisonCommand } = yield* Vary.plan(
+  const { all, origin } = yield* Vary.plan(
     { command: "test", config: flags, docs, given, vary, args, runs, folder },
     plan
   )
   const programs = all.map(({ jobOf }) => jobOf(0).program)
-  if (comparisonCommand !== undefined) yield* Effect.forEach(programs, checkExists)
+  if (vary.texts.length > 0) yield* Effect.forEach(programs, checkExists)
   if (folder !== undefined) yield* Folder.prepare(folder, given.force)
   if (given.shrink) yield* shrinkFirstFailure(given, Arr.getUnsafe(all, 0))
   let notStarted: Program.Program | undefined
@@ -270,9 +278,10 @@ const execute = Effect.fnUntraced(function* (
       Effect.sync(() => (notStarted ??= failures.length > 0 && ops === 0 ? job.program : undefined))
     )
   yield* Runs.execute(all, {
-    comparisonCommand,
+    origin,
     folder,
-    isJson,
+    format,
+    show,
     note: [],
     runs,
     start: () => Effect.succeed(run),

@@ -124,7 +124,7 @@ const evaluateRatio = (text: string): string =>
 
 const nemesisInterval = (): Flags.Described<number> => {
   const name = "nemesis_interval"
-  const described = numeric(name, "The mean duration of a fault, and of the gap after it, in seconds")
+  const described = numeric(name, "With --nemesis: the mean duration of a fault, and of the gap after it, in seconds")
   const decode = Schema.decodeEffect(Range.fromText(rangeOfFlag(name)))
   const parser = Flags.last(Flag.String(flagOf(name))).pipe(
     Flag.withMetavar("number"),
@@ -206,7 +206,7 @@ export const shared = {
     "latency_dist",
     Scenario.latencyDistributions,
     defaults.latency_dist,
-    "The distribution of latencies; uniform ranges from 0 to twice --latency. With uniform and exponential, latencies are rounded down to whole ms"
+    "With --latency above 0: the distribution of latencies; uniform ranges from 0 to twice --latency. With uniform and exponential, latencies are rounded down to whole ms"
   ),
   zones: optionalNumeric(
     "zones",
@@ -220,7 +220,12 @@ export const shared = {
     ranges.latency,
     "none"
   ),
-  topology: choice("topology", Scenario.topologies, defaults.topology, "The topology that is suggested to the nodes"),
+  network: choice(
+    "network",
+    Scenario.networks,
+    defaults.network,
+    "The network model: maelstrom gives each node one inbox, with head-of-line blocking; in ideal, no message waits for another"
+  ),
   nemesis_interval: nemesisInterval(),
   loss_rate: numeric("loss_rate", "With --nemesis loss: the fraction of messages that are dropped during the fault"),
   duplicate_rate: numeric(
@@ -229,17 +234,22 @@ export const shared = {
   ),
   service_faults: Flags.toggle(
     "service-faults",
-    "Applies network faults also to the services seq-kv, lin-kv, lww-kv and lin-tso; in a partition, each service is on the side of one randomly chosen node"
+    "With --nemesis: applies network faults also to the services seq-kv, lin-kv, lww-kv and lin-tso; in a partition, each service is on the side of one randomly chosen node"
   ),
   availability: availability(),
   seed: numeric("seed", "The random seed"),
   runs: Flags.numeric("runs", "The number of runs, with consecutive seeds", Range.integer(1, maxRuns), 1),
-  force: Flags.toggle("force", "Overwrites earlier runs in the output folder"),
-  json: Flags.toggle(
-    "json",
-    "Prints one JSON object per run, and then a summary object with the mean, minimum and maximum of each figure"
-  )
+  force: Flags.toggle("force", "Overwrites earlier runs in the output folder")
 }
+
+/** `--topology`. `condition` says when the nodes use it. */
+export const topology = (condition: string): Flags.Described<Scenario.Topology> =>
+  choice(
+    "topology",
+    Scenario.topologies,
+    defaults.topology,
+    `${condition}: the topology that is suggested to the nodes`
+  )
 
 /** The settings of a scenario for `--zones` and `--zone-latency`. Fails if only one of the two is given. */
 export const zonesOf = ({

@@ -10,6 +10,7 @@ import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as Flags from "./Flags.ts"
 import * as NodeNameFlags from "./NodeNameFlags.ts"
+import * as OutputFlags from "./OutputFlags.ts"
 import * as ScenarioFlags from "./ScenarioFlags.ts"
 import * as Vary from "./Vary.ts"
 
@@ -118,7 +119,8 @@ export const described = {
   latency_dist: shared.latency_dist,
   zones: shared.zones,
   zone_latency: shared.zone_latency,
-  topology: shared.topology,
+  topology: ScenarioFlags.topology("With -w broadcast"),
+  network: shared.network,
   nemesis: ScenarioFlags.nemesis(lockstepKinds),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
@@ -169,7 +171,7 @@ export const described = {
     "the script, results, operations, messages (compressed above 10 MB), node logs and an HTML report"
   ),
   force: shared.force,
-  json: shared.json
+  ...OutputFlags.described
 }
 
 /** Jepsen's flags for SSH, teardown and its own log. Maelstrom inherits them; here they are accepted and ignored. */

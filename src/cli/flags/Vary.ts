@@ -1,7 +1,6 @@
 /**
  * `--vary NAME=V1,V2,…`: turns one command line into one for each variant, and parses each with the command's parser.
  */
-import * as Arr from "effect/Array"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
@@ -36,11 +35,22 @@ export const described = (names: string): Flags.Described<Vary> => {
 }
 
 /** The flags that say how runs are executed and shown, rather than what is run. */
-const executionFlags = ["jobs", "out", "force", "json", "log-stderr", "log-net-send", "log-net-recv"]
+const executionFlags = ["jobs", "out", "force", "json", "csv", "log-stderr", "log-net-send", "log-net-recv"]
 
 /** The flags that are the same for all variants. */
 const fixedFlags = new Set(
-  executionFlags.concat("seed", "runs", "test-count", "tries", "workload", "script", "shrink", "explain", "vary")
+  executionFlags.concat(
+    "seed",
+    "runs",
+    "test-count",
+    "tries",
+    "workload",
+    "script",
+    "shrink",
+    "explain",
+    "vary",
+    "show"
+  )
 )
 
 const refuse = (message: string): Process.UsageError => Process.usage(`--vary ${message}`)
@@ -63,7 +73,7 @@ const parseParameter = Effect.fnUntraced(function* (text: string) {
 
 /** What `--vary` needs to know of a command. */
 export interface Options<Config extends Command.Command.Config> {
-  readonly command: "simulate" | "test"
+  readonly command: "simulate" | "spread" | "test"
   readonly config: Config
   /** The documentation of the flags in `config`, which has their names. */
   readonly docs: ReadonlyArray<Flags.Doc>
@@ -124,7 +134,7 @@ const parseParameters = Effect.fnUntraced(function* (line: CommandLine) {
   const total = parameters.reduce((count, { values }) => count * values.length, runs)
   if (total <= ScenarioFlags.maxRuns) return parameters
   return yield* refuse(
-    `and --runs make ${Words.number(total)} runs; the limit is ${Words.number(ScenarioFlags.maxRuns)}`
+    `${runs === 1 ? "makes" : "and --runs make"} ${Words.number(total)} runs; the limit is ${Words.number(ScenarioFlags.maxRuns)}`
   )
 })
 
@@ -142,6 +152,19 @@ const formatCommand = ({ args, command, vary }: CommandLine): string => {
   return `${Process.executablePath()} ${command} ${words.map(quote).join(" ")}`
 }
 
+/** The command line of a comparison. */
+export interface Origin {
+  /** The command that repeats all variants. */
+  readonly command: string
+  /** The description of each flag, by its name. */
+  readonly descriptions: ReadonlyMap<string, string>
+}
+
+const originOf = (line: CommandLine): Origin => ({
+  command: formatCommand(line),
+  descriptions: new Map(line.docs.flatMap((doc) => namesOf([doc]).map((name) => [name, doc.description])))
+})
+
 const isRefusal = (error: unknown): error is Process.UsageError | Process.NoResult =>
   error instanceof Process.UsageError || error instanceof Process.NoResult
 
@@ -154,8 +177,7 @@ export const plan = Effect.fnUntraced(function* <Config extends Command.Command.
   planOne: (given: Command.Command.Config.Infer<Config>, folder: string | undefined) => Effect.Effect<Planned, E, R>
 ) {
   const { folder, given, vary } = options
-  if (vary.texts.length === 0) return { all: Arr.of(yield* planOne(given, folder)), comparisonCommand: undefined }
-  const all = yield* Effect.forEach(Variant.grid(yield* parseParameters(options)), (combination, index) =>
+  const planVariant = (combination: Variant.Combination, index: number) =>
     parseArguments(options, argumentsOf(options, combination)).pipe(
       Effect.flatMap((parsed) => planOne(parsed, folder && Folder.pathOfVariant(folder, index))),
       Effect.mapBoth({
@@ -164,6 +186,9 @@ export const plan = Effect.fnUntraced(function* <Config extends Command.Command.
           isRefusal(error) ? refuse(`${Variant.format(combination.variant)}: ${error.message}`) : error
       })
     )
-  )
-  return { all, comparisonCommand: formatCommand(options) }
+  const all: ReadonlyArray<Planned & { readonly variant: Variant.Variant | undefined }> =
+    vary.texts.length === 0
+      ? [{ ...(yield* planOne(given, folder)), variant: undefined }]
+      : yield* Effect.forEach(Variant.grid(yield* parseParameters(options)), planVariant)
+  return { all, origin: originOf(options) }
 })

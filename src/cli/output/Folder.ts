@@ -29,7 +29,7 @@ export const pathOfRun = (folder: string, isOnly: boolean, seed: number): string
   isOnly ? folder : `${folder}/seed-${seed}`
 
 /** The folder of the variant with this index. It is numbered, because a value such as `../a.py` is unsafe. */
-export const pathOfVariant = (folder: string, index: number): string => `${folder}/${RunFiles.variantFolder(index)}`
+export const pathOfVariant = (folder: string, index: number): string => `${folder}/variant-${index + 1}`
 
 const isSubfolder = (name: string): boolean => /^(seed|variant)-\d+$/.test(name)
 
@@ -53,9 +53,9 @@ export const notWritten = (folder: string, { reason }: PlatformError.PlatformErr
 
 /**
  * Creates the folder if needed, and checks that it is writable. Earlier runs in it are an error, unless `isForced`
- * removes them.
+ * removes them. `dataFile` is the file that the command writes beside its page.
  */
-export const prepare = Effect.fnUntraced(function* (folder: string, isForced: boolean) {
+export const prepare = Effect.fnUntraced(function* (folder: string, isForced: boolean, dataFile = RunFiles.scriptFile) {
   const fs = yield* FileSystem.FileSystem
   const { dirname } = yield* Path.Path
   const present = yield* Folders.make(folder, dirname).pipe(
@@ -63,7 +63,7 @@ export const prepare = Effect.fnUntraced(function* (folder: string, isForced: bo
     Effect.andThen(fs.readDirectory(folder)),
     Effect.mapError((error) => notWritten(folder, error))
   )
-  if (!present.some((name) => isSubfolder(name) || name === "index.html" || name === RunFiles.scriptFile)) return
+  if (!present.some((name) => isSubfolder(name) || ["index.html", RunFiles.scriptFile, dataFile].includes(name))) return
   if (!isForced) {
     return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
   }

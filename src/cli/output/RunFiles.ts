@@ -12,17 +12,14 @@ import * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
 import { isAbortedEarly } from "../../harness/checker/Failures.ts"
 import type { History } from "../../harness/history/History.ts"
 import * as Pending from "../../harness/history/Pending.ts"
-import * as RunTable from "../../harness/report/RunTable.ts"
-import { overview } from "../../harness/report/page/Overview.ts"
-import { describeScenario } from "../../harness/report/ScenarioText.ts"
-import { page } from "../../harness/report/RunPage.ts"
+import type { Parent } from "../../harness/report/page/Html.ts"
+import { page } from "../../harness/report/page/Page.ts"
+import { pageData } from "../../harness/report/page/PageData.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as NodeLogs from "./NodeLogs.ts"
 import type { Report } from "../../harness/checker/Report.ts"
 import { outline } from "../../harness/report/Summary.ts"
 import type { Told } from "../../harness/drivers/Scenario.ts"
-import * as ComparisonPage from "../../harness/comparison/Page.ts"
-import type { Comparison } from "../../harness/comparison/Rows.ts"
 
 /** Lines are serialized in chunks, because all lines of a long run would exceed the maximum string length. */
 const linesPerChunk = 100
@@ -67,7 +64,8 @@ export const write = Effect.fnUntraced(function* (
   folder: string,
   result: Report<Told>,
   command: string,
-  hasScript = false
+  hasScript = false,
+  parent?: Parent
 ) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -83,7 +81,7 @@ export const write = Effect.fnUntraced(function* (
     Effect.andThen(Stream.run(bytes, fs.sink(path.join(folder, name))), written(name))
   yield* fs.writeFileString(path.join(folder, markerFile), "")
   return yield* Effect.all([
-    save("index.html", page(result, command)),
+    save("index.html", page(pageData(result, command), parent)),
     ...(hasScript ? [save(scriptFile, Script.format(Script.fromReport(result)))] : []),
     saveBytes("operations.jsonl", lines(savedOperations(result.history))),
     shouldCompress(transmissions)
@@ -113,41 +111,9 @@ export const discardUnfinished = Effect.fnUntraced(function* (folder: string, is
   if (size === 0n) yield* discard(folder, isOnly)
 })
 
-/** Writes the overview page of several runs into their parent folder. `command` reproduces all of them. */
-export const writeOverview = Effect.fnUntraced(function* (
-  folder: string,
-  runs: ReadonlyArray<RunTable.Run>,
-  scenario: Told,
-  command: string
-) {
+/** Writes the page that sums up several runs or variants into their parent folder. */
+export const writeIndex = Effect.fnUntraced(function* (folder: string, html: string) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const outlines = runs.map((run) => run.outline)
-  const columns = RunTable.columnData(runs)
-  const html = overview({
-    scenario: describeScenario(scenario),
-    command,
-    columns,
-    legend: RunTable.legend(outlines),
-    notes: RunTable.notes(outlines),
-    rows: outlines.map(({ complete, seed, valid }, index) => ({
-      seed,
-      page: `seed-${seed}/index.html`,
-      isValid: valid,
-      isComplete: complete,
-      numbers: columns.map(({ numbers }) => numbers[index])
-    }))
-  })
-  yield* fs.writeFileString(path.join(folder, "index.html"), html)
-})
-
-/** The name of the folder of the variant with this index, from 0. */
-export const variantFolder = (index: number): string => `variant-${index + 1}`
-
-/** Writes the page of a comparison into the parent folder of its variants. `command` reproduces all of them. */
-export const writeComparison = Effect.fnUntraced(function* (folder: string, comparison: Comparison, command: string) {
-  const fs = yield* FileSystem.FileSystem
-  const path = yield* Path.Path
-  const html = ComparisonPage.render(comparison, { command, pageOf: (index) => `${variantFolder(index)}/index.html` })
   yield* fs.writeFileString(path.join(folder, "index.html"), html)
 })

@@ -11,7 +11,8 @@ import type * as Scope from "effect/Scope"
 import * as TextReport from "../../harness/report/TextReport.ts"
 import { explain } from "../../harness/report/Explain.ts"
 import * as Report from "../../harness/checker/Report.ts"
-import * as RunTable from "../../harness/report/RunTable.ts"
+import type { Parent } from "../../harness/report/page/Html.ts"
+import * as Summary from "../../harness/report/Summary.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import { type Outcome, outcomeOf } from "../../harness/search/Trial.ts"
 import type { Value } from "../../node/protocol/Value.ts"
@@ -33,6 +34,8 @@ export interface Spec {
   readonly folder: string | undefined
   /** Whether the files include the run as a script, which only virtual time can replay. Default: false. */
   readonly hasScript?: boolean
+  /** The comparison that the run belongs to, for its page. Default: none. */
+  readonly parent?: Parent | undefined
 }
 
 /** The specification of a simulated run. */
@@ -47,7 +50,7 @@ export interface Job extends Spec {
 }
 
 /** The result of a run. */
-export interface Result extends RunTable.Run {
+export interface Result extends Summary.Run {
   /** The lines of the text report. */
   readonly report: ReadonlyArray<string>
   /** What follows the report: the traces of the values given to `--explain`, or a warning. */
@@ -63,19 +66,19 @@ export type OnProgress = (progress: Simulation.Progress) => Effect.Effect<void>
 /** Formats the report of a run, and writes its files. Fails if they cannot be written. */
 export const finish = Effect.fnUntraced(function* (
   result: Report.Report<Scenario.Told>,
-  { command, folder, hasScript }: Spec,
+  { command, folder, hasScript, parent }: Spec,
   options: TextReport.Options,
   values: ReadonlyArray<Value> = []
 ) {
   const files =
     folder === undefined
       ? []
-      : yield* Effect.mapError(RunFiles.write(folder, result, command, hasScript), (error) =>
+      : yield* Effect.mapError(RunFiles.write(folder, result, command, hasScript, parent), (error) =>
           Folder.notWritten(folder, error)
         )
   const traces = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
   const done: Result = {
-    ...RunTable.runOf(result),
+    ...Summary.runOf(result),
     report: TextReport.account(result, { ...options, settingNames: "flags" }),
     explanation: traces.flatMap((sentence) => Terminal.paragraph(sentence)),
     files

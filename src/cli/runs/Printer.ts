@@ -1,38 +1,48 @@
 /**
- * Shows the runs of a command, as text or as JSON: the report of a single run, a table of several runs, or a comparison
- * of variants. With `--out`, it also writes the pages that sum up several runs.
+ * Shows the runs of a command, as text, JSON or CSV: the report of a single run, a table of several runs, or a
+ * comparison of variants. With `--out`, it also writes the pages that sum up several runs.
  */
 import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as StormWarning from "../../harness/checker/storm/StormWarning.ts"
+import * as Csv from "../../harness/comparison/Csv.ts"
+import * as ComparisonPage from "../../harness/comparison/Page.ts"
 import * as Rows from "../../harness/comparison/Rows.ts"
+import * as Compared from "../../harness/comparison/Runs.ts"
 import { table } from "../../harness/comparison/Table.ts"
 import * as Variant from "../../harness/comparison/Variant.ts"
+import type { Column } from "../../harness/report/Figure.ts"
+import type { Parent } from "../../harness/report/page/Html.ts"
+import { overview } from "../../harness/report/page/Overview.ts"
 import * as RunTable from "../../harness/report/RunTable.ts"
-import { describeScenario } from "../../harness/report/ScenarioText.ts"
-import { type Outline, summarise } from "../../harness/report/Summary.ts"
+import { clausesOf, describeCommon, type Subject } from "../../harness/report/ScenarioText.ts"
+import { isPassed, type Outline, type Run, summarise } from "../../harness/report/Summary.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as SetupLog from "../../node/runtime/diagnostics/SetupLog.ts"
 import * as Words from "../../node/text/Words.ts"
+import type { Format } from "../flags/OutputFlags.ts"
+import type * as Vary from "../flags/Vary.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
 import type { Result, Spec } from "./Job.ts"
 
 /** The runs of one command line, or of one of its variants: they differ only in their seeds. */
-export interface Series<Run extends Spec> {
+export interface Series<Job extends Spec> {
   /** The run with this index, from 0. */
-  readonly jobOf: (index: number) => Run
+  readonly jobOf: (index: number) => Job
   /** The command that reproduces all these runs. */
   readonly command: string
+  /** What their heading says about the nodes. */
+  readonly subject: Subject
   /** The folder for these runs; undefined if no files are wanted. */
   readonly folder: string | undefined
-  /** Absent unless the command has `--vary`. */
-  readonly variant?: Variant.Variant
+  /** Undefined unless the command has `--vary`. */
+  readonly variant?: Variant.Variant | undefined
 }
 
 /** A run that was printed. */
-export interface PrintedRun extends RunTable.Run {
+export interface PrintedRun extends Run {
   /** The command that reproduces it. */
   readonly command: string
   readonly files: ReadonlyArray<Folder.Written>
@@ -42,7 +52,7 @@ export interface PrintedRun extends RunTable.Run {
 }
 
 /** Whether a run is not valid, or not complete. */
-export const isFailed = ({ outline: { complete, valid } }: RunTable.Run): boolean => valid !== true || !complete
+export const isFailed = ({ outline }: Run): boolean => !isPassed(outline)
 
 /** How the runs are printed. */
 export interface Options {
@@ -50,22 +60,35 @@ export interface Options {
   readonly runs: number
   /** Lines to print before the first run. */
   readonly note: ReadonlyArray<string>
-  /** Whether to print JSON: one object per run, and one for each summary. */
-  readonly isJson: boolean
+  readonly format: Format
+  /** The columns of `--show`; undefined for those of the workload. */
+  readonly show: ReadonlyArray<Column> | undefined
   /** The output folder; undefined if no files are wanted. */
   readonly folder: string | undefined
-  /** With `--vary`: the command that reproduces all variants. */
-  readonly comparisonCommand: string | undefined
+  readonly origin: Vary.Origin
 }
 
 /** Whether the command has a single run, and no `--vary`. That run gets a report instead of a row in a table. */
 export const isOnlyRun = ({ runs }: Options, variant: Variant.Variant | undefined): boolean =>
   runs === 1 && variant === undefined
 
-const print = (lines: ReadonlyArray<string>): Effect.Effect<void> =>
+/** The link from a variant's page to the comparison, which lies `depth` folders above it. */
+export const parentOf = (variant: Variant.Variant | undefined, depth: number): Parent | undefined =>
+  variant && { variant: Variant.format(variant), href: `${"../".repeat(depth)}index.html` }
+
+/** Prints lines to standard output. */
+export const print = (lines: ReadonlyArray<string>): Effect.Effect<void> =>
   lines.length === 0 ? Effect.void : Console.log(lines.join("\n"))
 
 const printJson = (value: unknown): Effect.Effect<void> => print([JSON.stringify(value)])
+
+/** Prints the table of a comparison. JSON and CSV have no table, so its warnings go to standard error. */
+export const printComparison = (format: Format, comparison: Rows.Comparison): Effect.Effect<void> =>
+  format === "text"
+    ? print(table(comparison))
+    : Effect.forEach(comparison.warnings, (text) => Console.error(Terminal.entry("warning: ", text).join("\n")), {
+        discard: true
+      })
 
 /**
  * A table has no room for the warning of a storm, so the first such warning is logged. If a run on this thread has
@@ -77,58 +100,51 @@ const warnOfStorm = ({ findings, seed }: Outline, variant: Variant.Variant | und
   return text === undefined ? Effect.void : SetupLog.warn(`${prefix}seed ${seed}: ${text}`, StormWarning.kind)
 }
 
-/** The lines above the table of a series. */
-const formatHeader = ({ scenario, workload }: Spec, outline: Outline): ReadonlyArray<string> => [
-  ...Terminal.entry(`${workload}: `, describeScenario(scenario)),
-  "",
-  ...RunTable.header(outline)
-]
+const headingOf = ({ jobOf, subject }: Series<Spec>): string => describeCommon([clausesOf(jobOf(0).scenario, subject)])
 
 /** Prints one run, and what explains it. The first run also gets the note and the table header. */
 export const run = Effect.fnUntraced(function* (
   options: Options,
-  { jobOf, variant }: Series<Spec>,
-  { explanation, figures, outline, report }: Result,
+  series: Series<Spec>,
+  done: Result,
   isFirst: boolean
 ) {
-  const { isJson, note } = options
+  const { format, note, show } = options
+  const { explanation, outline, report } = done
+  const { variant } = series
   const isOnly = isOnlyRun(options, variant)
-  if (isJson) yield* printJson({ variant, ...outline })
-  else if (isOnly) yield* print([...note, ...report])
+  if (format === "json") yield* printJson({ variant, ...outline })
+  else if (format === "text" && isOnly) yield* print([...note, ...report])
   else {
-    // The widths of a comparison's columns are known only at the end.
-    if (variant === undefined) {
-      const header = isFirst ? [...note, ...formatHeader(jobOf(0), outline)] : []
-      yield* print([...header, RunTable.row({ outline, figures })])
+    // The columns of CSV, and the widths of a comparison's columns, are known only at the end.
+    if (format === "text" && variant === undefined) {
+      const columns = RunTable.columnsOf(outline, show)
+      const heading = Terminal.entry(`${outline.workload}: `, headingOf(series))
+      const header = isFirst ? [...note, ...heading, "", ...RunTable.header(outline, columns)] : []
+      yield* print([...header, RunTable.row(done, columns)])
     }
     yield* warnOfStorm(outline, variant)
   }
   if (explanation.length === 0) return
   const title = variant === undefined ? [] : Terminal.paragraph(`${Variant.format(variant)}, seed ${outline.seed}:`)
   // End with a blank line if table rows may follow.
-  yield* (isJson ? Console.error : Console.log)(["", ...title, ...explanation, ...(isOnly ? [] : [""])].join("\n"))
+  const lines = ["", ...title, ...explanation, ...(isOnly ? [] : [""])]
+  yield* (format === "text" ? Console.log : Console.error)(lines.join("\n"))
 })
 
 /** A series, with those of its runs that have finished. */
 interface Finished extends Series<Spec> {
-  readonly printed: ReadonlyArray<PrintedRun>
+  readonly printed: Arr.NonEmptyReadonlyArray<PrintedRun>
 }
 
-const printSummaryAsJson = ({ printed, variant }: Finished): Effect.Effect<void> =>
-  printJson({ variant, summary: summarise(printed.map(({ outline }) => outline)) })
-
-const writeOverview = ({ runs }: Options, { command, folder, jobOf, printed }: Finished) =>
-  folder === undefined || runs === 1 ? Effect.void : RunFiles.writeOverview(folder, printed, jobOf(0).scenario, command)
-
-const summarizeSeries = Effect.fnUntraced(function* (options: Options, series: Finished) {
-  const { isJson, runs } = options
-  if (runs === 1) return
-  const failed = series.printed.find(isFailed)
-  if (isJson) yield* printSummaryAsJson(series)
-  else if (failed?.report === undefined) yield* print(RunTable.footer(series.printed, runs))
-  else yield* print([...RunTable.footer(series.printed, runs, failed.outline), "", ...failed.report])
-  yield* writeOverview(options, series)
-})
+const printFooter = ({ runs, show }: Options, { printed }: Finished): Effect.Effect<void> => {
+  const { outline, report } = printed.find(isFailed) ?? {}
+  const columns = RunTable.columnsOf(printed[0].outline, show)
+  return print([
+    ...RunTable.footer(printed, runs, { columns, shown: report && outline }),
+    ...(report ? ["", ...report] : [])
+  ])
+}
 
 /** The report of the first failed run, if it is to follow the table. */
 const formatFirstFailure = (all: ReadonlyArray<Finished>): ReadonlyArray<string> => {
@@ -139,23 +155,55 @@ const formatFirstFailure = (all: ReadonlyArray<Finished>): ReadonlyArray<string>
     : ["", ...Terminal.paragraph(`The first failure, with ${Variant.format(variant)}:`), ...report]
 }
 
-const compareSeries = Effect.fnUntraced(function* (
+const resultsOf = ({ jobOf, printed, subject, variant = {} }: Finished): Compared.Results => ({
+  variant,
+  clauses: clausesOf(jobOf(0).scenario, subject),
+  runs: printed
+})
+
+const printSummary = Effect.fnUntraced(function* (
   options: Options,
   all: Arr.NonEmptyReadonlyArray<Finished>,
-  totalRuns: number
+  comparison: Rows.Comparison
 ) {
-  const { comparisonCommand: command = "", folder, isJson, note } = options
-  const comparison = Rows.summarize(
-    all[0].jobOf(0).workload,
-    all.map(({ jobOf, printed, variant = {} }) => ({ variant, scenario: jobOf(0).scenario, runs: printed }))
-  )
-  const { length } = all.flatMap(({ printed }) => printed)
-  const ending =
-    length < totalRuns ? [`interrupted after ${Words.number(length)} of ${Words.number(totalRuns)} runs`] : []
-  if (isJson) yield* Effect.forEach(all, printSummaryAsJson)
-  else yield* print([...note, ...table(comparison), ...ending, ...formatFirstFailure(all)])
+  const { format, note, show } = options
+  const { variant } = all[0]
+  if (format === "csv") yield* Console.log(Csv.format(Compared.toLines(all.map(resultsOf), show)).slice(0, -1))
+  else if (isOnlyRun(options, variant)) return
+  else if (format === "json") {
+    for (const series of all) {
+      yield* printJson({ variant: series.variant, summary: summarise(series.printed.map(({ outline }) => outline)) })
+    }
+  } else if (variant === undefined) return yield* printFooter(options, all[0])
+  else yield* print(note)
+  yield* printComparison(format, comparison)
+  if (format === "text") yield* print(formatFirstFailure(all))
+})
+
+const writeOverview = ({ runs, show }: Options, series: Finished) => {
+  const { command, folder, printed, variant } = series
+  if (folder === undefined || runs === 1) return Effect.void
+  const html = overview({
+    heading: headingOf(series),
+    command,
+    columns: RunTable.columnsOf(printed[0].outline, show),
+    runs: printed,
+    pageOf: (seed) => `${Folder.pathOfRun(".", false, seed)}/index.html`,
+    parent: parentOf(variant, 1)
+  })
+  return RunFiles.writeIndex(folder, html)
+}
+
+const writePages = Effect.fnUntraced(function* (
+  options: Options,
+  folder: string,
+  all: Arr.NonEmptyReadonlyArray<Finished>,
+  comparison: Rows.Comparison
+) {
   yield* Effect.forEach(all, (series) => writeOverview(options, series))
-  if (folder !== undefined) yield* RunFiles.writeComparison(folder, comparison, command)
+  if (all[0].variant === undefined) return
+  const pageOf = (index: number): string => `${Folder.pathOfVariant(".", index)}/index.html`
+  yield* RunFiles.writeIndex(folder, ComparisonPage.render(comparison, { ...options.origin, pageOf }))
 })
 
 /** Sums up the runs that have finished, which are in the order of their series, and says which files were written. */
@@ -164,17 +212,22 @@ export const summary = Effect.fnUntraced(function* (
   all: ReadonlyArray<Series<Spec>>,
   printed: ReadonlyArray<PrintedRun>
 ) {
-  const { folder, runs } = options
+  const { folder, origin, runs, show } = options
   const finished = Arr.zipWith(all, Arr.chunksOf(printed, runs), (series, some): Finished => ({
     ...series,
     printed: some
   }))
   if (!Arr.isArrayNonEmpty(finished)) return
-  const [{ variant }] = finished
-  yield* (
-    variant !== undefined ? compareSeries(options, finished, all.length * runs) : summarizeSeries(options, finished[0])
-  ).pipe(Effect.mapError((error) => Folder.notWritten(folder ?? "", error)))
+  const [{ jobOf, variant }] = finished
+  const total = all.length * runs
+  const interruption =
+    printed.length < total ? [`interrupted after ${Words.number(printed.length)} of ${Words.number(total)} runs`] : []
+  const compared = Compared.summarize(jobOf(0).workload, finished.map(resultsOf), show)
+  const { warnings } = Rows.warnOfIneffective(compared, origin.descriptions)
+  const comparison = { ...compared, warnings: [...warnings, ...interruption] }
+  yield* printSummary(options, finished, comparison)
   if (folder === undefined) return
+  yield* Effect.mapError(writePages(options, folder, finished, comparison), (error) => Folder.notWritten(folder, error))
   const written = printed.map(({ files }) => files)
   yield* Console.error(Folder.summarize(folder, written, isOnlyRun(options, variant)).join("\n"))
 })

@@ -71,14 +71,17 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
   const total = all.length * runs
   const isOnly = Printer.isOnlyRun(options, all[0]?.variant)
   const seriesOf = (index: number) => Arr.getUnsafe(all, Math.floor(index / runs))
-  const jobOf = (index: number): Run => seriesOf(index).jobOf(index % runs)
+  const jobOf = (index: number): Run => {
+    const series = seriesOf(index)
+    return { ...series.jobOf(index % runs), parent: Printer.parentOf(series.variant, runs === 1 ? 1 : 2) }
+  }
   const printedSoFar = yield* Ref.make<ReadonlyArray<Printer.PrintedRun>>([])
   const summary = Effect.flatMap(Ref.get(printedSoFar), (printed) => Printer.summary(options, all, printed))
   const printRun = Effect.fnUntraced(function* (done: Result, command: string, index: number) {
     yield* Printer.run(options, seriesOf(index), done, index === 0)
-    const { figures, files, hasDiverged = false, outline } = done
+    const { curve, figures, files, hasDiverged = false, outline } = done
     const report = options.showsFirstFailure === true ? done.report : undefined
-    const one: Printer.PrintedRun = { outline, figures, command, files, hasDiverged, report }
+    const one: Printer.PrintedRun = { outline, figures, curve, command, files, hasDiverged, report }
     yield* Ref.update(printedSoFar, (printed) => [...printed, one])
   })
   const startedCount = yield* Ref.make(0)

@@ -1,6 +1,6 @@
 /**
- * The page of a comparison: a table of all figures, and a chart of each figure against the first parameter, with one
- * line for each value of the other parameters.
+ * The page of a comparison: a table of all figures, the infection curves, and a chart of each figure against the first
+ * parameter, with one line for each value of the other parameters.
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
@@ -8,18 +8,20 @@ import plotting from "../../../build/page/Plots.js.txt"
 import sorting from "../../../build/page/Sorting.js.txt"
 import { printable } from "../../node/text/Untrusted.ts"
 import { capitalize } from "../../node/text/Words.ts"
+import * as Curve from "../checker/propagation/Curve.ts"
+import type { Column } from "../report/Figure.ts"
 import { chartCredit } from "../report/page/Credit.ts"
 import { badge, document, escape, json, sentence } from "../report/page/Html.ts"
 import { sortableCell, sortableTable } from "../report/page/Overview.ts"
-import type { Plot, PlotData } from "../report/page/PlotData.ts"
+import type { CurveLine, Plot, PlotData } from "../report/page/PlotData.ts"
 import * as Rows from "./Rows.ts"
 import * as Variant from "./Variant.ts"
 
 /** The command that made a comparison, and where it wrote the runs. */
 export interface Origin {
   readonly command: string
-  /** The relative URL of the page of the runs in the row with this index. */
-  readonly pageOf: (index: number) => string
+  /** The relative URL of the page of the runs in the row with this index. Default: the rows have no pages. */
+  readonly pageOf?: (index: number) => string
 }
 
 const isPassed = ({ complete, runs, valid }: Rows.Row): boolean => valid === runs && complete === runs
@@ -30,13 +32,21 @@ const valuesOf = (rows: ReadonlyArray<Rows.Row>, name: string): ReadonlyArray<st
   return values.toSorted((a, b) => (typeof a === "number" && typeof b === "number" ? a - b : 0))
 }
 
-const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Rows.Column>): PlotData => {
+const curvesOf = (rows: ReadonlyArray<Rows.Row>): ReadonlyArray<CurveLine> => {
+  const labelled = rows.flatMap(({ curve, variant }) => (curve ? [{ curve, label: Variant.format(variant) }] : []))
+  return Curve.align(labelled.map(({ curve }) => curve)).map((curve, index) => ({
+    ...curve,
+    label: printable(labelled[index]?.label || "coverage")
+  }))
+}
+
+const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>): PlotData => {
   const [name = ""] = Rows.namesOf(comparison)
   const values = valuesOf(comparison.rows, name)
   const lines = Object.entries(
     Arr.groupBy(comparison.rows, ({ variant }) => Variant.format(Record.remove(variant, name)))
   ).map(([label, rows]) => ({ label, rowAt: new Map(rows.map((row) => [row.variant[name], row])) }))
-  const plotOf = (column: Rows.Column): Plot => ({
+  const plotOf = (column: Column): Plot => ({
     unit: column.unit,
     lines: lines.map(({ label, rowAt }) => ({
       label: printable(label || column.label),
@@ -44,7 +54,8 @@ const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Rows.Col
         const row = rowAt.get(value)
         const measure = row?.figures[column.key]
         if (row === undefined || measure === undefined) return null
-        return { ...measure, text: Rows.formatMeasure(row, column).join(" ").trim() }
+        const [low, high] = Rows.intervalOf(measure)
+        return { mean: measure.mean, low, high, text: Rows.formatMeasure(row, column).join(" ").trim() }
       })
     }))
   })
@@ -52,56 +63,67 @@ const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Rows.Col
     name: printable(name),
     positions: values.map((value, index) => (typeof value === "number" ? value : index)),
     labels: values.map((value) => printable(String(value))),
-    plots: columns.map(plotOf)
+    plots: columns.map(plotOf),
+    curves: curvesOf(comparison.rows)
   }
 }
 
-const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Rows.Column>, origin?: Origin): string => {
-  const { rows } = comparison
-  const names = Rows.namesOf(comparison)
+const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>, pageOf: Origin["pageOf"]): string => {
+  const { of, rows } = comparison
+  const [names, counts] = [Rows.namesOf(comparison), Rows.countsOf(comparison)]
   const ranks = names.map((name) => new Map(valuesOf(rows, name).map((value, rank) => [value, rank])))
   const cellsOf = (row: Rows.Row, index: number): ReadonlyArray<string> => [
     ...names.map((name, at) => {
       const value = row.variant[name] ?? ""
       const text = escape(String(value))
-      const isLink = origin !== undefined && at === 0
-      return sortableCell(
-        isLink ? `<a href="${escape(origin.pageOf(index))}">${text}</a>` : text,
-        ranks[at]?.get(value)
-      )
+      const isLink = pageOf !== undefined && at === 0
+      return sortableCell(isLink ? `<a href="${escape(pageOf(index))}">${text}</a>` : text, ranks[at]?.get(value))
     }),
-    ...[row.valid, row.complete].map((count) =>
-      sortableCell(badge(count === row.runs, Rows.formatCount(count, row)), count)
-    ),
+    ...counts.map((count) => {
+      const text = Rows.formatCount(row, count)
+      return sortableCell(of === "runs" ? badge(row[count.field] === row.runs, text) : text, row[count.field])
+    }),
     ...columns.map((column) => {
-      const [mean, range] = Rows.formatMeasure(row, column)
-      return sortableCell(`${mean} <small>${range}</small>`, row.figures[column.key]?.mean)
+      const [mean, interval] = Rows.formatMeasure(row, column)
+      return sortableCell(`${mean} <small>${interval}</small>`, row.figures[column.key]?.mean)
     })
   ]
-  return sortableTable([...names, "valid", "complete", ...columns.map(({ label }) => label)], rows.map(cellsOf))
+  return sortableTable([...names, ...[...counts, ...columns].map(({ label }) => label)], rows.map(cellsOf))
 }
+
+const verdictOf = ({ rows }: Rows.Comparison): string => {
+  const count = Arr.countBy(rows, isPassed)
+  return `<span class="verdict">${badge(count === rows.length, `${count} of ${rows.length} valid and complete in every run`)}</span>`
+}
+
+const curveSection = `<section><h2>Infection curve</h2>
+<p>The mean share of the live nodes that have a value, against the time since its first node got it.</p>
+<div id="curves" role="img" aria-label="coverage against time"></div></section>`
 
 /** Renders the page. With an `origin`, it shows the command, and each row links to its runs. */
 export const render = (comparison: Rows.Comparison, origin?: Origin): string => {
-  const { heading, mainColumns, otherColumns, rows, warnings } = comparison
+  const { heading, mainColumns, of, otherColumns, rows, warnings } = comparison
   const columns = [...mainColumns, ...otherColumns]
   const names = Rows.namesOf(comparison)
-  const passedCount = Arr.countBy(rows, isPassed)
-  const chartOf = ({ label }: Rows.Column): string =>
+  // Without a parameter, there is nothing to plot a figure against.
+  const plotted = names.length === 0 ? [] : columns
+  const chartOf = ({ label }: Column): string =>
     `<section><h2>${escape(capitalize(label))}</h2><div class="plot" role="img" aria-label="${escape(`${label} against ${names[0]}; the table has the numbers`)}"></div></section>`
+  const bars = `<p>A vertical bar is ${of === "runs" ? "the range over the runs" : "± two standard errors"}.</p>`
   return document(
-    `maelstrom-gossip, ${names.join(" and ")} compared`,
+    `maelstrom-gossip, ${names.length === 0 ? Rows.formatSize(comparison) : `${names.join(" and ")} compared`}`,
     `<header>
-<h1>${Rows.formatSize(comparison)} <span class="verdict">${badge(passedCount === rows.length, `${passedCount} of ${rows.length} valid and complete in every run`)}</span></h1>
+<h1>${Rows.formatSize(comparison)} ${of === "runs" ? verdictOf(comparison) : ""}</h1>
 <p>${sentence(heading)}</p>
 ${origin === undefined ? "" : `<pre>${escape(origin.command)}</pre>`}
 ${warnings.map((warning) => `<p><strong>Warning:</strong> ${escape(warning)}.</p>`).join("")}
 </header>
-<section><h2>Variants</h2><p>Click a column header to sort by it. ${origin === undefined ? "" : "The first cell of a row links to its runs. "}${escape(Rows.legend(comparison, columns))}</p>
-${tableOf(comparison, columns, origin)}</section>
-<div class="plots">${columns.map(chartOf).join("\n")}</div>
-<footer><p>A vertical bar is the range over the runs.</p>${chartCredit}</footer>
-<script type="application/json" id="data">${json(plotDataOf(comparison, columns))}</script>`,
+<section><h2>Variants</h2><p>Click a column header to sort by it. ${origin?.pageOf === undefined ? "" : "The first cell of a row links to its runs. "}${escape(Rows.legend(comparison, columns))}</p>
+${tableOf(comparison, columns, origin?.pageOf)}</section>
+${rows.some(({ curve }) => curve !== undefined) ? curveSection : ""}
+<div class="plots">${plotted.map(chartOf).join("\n")}</div>
+<footer>${plotted.length === 0 ? "" : bars}${chartCredit}</footer>
+<script type="application/json" id="data">${json(plotDataOf(comparison, plotted))}</script>`,
     { programs: [sorting, plotting] }
   )
 }

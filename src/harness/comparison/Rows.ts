@@ -1,29 +1,15 @@
 /**
- * Sums up the runs of several variants: one row for each variant, with the mean and the range of each figure.
+ * A comparison: one row for each variant, with the mean of each figure. Runs.ts makes it of the runs of `simulate` and
+ * `test`, and `epidemic/Summary.ts` of the values of `spread`. This module has what its table and its page share.
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
 import { number, plural } from "../../node/text/Words.ts"
-import type { Told } from "../drivers/Scenario.ts"
-import { type Figure, format } from "../report/Figure.ts"
-import * as RunTable from "../report/RunTable.ts"
-import { describeCommon } from "../report/ScenarioText.ts"
-import { statistics } from "../report/Summary.ts"
+import type { Curve } from "../checker/propagation/Curve.ts"
+import { explain } from "../report/Column.ts"
+import { type Column, format } from "../report/Figure.ts"
+import { isStarred, type Measure, starLegend } from "../report/Statistics.ts"
 import * as Variant from "./Variant.ts"
-
-/**
- * One figure over the runs of a variant.
- *
- * @category models
- * @since 0.11.0
- */
-export interface Measure {
-  readonly mean: number
-  readonly min: number
-  readonly max: number
-  /** How many runs have the figure. For example, a run in which no value reached every node has no spread time. */
-  readonly runs: number
-}
 
 /**
  * The results of one variant.
@@ -33,27 +19,24 @@ export interface Measure {
  */
 export interface Row {
   readonly variant: Variant.Variant
-  /** How many runs were made, and how many of them were valid, and complete. */
+  /**
+   * How many runs were made, and how many of them were valid, and complete. In `spread`, each value is a run. It is
+   * always valid, and is complete if it reached all live nodes.
+   */
   readonly runs: number
   readonly valid: number
   readonly complete: number
   /**
-   * The figures that at least one run has, by key. A key is the figure's label on the page in snake case, such as
-   * `coverage`, `messages_per_request` or `spread_time_median`. A checker's figure `lost` is `checker.lost`.
+   * The figures for which at least one run counts, by key. A key is the figure's label on the page in snake case, such
+   * as `coverage`, `messages_per_request` or `spread_time_median`. A checker's figure `lost` is `checker.lost`.
    */
   readonly figures: Readonly<Record<string, Measure>>
-}
-
-/**
- * A figure that some variant has.
- *
- * @category models
- * @since 0.11.0
- */
-export interface Column {
-  readonly key: string
-  readonly label: string
-  readonly unit: "count" | "ratio" | "share" | "ms" | "bytes"
+  /**
+   * The mean infection curve. Undefined if the variant has no coverage.
+   *
+   * @since 0.12.0
+   */
+  readonly curve?: Curve | undefined
 }
 
 /**
@@ -65,104 +48,115 @@ export interface Column {
 export interface Comparison {
   /** The workload, and the settings that all variants share, in one line. */
   readonly heading: string
+  /**
+   * What a row sums up: runs, which have a verdict, or the values of `spread`, which have none.
+   *
+   * @since 0.12.0
+   */
+  readonly of: "runs" | "values"
   readonly rows: ReadonlyArray<Row>
-  /** The figures by which variants of this workload are usually compared. */
+  /** The figures of the table: those by which variants of this workload are usually compared, or those of `show`. */
   readonly mainColumns: ReadonlyArray<Column>
   readonly otherColumns: ReadonlyArray<Column>
-  /** The warnings of the runs, each with its variant, such as that a fault had no effect. */
+  /** What spoils a row, such as a defect, or a fault that had no effect. A warning names its variant. */
   readonly warnings: ReadonlyArray<string>
 }
 
-/** The finished runs of a variant. */
-export interface Results {
-  readonly variant: Variant.Variant
-  readonly scenario: Told
-  readonly runs: ReadonlyArray<RunTable.Run>
-}
-
-/** Stable latency counts only the values that arrived. So the more values a run loses, the better it would look. */
-const comparableFigures = ({ figures, outline: { complete, valid } }: RunTable.Run): ReadonlyArray<Figure> =>
-  valid === true && complete ? figures : figures.filter(({ key }) => !key.startsWith("stable_latency"))
-
-const rowOf = ({ runs, variant }: Results): Row => ({
-  variant,
-  runs: runs.length,
-  valid: Arr.countBy(runs, ({ outline }) => outline.valid === true),
-  complete: Arr.countBy(runs, ({ outline }) => outline.complete),
-  figures: Record.map(
-    Arr.groupBy(runs.flatMap(comparableFigures), ({ key }) => key),
-    (same) => ({ ...statistics(same.map(({ value }) => value)), runs: same.length })
-  )
-})
-
-const costKeys = ["messages_per_request", "between_zones_per_request"]
-
-const mainKeysOf = (workload: string, runs: ReadonlyArray<RunTable.Run>): ReadonlyArray<string> => {
-  if (workload !== "broadcast") {
-    const keys = new Set(runs.flatMap(comparableFigures).flatMap(({ key, value }) => (value === 0 ? [] : [key])))
-    const timeKey = keys.has("stable_latency_at_most") ? "stable_latency_median" : "request_latency_median"
-    return ["availability", ...costKeys, timeKey, ...[...keys].filter((key) => key.startsWith("checker."))]
-  }
-  // Values that cannot be traced have no spread time, but their reads still give a stable latency.
-  const isTraced = runs.every(({ outline }) => "spread" in outline)
-  return ["coverage", ...costKeys, "spread_time_median", ...(isTraced ? [] : ["stable_latency_median"])]
-}
-
-/** Compares variants, each of which has at least one run. */
-export const summarize = (workload: string, results: ReadonlyArray<Results>): Comparison => {
-  const runs = results.flatMap((one) => one.runs)
-  const columns = new Map(runs.flatMap(comparableFigures).map(({ key, label, unit }) => [key, { key, label, unit }]))
-  const mainKeys = mainKeysOf(workload, runs)
-  return {
-    heading: `${workload}: ${describeCommon(results.map(({ scenario }) => scenario))}`,
-    rows: results.map(rowOf),
-    mainColumns: mainKeys.flatMap((key) => columns.get(key) ?? []),
-    otherColumns: [...columns.values()].filter(({ key }) => !mainKeys.includes(key)),
-    warnings: results.flatMap(({ runs: some, variant }) =>
-      RunTable.notes(some.map(({ outline }) => outline)).map((note) => `${Variant.format(variant)}: ${note}`)
-    )
-  }
+/**
+ * A comparison, with the figures of every single run or value.
+ *
+ * @category models
+ * @since 0.12.0
+ */
+export interface Detailed extends Comparison {
+  /** The lines of the CSV: the header, and then a line for each run or value. */
+  readonly lines: ReadonlyArray<ReadonlyArray<string | number | boolean | undefined>>
 }
 
 /** The names of the parameters that a comparison varies. */
 export const namesOf = ({ rows }: Comparison): ReadonlyArray<string> => Object.keys(rows[0]?.variant ?? {})
 
+/** A column that counts the runs or values of a row that have some property. */
+export interface Count {
+  readonly label: string
+  readonly field: "valid" | "complete"
+}
+
+/** The columns before the figures. */
+export const countsOf = ({ of }: Comparison): ReadonlyArray<Count> =>
+  of === "values"
+    ? [{ label: "reached all", field: "complete" }]
+    : (["valid", "complete"] as const).map((field) => ({ label: field, field }))
+
 /** Counts the variants and their runs, as in `5 variants, 100 runs`. */
-export const formatSize = ({ rows }: Comparison): string => {
+export const formatSize = ({ of, rows }: Comparison): string => {
   const runCount = rows.reduce((sum, { runs }) => sum + runs, 0)
-  return `${plural(rows.length, "variant", "variants")}, ${plural(runCount, "run", "runs")}`
+  return `${plural(rows.length, "variant", "variants")}, ${plural(runCount, of.slice(0, -1), of)}`
 }
 
 /** Says how many runs of a variant have some property, as in `19/20`. */
-export const formatCount = (count: number, { runs }: Row): string => `${number(count)}/${number(runs)}`
+export const formatCount = (row: Row, { field }: Count): string => `${number(row[field])}/${number(row.runs)}`
 
-/** Formats a figure of a variant as its mean, and its range if the runs differ: `79.3 %` and `(75.0–83.1)`. */
-export const formatMeasure = (row: Row, { key, unit }: Column): readonly [mean: string, range: string] => {
-  const measure = row.figures[key]
-  if (measure === undefined) return ["—", ""]
-  const mean = format({ unit, value: measure.mean })
-  // The range repeats no unit that the mean has.
-  const suffix = / \S+$/.exec(mean)?.[0] ?? ""
-  const [min, max] = [measure.min, measure.max].map((value) => format({ unit, value }).replace(suffix, ""))
-  return [mean, `${min === max ? "" : `(${min}–${max})`}${measure.runs < row.runs ? "*" : ""}`]
+/** The interval around a mean that a table and a chart show: two standard errors, or else the range. */
+export const intervalOf = ({ max, mean, min, standardError }: Measure): readonly [low: number, high: number] =>
+  standardError === undefined ? [min, max] : [mean - 2 * standardError, mean + 2 * standardError]
+
+/** One decimal, or as many as tell a share from 0 % and 100 %: in a large cluster, 99.9999 % is a common coverage. */
+const decimalsOf = (share: number): number => {
+  const distance = 100 * Math.min(share, 1 - share)
+  return distance > 0 ? Math.max(1, Math.ceil(-Math.log10(Number(distance.toPrecision(1))))) : 1
 }
 
-const meanings = new Map([
-  ["coverage", "Coverage is the share of the nodes that received a value."],
-  ["spread_time_median", "Spread time is from a value's first node to its last, for values that reached every node."],
-  [
-    "stable_latency_median",
-    "Stable latency is from the acknowledgement of a value to the last read without it, in valid and complete runs."
-  ]
-])
+/** Formats a figure of a variant as its mean, and its interval if the runs differ: `(75.0–83.1)` or `± 0.1`. */
+export const formatMeasure = (row: Row, { key, unit }: Column): readonly [mean: string, interval: string] => {
+  const measure = row.figures[key]
+  if (measure === undefined) return ["—", ""]
+  const withUnit = (value: number, decimals = decimalsOf(value)): string =>
+    unit === "share" ? `${number(100 * value, decimals)} %` : format({ unit, value })
+  const mean = withUnit(measure.mean)
+  // The interval repeats no unit that the mean has.
+  const suffix = / \S+$/.exec(mean)?.[0] ?? ""
+  const bare = (value: number, decimals?: number): string => withUnit(value, decimals).replace(suffix, "")
+  if (measure.standardError !== undefined)
+    return [mean, `± ${bare(2 * measure.standardError, decimalsOf(measure.mean))}`]
+  const [min, max] = [bare(measure.min), bare(measure.max)]
+  return [mean, `${min === max ? "" : `(${min}–${max})`}${isStarred(measure, row.runs) ? "*" : ""}`]
+}
 
 /** Explains the cells of these columns. */
-export const legend = ({ rows }: Comparison, columns: ReadonlyArray<Column>): string => {
-  const shares = rows.flatMap(({ figures, runs }) => columns.map(({ key }) => (figures[key]?.runs ?? 0) / runs))
+export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>): string => {
+  const hasMeans = rows.some(({ runs }) => runs > 1)
+  if (of === "values") {
+    const means = hasMeans ? "Figures are means over the values, ± two standard errors. " : ""
+    return `${means}Coverage and messages refer to the live nodes, and arrivals to the nodes that a value reached.`
+  }
+  const isAny = (holds: (measure: Measure | undefined, runs: number) => boolean): boolean =>
+    rows.some(({ figures, runs }) => columns.some(({ key }) => holds(figures[key], runs)))
   return [
-    ...(rows.some(({ runs }) => runs > 1) ? ["Figures are means over the runs, with their ranges."] : []),
-    ...(shares.includes(0) ? ["A dash means that no run has the figure."] : []),
-    ...(shares.some((share) => share > 0 && share < 1) ? ["A star means that only some runs have the figure."] : []),
-    ...columns.flatMap(({ key }) => meanings.get(key) ?? [])
+    ...(hasMeans ? ["Figures are means over the runs, with their ranges."] : []),
+    ...(isAny((measure) => measure === undefined) ? ["A dash means that no run counts for the figure."] : []),
+    ...(isAny(isStarred) ? [starLegend] : []),
+    ...explain(columns)
   ].join(" ")
+}
+
+/**
+ * Warns of each parameter that has changed nothing in the table, because equal rows read as "it makes no difference".
+ * More often, the parameter needs another setting, which its description names.
+ */
+export const warnOfIneffective = <C extends Comparison>(
+  comparison: C,
+  descriptions: ReadonlyMap<string, string> = new Map()
+): C => {
+  const { mainColumns, rows } = comparison
+  const resultOf = ({ complete, figures, valid }: Row): string =>
+    JSON.stringify([valid, complete, mainColumns.map(({ key }) => figures[key])])
+  const warnings = namesOf(comparison).flatMap((name) => {
+    const groups = Object.values(Arr.groupBy(rows, ({ variant }) => Variant.format(Record.remove(variant, name))))
+    if (groups.length === rows.length || groups.some((same) => new Set(same.map(resultOf)).size > 1)) return []
+    const description = descriptions.get(name)
+    const text = `${name} changed none of the figures in the table`
+    return description === undefined ? text : `--${text}. Its help says: "${description}"`
+  })
+  return { ...comparison, warnings: [...comparison.warnings, ...warnings] }
 }

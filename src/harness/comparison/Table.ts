@@ -2,6 +2,8 @@
  * A comparison as a table for the terminal.
  */
 import * as Columns from "../../node/text/Columns.ts"
+import { headerOf } from "../report/Column.ts"
+import type { Column } from "../report/Figure.ts"
 import * as Terminal from "../report/Terminal.ts"
 import * as Rows from "./Rows.ts"
 
@@ -13,16 +15,10 @@ const alignRight = (cells: Cells): Cells => {
   return cells.map((cell) => cell.padStart(width))
 }
 
-const figureCells = (rows: ReadonlyArray<Rows.Row>, column: Rows.Column): Cells => {
+const figureCells = (rows: ReadonlyArray<Rows.Row>, column: Column): Cells => {
   const measures = rows.map((row) => Rows.formatMeasure(row, column))
   const means = alignRight(measures.map(([mean]) => mean))
-  const words = column.label.split(" ")
-  const split = Math.floor(words.length / 2) + (column.label.includes(",") ? 1 : 0)
-  return [
-    words.slice(0, split).join(" "),
-    words.slice(split).join(" "),
-    ...measures.map(([, range], index) => `${means[index]} ${range}`.trimEnd())
-  ]
+  return [...headerOf(column), ...measures.map(([, interval], index) => `${means[index]} ${interval}`.trimEnd())]
 }
 
 /**
@@ -37,8 +33,8 @@ export const table = (comparison: Rows.Comparison): ReadonlyArray<string> => {
     ...Rows.namesOf(comparison).map((name) =>
       ["", name, ...rows.map(({ variant }) => String(variant[name]))].map(Terminal.line)
     ),
-    ...(["valid", "complete"] as const).map((name) =>
-      alignRight(["", name, ...rows.map((row) => Rows.formatCount(row[name], row))])
+    ...Rows.countsOf(comparison).map((count) =>
+      alignRight([...headerOf(count), ...rows.map((row) => Rows.formatCount(row, count))])
     ),
     ...mainColumns.map((column) => figureCells(rows, column))
   ]
@@ -47,7 +43,7 @@ export const table = (comparison: Rows.Comparison): ReadonlyArray<string> => {
   return [
     ...Terminal.paragraph(heading),
     "",
-    ...Columns.formatTable(lines),
+    ...Columns.formatTable(lines).filter((line) => line !== ""),
     ...(legend === "" ? [] : ["", ...Terminal.wrap(legend, Terminal.terminalWidth)]),
     ...warnings.flatMap((warning) => Terminal.entry("warning: ", warning))
   ]

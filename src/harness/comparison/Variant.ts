@@ -27,15 +27,14 @@ export interface Combination {
 const isNumeral = (text: string): boolean =>
   /^-?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text) && Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER
 
-const isNumeric = ({ values }: Parameter): boolean =>
+const isNumeric = (values: ReadonlyArray<string>): boolean =>
   values.every(isNumeral) && new Set(values.map(Number)).size === values.length
 
 /** All combinations of the parameters' values. The last parameter changes fastest. */
 export const grid = (parameters: ReadonlyArray<Parameter>): ReadonlyArray<Combination> =>
   parameters.reduce<ReadonlyArray<Combination>>(
-    (combinations, parameter) => {
-      const { name, values } = parameter
-      const valueOf = isNumeric(parameter) ? Number : String
+    (combinations, { name, values }) => {
+      const valueOf = isNumeric(values) ? Number : String
       return Arr.cartesianWith(combinations, values, ({ texts, variant }, text) => ({
         variant: { ...variant, [name]: valueOf(text) },
         texts: new Map(texts).set(name, text)
@@ -49,3 +48,13 @@ export const format = (variant: Variant): string =>
   Object.entries(variant)
     .map(([name, value]) => `${name}=${value}`)
     .join(" ")
+
+/** Begins a message about a variant, as in `fanout=3: `. Empty if nothing varies. */
+export const prefix = (variant: Variant): string => (Object.keys(variant).length === 0 ? "" : `${format(variant)}: `)
+
+/** The parameter whose values are the names of some alternatives, such as layers. Numbers come in numeric order. */
+export const named = (name: string, alternatives: object): Parameter => {
+  // An object lists its integer keys first, so `{ 0.5: a, 1: b }` does not keep the order in which it was written.
+  const values = Object.keys(alternatives)
+  return { name, values: isNumeric(values) ? values.toSorted((a, b) => Number(a) - Number(b)) : values }
+}

@@ -3,17 +3,29 @@
  */
 import { number, percent, size } from "../../node/text/Words.ts"
 
-/** What a figure's number stands for. A `share` is between 0 and 1. A `count` of a user's checker may be any number. */
-export type Unit = "count" | "ratio" | "share" | "ms" | "bytes"
+/** What a figure's number stands for. */
+export type Unit = Column["unit"]
 
-/** One number that measures a run. */
-export interface Figure {
+/**
+ * What a figure measures, as in the header of a table.
+ *
+ * @category models
+ * @since 0.11.0
+ */
+export interface Column {
   /** Identifies the figure across runs, such as `coverage`. A checker's figure `lost` is `checker.lost`. */
   readonly key: string
   /** Its name for people, in lower case. */
   readonly label: string
-  readonly unit: Unit
+  /** A `share` is between 0 and 1. A `count` of a user's checker may be any number. */
+  readonly unit: "count" | "ratio" | "share" | "ms" | "bytes"
+}
+
+/** One number that measures a run. */
+export interface Figure extends Column {
   readonly value: number
+  /** Whether the number covers only some values, as a spread time does if other values missed a node. Default: false. */
+  readonly isOfSomeValues?: boolean
 }
 
 /** Formats a latency in ms, with a decimal below 10 ms. */

@@ -13,7 +13,8 @@ import type { Quantiles } from "../checker/Quantiles.ts"
 import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Report from "../checker/Report.ts"
 import type { Judgement, Traffic } from "../checker/Verdict.ts"
-import { type Figure, format, formatLatency, type Unit } from "./Figure.ts"
+import * as Column from "./Column.ts"
+import { type Figure, format, formatLatency } from "./Figure.ts"
 import * as LastReads from "./LastReads.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Traced from "./Traced.ts"
@@ -32,13 +33,7 @@ export interface Entry {
   readonly isPartial?: boolean
 }
 
-/** A figure whose key is its label in snake case. */
-const figure = (label: string, unit: Unit, value: number): Figure => ({
-  key: label.replaceAll(/\W+/g, "_"),
-  label,
-  unit,
-  value
-})
+const figure = (label: Column.Label, value: number): Figure => ({ ...Column.labelled(label), value })
 
 /** An entry whose text is its main figure, followed by a caption. */
 const captioned = (heading: string, figures: Arr.NonEmptyReadonlyArray<Figure>, caption: string): Entry => ({
@@ -50,19 +45,25 @@ const captioned = (heading: string, figures: Arr.NonEmptyReadonlyArray<Figure>, 
 
 type Times = Pick<Quantiles, "0.5" | "0.95" | "1">
 
-const timeFigures = (label: string, times: Times): ReadonlyArray<Figure> => [
-  figure(`${label}, median`, "ms", times["0.5"]),
-  figure(`${label}, p95`, "ms", times["0.95"]),
-  figure(`${label}, at most`, "ms", times["1"])
+const timeFigures = (
+  label: "request latency" | "spread time" | "stable latency",
+  times: Times
+): ReadonlyArray<Figure> => [
+  figure(`${label}, median`, times["0.5"]),
+  figure(`${label}, p95`, times["0.95"]),
+  figure(`${label}, at most`, times["1"])
 ]
 
 const formatTimes = (times: Times): string => `${number(times["0.5"])} ms (median), ${number(times["1"])} ms (at most)`
+
+const countBroadcasts = ({ history }: Report.BroadcastReport): number =>
+  Arr.countBy(history.operations, ({ f }) => f === "broadcast")
 
 /** How many requests of each type clients made. */
 const formatTypes = (report: Report.Report): string => {
   const { history, verdict } = report
   if (Report.isBroadcast(report)) {
-    const count = Arr.countBy(history.operations, ({ f }) => f === "broadcast")
+    const count = countBroadcasts(report)
     return `${plural(count, "broadcast", "broadcasts")}, ${plural(verdict.ops - count, "read", "reads")}`
   }
   const byType = Record.toEntries(Arr.groupBy(history.operations.filter(isRequest), ({ f }) => f))
@@ -77,7 +78,7 @@ const requests = (report: Report.Report): Entry => {
   const leftCount = operations.length - count
   return {
     heading: "requests",
-    figures: count === 0 ? [] : [figure("availability", "share", share), figure("requests", "count", count)],
+    figures: count === 0 ? [] : [figure("availability", share), figure("requests", count)],
     text:
       (count === 0 ? "none" : `${formatTypes(report)}, ${percent(share)} succeeded`) +
       (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`) +
@@ -92,16 +93,27 @@ const requestLatency = (times: Times): Entry => {
   return { heading: "latency", figures, text: `of requests: ${median} (median), ${p95} (95 %), ${max} (at most)` }
 }
 
-const traffic = ({ history, verdict: { net, quiet } }: Report.Report): Entry => {
+/** The cost of a value. Unlike the cost of a request, it does not fall with more reads. Undefined without broadcasts. */
+export const messagesPerBroadcast = (report: Report.Report): number | undefined => {
+  const count = Report.isBroadcast(report) ? countBroadcasts(report) : 0
+  return count === 0 ? undefined : report.verdict.net.servers.msg_count / count
+}
+
+const traffic = (report: Report.Report): Entry => {
+  const {
+    history,
+    verdict: { net, quiet }
+  } = report
   const { bytes, msg_count, msgs_per_op } = net.servers
   const hasQuietTime = quietTimeOf(history) !== undefined
   return captioned(
     "between nodes",
     [
-      figure("messages per request", "ratio", msgs_per_op),
-      figure("messages between nodes", "count", msg_count),
-      figure("bytes between nodes", "bytes", bytes),
-      ...(hasQuietTime ? [figure("messages when quiet", "count", quiet.server_messages)] : [])
+      figure("messages per request", msgs_per_op),
+      ...Arr.fromNullishOr(messagesPerBroadcast(report)).map((value) => figure("messages per broadcast", value)),
+      figure("messages between nodes", msg_count),
+      figure("bytes between nodes", bytes),
+      ...(hasQuietTime ? [figure("messages when quiet", quiet.server_messages)] : [])
     ],
     `messages per request (${number(msg_count)} in all, ${size(bytes)})` +
       (hasQuietTime ? `, ${number(quiet.server_messages)} of them in the quiet time at the end` : "")
@@ -111,40 +123,23 @@ const traffic = ({ history, verdict: { net, quiet } }: Report.Report): Entry => 
 const zoneTraffic = ({ bytes, msg_count, msgs_per_op }: Traffic): Entry =>
   captioned(
     "between zones",
-    [figure("between zones per request", "ratio", msgs_per_op), figure("bytes between zones", "bytes", bytes)],
+    [figure("between zones per request", msgs_per_op), figure("bytes between zones", bytes)],
     `messages per request (${number(msg_count)} in all, ${size(bytes)})`
   )
 
-const meanings = new Map([
-  ["stable", "shown by the newest reads"],
-  ["lost", "known, but the newest reads no longer show them"],
-  ["never_read", "shown by no read"],
-  ["in_doubt", "never acknowledged, but may have taken effect"],
-  ["conflicts", "keys for which a read showed concurrent values"],
-  ["expiry_lag_ms", "the most by which a countdown was behind its time to live"]
-])
-
-/** The explanation of a checker's figure whose name is not self-explanatory. */
-export const meaning = (name: string): string | undefined => meanings.get(name)
-
-/** The key, the label and the unit of the checker's figure with this name. */
-export const ofChecker = (name: string): Omit<Figure, "value"> => ({
-  key: `checker.${name}`,
-  label: name.replaceAll("_", " "),
-  unit: "count"
-})
-
 /**
- * The checker's figures that the run proves. `lost` is left out if values count as lost only because the final reads
- * did not succeed. If the run was aborted before them, `never_read` is left out too, because those values may have been
- * on their way.
+ * The names of the checker's figures that the run does not prove. `lost` is unproven if values count as lost only
+ * because the final reads did not succeed. If the run was aborted before them, `never_read` is unproven too, because
+ * those values may have been on their way.
  */
-const proven = ({ convergence_checked, figures, findings = [] }: Judgement): Judgement["figures"] => {
-  if (convergence_checked === false)
-    return Record.filter(figures, (_, name) => name !== "lost" && name !== "never_read")
+export const unproven = ({ convergence_checked, findings = [] }: Judgement): ReadonlyArray<string> => {
+  if (convergence_checked === false) return ["lost", "never_read"]
   const names = new Set(findings.map(nameOf))
-  return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
+  return names.has(finalReadFailed) && !names.has("lost") ? ["lost"] : []
 }
+
+const proven = (judgement: Judgement): Judgement["figures"] =>
+  Record.filter(judgement.figures, (_, name) => !unproven(judgement).includes(name))
 
 const StableValues = Schema.Struct({
   stable_count: Schema.Finite,
@@ -158,7 +153,7 @@ const stable = ({ stable_count, stable_latencies: times }: typeof StableValues.T
   heading: "stable",
   figures: [
     ...(times === null ? [] : timeFigures("stable latency", times)),
-    { ...ofChecker("stable"), value: stable_count }
+    { ...Column.ofChecker("stable"), value: stable_count }
   ],
   text:
     times === null
@@ -171,12 +166,13 @@ const stable = ({ stable_count, stable_latencies: times }: typeof StableValues.T
 export const checkerEntries = (judgement: Judgement): ReadonlyArray<Entry> =>
   Object.entries(proven(judgement)).map(([name, value]) => {
     if (name === "stable" && hasStableValues(judgement)) return stable(judgement.set)
-    const one = { ...ofChecker(name), value }
+    const one = { ...Column.ofChecker(name), value }
+    const meaning = Column.checkerMeaning(one)
     return {
       heading: one.label,
       figures: [one],
-      text: format(one) + (meanings.has(name) ? ` (${meaning(name)})` : ""),
-      caption: meaning(name) ?? "as the checker counts them"
+      text: format(one) + (meaning === undefined ? "" : ` (${meaning})`),
+      caption: meaning ?? "as the checker counts them"
     }
   })
 
@@ -189,7 +185,8 @@ const spreadTime = ({ spread: { partial_count, times }, verdict }: Traced.Traced
     verdict.convergence_checked === false ? "did not reach every node before the abort" : "never reached every node"
   const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} ${unreached}`
   const text = `${formatTimes(times)} from first node to last${others}`
-  return [{ heading, figures: timeFigures(heading, times), text }]
+  const figures = timeFigures(heading, times).map((one) => ({ ...one, isOfSomeValues: partial_count > 0 }))
+  return [{ heading, figures, text }]
 }
 
 /** The longest time that the cluster took to converge after a partition. */
@@ -205,7 +202,7 @@ const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): Re
   const text =
     `${plural(healing.length, "partition", "partitions")} ended; ${outcome} ` +
     `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
-  return [{ heading: "healing", figures: after === null ? [] : [figure("healing time, at most", "ms", after)], text }]
+  return [{ heading: "healing", figures: after === null ? [] : [figure("healing time, at most", after)], text }]
 }
 
 /** How far, how fast and at what cost values spread. A delivered value counts as learned, unless a read lacks it. */
@@ -219,14 +216,14 @@ const tracedEntries = (report: Traced.TracedReport, stableValues: Entry): Readon
   const partial = (entry: Entry): Entry => ({ ...entry, isPartial: verdict.convergence_checked === false })
   return [
     ...[
-      captioned("coverage", [figure("coverage", "share", spread.coverage)], `of the nodes ${reach}${unreached}`),
-      ...spreadTime(report),
       captioned(
-        "redundancy",
-        [figure("redundancy", "ratio", spread.rmr)],
-        "copies of a value sent to a node beyond the first"
+        "coverage",
+        [figure("coverage", spread.coverage), figure("reached all", spread.reached_all)],
+        `of the nodes ${reach}${unreached}`
       ),
-      captioned("hops", [figure("hops", "ratio", spread.ldh)], "from a value's first node to its last")
+      ...spreadTime(report),
+      captioned("redundancy", [figure("redundancy", spread.rmr)], "copies of a value sent to a node beyond the first"),
+      captioned("hops", [figure("hops", spread.ldh)], "from a value's first node to its last")
     ].map(partial),
     stableValues,
     ...healingTime(report, isContradicted ? "received" : "had").map(partial)
@@ -238,7 +235,7 @@ const broadcastEntries = (report: Report.BroadcastReport): ReadonlyArray<Entry> 
   const { lost } = proven(verdict)
   const entry = stable(verdict.set)
   // The reports list the lost values themselves, so the text need not count them.
-  const figures = lost === undefined ? entry.figures : [...entry.figures, { ...ofChecker("lost"), value: lost }]
+  const figures = lost === undefined ? entry.figures : [...entry.figures, { ...Column.ofChecker("lost"), value: lost }]
   const traced = Traced.ifTraceable(report)
   return traced === undefined
     ? [

@@ -4,30 +4,18 @@
  */
 import * as Arr from "effect/Array"
 import * as Columns from "../../node/text/Columns.ts"
-import * as Finding from "../checker/Finding.ts"
-import { advice } from "../checker/propagation/Traceability.ts"
-import type { Report } from "../checker/Report.ts"
-import * as StormWarning from "../checker/storm/StormWarning.ts"
-import * as Kinds from "./Kinds.ts"
-import { shortenSentence } from "./PlainText.ts"
-import * as TextReport from "./TextReport.ts"
-import { type Outline, outline as outlineOf, type Statistics, statistics } from "./Summary.ts"
-import { type Figure, format } from "./Figure.ts"
-import * as Figures from "./Figures.ts"
-import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
-
-/** What the table needs of a run. It is plain data, so a worker thread can send it. */
-export interface Run {
-  readonly outline: Outline
-  readonly figures: ReadonlyArray<Figure>
-}
-
-/** Reduces the report of a run to what the table needs. */
-export const runOf = (report: Report): Run => ({ outline: outlineOf(report), figures: Figures.of(report) })
+import * as Column from "./Column.ts"
+import { type Column as FigureColumn, format } from "./Figure.ts"
+import * as Figures from "./Figures.ts"
+import * as RunNotes from "./RunNotes.ts"
+import { isStarred, starLegend, type Statistics } from "./Statistics.ts"
+import { isPassed, measures, type Outline, type Run } from "./Summary.ts"
+import * as Terminal from "./Terminal.ts"
+import * as TextReport from "./TextReport.ts"
 
 /** The column of one figure. */
-interface Column extends Omit<Figure, "value"> {
+export interface TableColumn extends FigureColumn {
   /** The two lines of its header. */
   readonly head: readonly [string, string]
   /** Wide enough for most figures. A longer one still has a space before it. */
@@ -35,202 +23,119 @@ interface Column extends Omit<Figure, "value"> {
 }
 
 /** Formats a number of a column. The mean of large counts needs no decimals. */
-const formatCell = ({ unit }: Column, value: number): string =>
+export const formatCell = ({ unit }: FigureColumn, value: number): string =>
   format({ unit, value: unit === "count" && Math.abs(value) >= 100 ? Math.round(value) : value })
 
-const messages: Column = {
-  key: "messages_per_request",
-  label: "messages per request",
-  unit: "ratio",
-  head: ["messages", "per request"],
-  width: 11
+const withWidth = (width: number, column: FigureColumn, head = Column.headerOf(column)): TableColumn => ({
+  ...column,
+  head,
+  width
+})
+
+const messages = withWidth(11, Column.labelled("messages per request"))
+
+const stableLatencyColumns: ReadonlyArray<TableColumn> = [
+  withWidth(11, Column.labelled("stable latency, median"), ["stable,", "median"]),
+  withWidth(11, Column.labelled("stable latency, at most"), ["stable,", "at most"])
+]
+
+/**
+ * The columns that the user has chosen, or else those of the workload. They do not depend on the later runs, because
+ * the header is printed before those have ended.
+ */
+export const columnsOf = (outline: Outline, chosen?: ReadonlyArray<FigureColumn>): ReadonlyArray<TableColumn> => {
+  if (chosen !== undefined) return chosen.map((column) => withWidth(11, column))
+  if (outline.workload === "broadcast")
+    return [messages, ...stableLatencyColumns, withWidth(8, Column.labelled("coverage"))]
+  return [
+    messages,
+    ...Object.keys(outline.figures).map((name) => withWidth(6, Column.ofChecker(name))),
+    ...(Figures.hasStableValues(outline) ? stableLatencyColumns : [])
+  ]
 }
-
-const stableLatencyColumns: ReadonlyArray<Column> = [
-  { key: "stable_latency_median", label: "stable latency, median", unit: "ms", head: ["stable,", "median"], width: 11 },
-  {
-    key: "stable_latency_at_most",
-    label: "stable latency, at most",
-    unit: "ms",
-    head: ["stable,", "at most"],
-    width: 11
-  }
-]
-
-const broadcastColumns: ReadonlyArray<Column> = [
-  messages,
-  ...stableLatencyColumns,
-  { key: "coverage", label: "coverage", unit: "share", head: ["", "coverage"], width: 8 }
-]
-
-/** For workloads other than broadcast, the columns are the checker's figures. */
-const checkerColumns = ({ figures }: Outline): ReadonlyArray<Column> => [
-  messages,
-  ...Object.keys(figures).map((name): Column => {
-    const figure = Figures.ofChecker(name)
-    const words = figure.label.split(" ")
-    const last = words.pop() ?? ""
-    return { ...figure, head: [words.join(" "), last], width: 6 }
-  })
-]
-
-/** The columns depend only on the workload, because the header is printed before the later runs have ended. */
-const columnsOf = (outline: Outline): ReadonlyArray<Column> =>
-  outline.workload === "broadcast"
-    ? broadcastColumns
-    : [...checkerColumns(outline), ...(Figures.hasStableValues(outline) ? stableLatencyColumns : [])]
 
 const seedWidth = 4
 const verdictWidth = "NOT VALID, NOT COMPLETE".length
 
 /** Formats one line of the table. A column is at least as wide as its header and its `width`. */
-const formatCells = (
+const formatLine = (
   name: string,
   verdict: string,
-  columns: ReadonlyArray<Column>,
-  cells: ReadonlyArray<string>
+  columns: ReadonlyArray<TableColumn>,
+  cellOf: (column: TableColumn) => string
 ): string =>
   Columns.formatRow(
     [
       Columns.right(seedWidth),
       Columns.left(1 + verdictWidth),
-      ...columns.map(({ head, width = 0 }) => Columns.right(Math.max(width, Columns.widthOf(head))))
+      ...columns.map(({ head, width }) => Columns.right(Math.max(width, Columns.widthOf(head))))
     ],
-    [name, ` ${verdict}`, ...cells],
+    [name, ` ${verdict}`, ...columns.map(cellOf)],
     " "
   )
 
-const valueOf = ({ figures }: Run, column: Column): number | undefined =>
+/** The header of a table whose first row is this run. */
+export const header = (outline: Outline, columns = columnsOf(outline)): ReadonlyArray<string> => [
+  formatLine("", "", columns, ({ head }) => head[0]),
+  formatLine("seed", "verdict", columns, ({ head }) => head[1])
+]
+
+/** The value of a figure in a run; undefined if the run lacks it. */
+export const valueOf = ({ figures }: Run, column: FigureColumn): number | undefined =>
   figures.find(({ key }) => key === column.key)?.value
 
-/** For each column, one statistic over the runs that have its figure. */
-const cellsOf = (
-  runs: ReadonlyArray<Run>,
-  columns: ReadonlyArray<Column>,
-  of: keyof Statistics
-): ReadonlyArray<string> =>
-  columns.map((column) => {
-    const values = runs.flatMap((run) => valueOf(run, column) ?? [])
-    return values.length === 0 ? "—" : formatCell(column, statistics(values)[of])
+/** The row of a run. It has all figures of the run, also those for which the run does not count in the footer. */
+export const row = (run: Run, columns = columnsOf(run.outline)): string => {
+  const { complete, seed, valid } = run.outline
+  // The longest verdict would take a third of the terminal.
+  const verdict = TextReport.verdictOf(valid, complete).replace("validity unknown", "unknown")
+  return formatLine(String(seed), verdict, columns, (column) => {
+    const value = valueOf(run, column)
+    return value === undefined ? "—" : formatCell(column, value)
   })
-
-/** The header of a table whose first row is this run. */
-export const header = (outline: Outline): ReadonlyArray<string> => {
-  const columns = columnsOf(outline)
-  return [
-    formatCells(
-      "",
-      "",
-      columns,
-      columns.map(({ head: [line] }) => line)
-    ),
-    formatCells(
-      "seed",
-      "verdict",
-      columns,
-      columns.map(({ head: [, line] }) => line)
-    )
-  ]
 }
 
-/** The columns as data, for the overview page: each with its name, its formatter, and its number for each run. */
-export const columnData = (runs: ReadonlyArray<Run>) => {
-  const [first] = runs
-  return (first === undefined ? [] : columnsOf(first.outline)).map((column) => ({
-    name: column.label,
-    text: (value: number) => formatCell(column, value),
-    numbers: runs.map((run) => valueOf(run, column))
-  }))
-}
-
-const stableLatencyLegend =
-  "Stable latency is the time from the acknowledgement of a value to the last read without it."
-
-const broadcastLegend = (outlines: ReadonlyArray<Outline>): string =>
-  [
-    stableLatencyLegend,
-    // An outline has no reads, so any run that failed may have a node that did not keep a value.
-    outlines.every(({ complete, valid }) => valid === true && complete)
-      ? "Coverage is the share of the nodes that learned a value."
-      : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.",
-    ...(outlines.every((outline) => "spread" in outline)
-      ? []
-      : [`It is a dash if the run's values cannot be traced; ${advice}.`]),
-    ...(outlines.some(({ convergence_checked }) => convergence_checked === false)
-      ? ["A run that was aborted before its final reads completed has a dash as its coverage."]
-      : []),
-    ...(outlines.some(({ storm }) => storm !== undefined) ? ["After a message storm, these figures are dashes."] : [])
-  ].join(" ")
+const coverageLegend = (outlines: ReadonlyArray<Outline>): ReadonlyArray<string> => [
+  // An outline has no reads, so any run that failed may have a node that did not keep a value.
+  outlines.every(isPassed)
+    ? "Coverage is the share of the nodes that learned a value."
+    : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.",
+  ...(outlines.every((outline) => "spread" in outline) ? [] : ["It is a dash if the run's values cannot be traced."]),
+  ...(outlines.some(({ convergence_checked }) => convergence_checked === false)
+    ? ["A run that was aborted before its final reads completed has a dash as its coverage."]
+    : []),
+  ...(outlines.some(({ storm }) => storm !== undefined) ? ["After a message storm, these figures are dashes."] : [])
+]
 
 /** Explains the columns whose names are not self-explanatory. */
-export const legend = (outlines: ReadonlyArray<Outline>): string => {
-  const [first] = outlines
-  if (first === undefined) return ""
-  if (first.workload === "broadcast") return broadcastLegend(outlines)
-  const meanings = Object.keys(first.figures)
-    .flatMap((name) => {
-      const meaning = Figures.meaning(name)
-      return meaning === undefined ? [] : [`${Figures.ofChecker(name).label}: ${meaning}`]
-    })
-    .join("; ")
-  return Figures.hasStableValues(first) ? `${meanings}. ${stableLatencyLegend}` : meanings
+export const legend = (outlines: ReadonlyArray<Outline>, columns: ReadonlyArray<FigureColumn>): string =>
+  [
+    ...Column.explain(columns.filter(({ key }) => key !== "coverage")),
+    ...(columns.some(({ key }) => key === "coverage") ? coverageLegend(outlines) : [])
+  ].join(" ")
+
+/** What the footer needs to know besides the runs. */
+export interface FooterOptions {
+  /** A run whose whole report follows. Default: none. */
+  readonly shown?: Outline | undefined
+  /** Default: the columns of the workload. */
+  readonly columns?: ReadonlyArray<TableColumn>
 }
 
-/** The row of a run. */
-export const row = (run: Run): string => {
-  const { outline } = run
-  const columns = columnsOf(outline)
-  return formatCells(
-    String(outline.seed),
-    // The longest verdict would take a third of the terminal.
-    TextReport.verdictOf(outline.valid, outline.complete).replace("validity unknown", "unknown"),
-    columns,
-    cellsOf([run], columns, "mean")
-  )
-}
-
-/**
- * The kinds of warning of a run that passed. The warnings' own sentences cite requests, which a table does not show. A
- * message storm is left out, because it is logged as soon as its run ends.
- */
-const formatWarnings = ({ complete, findings = [], valid }: Outline): ReadonlyArray<string> => {
-  const names = valid === true && complete ? findings.map(Finding.nameOf) : []
-  return Arr.difference(Arr.dedupe(names), [StormWarning.kind]).map((name) =>
-    [name, ...Arr.fromNullishOr(Kinds.meaning(name))].join(": ")
-  )
-}
-
-/**
- * What the rows have no room for: why a verdict is unknown, the warnings of runs that passed, and faults that had no
- * effect. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
- */
-export const notes = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
-  const all = outlines.flatMap((outline) => {
-    const { ineffective_faults = [], seed, unknown_reason: reason } = outline
-    const isNewReason = reason !== undefined && reason !== shown?.unknown_reason
-    const texts = [
-      ...(isNewReason ? [`the validity is unknown: ${shortenSentence(reason)}`] : []),
-      ...formatWarnings(outline),
-      ...ineffective_faults.map(({ text }) => text)
-    ]
-    return texts.map((text) => ({ seed, text }))
-  })
-  return Object.entries(Arr.groupBy(all, ({ text }) => text)).map(
-    ([text, same]) => `in ${Words.plural(same.length, "run", "runs")}, ${text} (first with seed ${same[0].seed})`
-  )
-}
-
-/**
- * The lines below the rows. `runs` is the number requested; if fewer are `done`, the runs were interrupted.
- * `shown` is a run whose whole report follows.
- */
-export const footer = (done: ReadonlyArray<Run>, runs: number, shown?: Outline): ReadonlyArray<string> => {
+/** The lines below the rows. `runs` is the number requested; if fewer are `done`, the runs were interrupted. */
+export const footer = (done: ReadonlyArray<Run>, runs: number, options: FooterOptions = {}): ReadonlyArray<string> => {
   const outlines = done.map(({ outline }) => outline)
-  const [first] = outlines
-  if (first === undefined) return []
-  const columns = columnsOf(first)
-  const meanings = legend(outlines)
-  const count = (isGood: (outline: Outline) => boolean) =>
+  if (!Arr.isArrayNonEmpty(outlines)) return []
+  const { columns = columnsOf(outlines[0]), shown } = options
+  const figures = measures(done)
+  const hasStar = ({ key }: TableColumn): boolean => isStarred(figures[key], done.length)
+  const lineOf = (of: keyof Statistics): string =>
+    formatLine(of, "", columns, (column) => {
+      const measure = figures[column.key]
+      return measure === undefined ? "—" : formatCell(column, measure[of]) + (hasStar(column) ? "*" : "")
+    })
+  const meanings = `${legend(outlines, columns)} ${columns.some(hasStar) ? starLegend : ""}`.trim()
+  const count = (isGood: (outline: Outline) => boolean): string =>
     `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`
   const total =
     outlines.length === runs
@@ -238,12 +143,10 @@ export const footer = (done: ReadonlyArray<Run>, runs: number, shown?: Outline):
       : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
   return [
     "",
-    formatCells("mean", "", columns, cellsOf(done, columns, "mean")),
-    formatCells("min", "", columns, cellsOf(done, columns, "min")),
-    formatCells("max", "", columns, cellsOf(done, columns, "max")),
+    ...(["mean", "min", "max"] as const).map(lineOf),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
-    ...notes(outlines, shown).flatMap((note) => Terminal.entry("warning: ", note)),
+    ...RunNotes.of(outlines, shown).flatMap((note) => Terminal.entry("warning: ", note)),
     `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
   ]
 }

@@ -80,26 +80,31 @@ export const formatZones = ({ zone_latency = 0, zones = 1 }: Zones.Zones): strin
   zones === 1 ? "" : `, ${Range.format(zone_latency)} ms between ${number(zones)} zones`
 
 /** Describes the latency, as in `latency 50 ms constant`. */
-export const describeLatency = (scenario: Circumstances): string =>
+export const describeLatency = (scenario: Zones.Latencies & Pick<Circumstances, "latency_dist">): string =>
   `latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}${formatZones(scenario)}`
 
-const clausesOf = (scenario: Told, history?: History): ReadonlyArray<string> => [
+/** What a heading says about the nodes. A scenario does not tell. */
+export interface Subject {
+  /** The nodes' settings that the user has given, each as in `fanout 3`. */
+  readonly settings: ReadonlyArray<string>
+  readonly mayUseTopology: boolean
+}
+
+/** The facts of a heading. Without a history, they describe the scenario that several runs share. */
+export const clausesOf = (scenario: Told, subject: Subject, history?: History): ReadonlyArray<string> => [
   plural(scenario.node_count, "node", "nodes"),
-  `${scenario.topology} topology`,
+  ...subject.settings,
+  ...(subject.mayUseTopology ? [`${scenario.topology} topology`] : []),
   `${scenario.network} network`,
   describeLatency(scenario),
   formatLoad(scenario, history),
   formatFaults(scenario, history)
 ]
 
-const separator = " · "
+/** Joins the facts that several headings have in common into one line. */
+export const describeCommon = ([first = [], ...others]: ReadonlyArray<ReadonlyArray<string>>): string =>
+  first.filter((clause) => others.every((clauses) => clauses.includes(clause))).join(" · ")
 
-/** Describes a run in one line. Without a history, it describes the scenario that several runs share. */
+/** Describes a single run in one line. */
 export const describeScenario = (scenario: Told, history?: History): string =>
-  clausesOf(scenario, history).join(separator)
-
-/** Describes what several scenarios have in common, in one line. */
-export const describeCommon = (scenarios: ReadonlyArray<Told>): string => {
-  const [first = [], ...others] = scenarios.map((scenario) => clausesOf(scenario))
-  return first.filter((clause) => others.every((clauses) => clauses.includes(clause))).join(separator)
-}
+  describeCommon([clausesOf(scenario, { settings: [], mayUseTopology: true }, history)])

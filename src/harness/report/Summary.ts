@@ -1,24 +1,39 @@
 /**
  * The JSON output of a run (its outline), and the summary of several runs: mean, minimum and maximum of every figure.
+ *
+ * {@link countsFor} decides which runs count for a figure, for every table, page and JSON summary.
  */
+import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
-import type * as Report from "../checker/Report.ts"
-import { mean } from "../checker/propagation/Spread.ts"
+import * as Record from "effect/Record"
+import type { Curve } from "../checker/propagation/Curve.ts"
+import * as Reach from "../checker/propagation/Reach.ts"
+import * as Report from "../checker/Report.ts"
+import type { Figure } from "./Figure.ts"
+import * as Figures from "./Figures.ts"
+import { type Measure, type Statistics, statistics } from "./Statistics.ts"
 import * as Traced from "./Traced.ts"
 
-const generalOutline = ({
-  history: { crashes = {}, overload, storm },
-  scenario,
-  verdict,
-  workload
-}: Report.Report) => ({
-  seed: scenario.seed,
-  workload,
-  ...verdict,
-  ...(Object.keys(crashes).length === 0 ? {} : { crashes }),
-  ...(overload === undefined ? {} : { overload }),
-  ...(storm === undefined ? {} : { storm })
-})
+const generalOutline = (report: Report.Report) => {
+  const {
+    history: { crashes = {}, overload, storm },
+    scenario,
+    verdict,
+    workload
+  } = report
+  const messages_per_broadcast = Figures.messagesPerBroadcast(report)
+  const why_untraceable = Report.isBroadcast(report) ? report.whyUntraceable : undefined
+  return {
+    seed: scenario.seed,
+    workload,
+    ...verdict,
+    ...(messages_per_broadcast === undefined ? {} : { messages_per_broadcast }),
+    ...(why_untraceable === undefined ? {} : { why_untraceable }),
+    ...(Object.keys(crashes).length === 0 ? {} : { crashes }),
+    ...(overload === undefined ? {} : { overload }),
+    ...(storm === undefined ? {} : { storm })
+  }
+}
 
 const broadcastOutline = (report: Traced.TracedReport) => {
   const { forgotten, healing, spread, verdict } = report
@@ -39,6 +54,46 @@ export const outline = (report: Report.Report): Outline => {
   return tracedReport === undefined ? generalOutline(report) : broadcastOutline(tracedReport)
 }
 
+/** What a summary needs of a run. It is plain data, so a worker thread can send it. */
+export interface Run {
+  readonly outline: Outline
+  readonly figures: ReadonlyArray<Figure>
+  /** Undefined unless the run has a coverage. */
+  readonly curve?: Curve | undefined
+}
+
+/** Reduces the report of a run to what a summary needs. */
+export const runOf = (report: Report.Report): Run => {
+  const traced = Traced.ifMeasurable(report)
+  const curve = traced && Reach.toCurve(Reach.ofSurvivors(traced.courses, traced.history))
+  return { outline: outline(report), figures: Figures.of(report), curve }
+}
+
+/** Whether a run is valid and complete. */
+export const isPassed = ({ complete, valid }: Outline): boolean => valid === true && complete
+
+/** The figures of the verdict, and those of the checkers that count anomalies. More time would not have undone them. */
+const provenByAborted = new Set(["valid", "complete", "defect_count", "anomalies", "duplicated", "lost", "wrong"])
+
+/**
+ * Whether a run counts for a figure in a summary. `name` is the figure's key, such as `checker.lost`, or its path in
+ * JSON, such as `set.lost_count`.
+ *
+ * - Stable latency counts only the values that arrived, so the more values a run loses, the better it would look.
+ * - An aborted run stops early, so it would look cheap and quick.
+ * - A figure on the workload does not count if the run's own report leaves it out.
+ */
+export const countsFor = (run: Outline, name: string): boolean => {
+  if (/^(set\.)?stable_latenc/.test(name)) return isPassed(run)
+  const [, ofWorkload] = /^(?:checker|figures|set|ids|counter|spread)\.(.+?)(?:_count)?$/.exec(name) ?? []
+  if (ofWorkload !== undefined && (run.storm !== undefined || Figures.unproven(run).includes(ofWorkload))) return false
+  return run.failures === undefined || provenByAborted.has(ofWorkload ?? name)
+}
+
+/** The figures of a run for which it counts. */
+export const countedFigures = (run: Run): ReadonlyArray<Figure> =>
+  run.figures.filter(({ key }) => countsFor(run.outline, key))
+
 /** The dotted paths of all numbers and booleans in `A`, skipping arrays. */
 type PathIn<A> = {
   [Name in keyof A & string]: NonNullable<A[Name]> extends ReadonlyArray<unknown>
@@ -51,17 +106,7 @@ type PathIn<A> = {
 /** The path of a figure in the JSON output of a broadcast run, such as `net.servers.msgs_per_op`. */
 export type FigurePath = PathIn<Omit<ReturnType<typeof broadcastOutline>, "seed" | "workload">>
 
-/** One figure over several runs. */
-export interface Statistics {
-  readonly mean: number
-  readonly min: number
-  readonly max: number
-}
-
-/**
- * All figures over several runs. A figure is missing if no run has it, such as the latency of stable values when there
- * were none.
- */
+/** All figures over several runs, by their paths in JSON. A figure is missing if no run counts for it. */
 export type Summary = { readonly [Path in FigurePath]?: Statistics }
 
 const numbersIn = (value: unknown, path: ReadonlyArray<string> = []): ReadonlyArray<readonly [string, number]> => {
@@ -71,33 +116,26 @@ const numbersIn = (value: unknown, path: ReadonlyArray<string> = []): ReadonlyAr
   return Object.entries(value).flatMap(([name, member]) => numbersIn(member, [...path, name]))
 }
 
-/** Sums up the numbers of some runs. With `reduce`, because there may be more than `Math.min` accepts arguments. */
-export const statistics = (numbers: ReadonlyArray<number>): Statistics => ({
-  mean: mean(numbers),
-  min: numbers.reduce((least, number) => Math.min(least, number), Infinity),
-  max: numbers.reduce((most, number) => Math.max(most, number), -Infinity)
-})
+/** Sums up each figure over the runs that count for it, by key. */
+export const measures = (runs: ReadonlyArray<Run>): Readonly<Record<string, Measure>> =>
+  Record.map(
+    Arr.groupBy(runs.flatMap(countedFigures), ({ key }) => key),
+    (same) => ({
+      ...statistics(same.map(({ value }) => value)),
+      runs: same.length,
+      ...(same.some(({ isOfSomeValues }) => isOfSomeValues) && { isOfSomeValues: true })
+    })
+  )
 
-/** Removes the coverage of a run that was aborted early. It only shows how far the values happened to get. */
-const withoutEarlyCoverage = (run: Outline): Outline => {
-  if (run.convergence_checked !== false || !("spread" in run) || !Predicate.isObject(run.spread)) return run
-  const changed = { ...run, spread: { ...run.spread, coverage: undefined } }
-  return changed
-}
-
-/** Mean, minimum and maximum of each figure over the runs that have it; true counts as 1 and false as 0. */
+/** Like {@link measures}, for every number of the JSON output; true counts as 1 and false as 0. */
 export const summarise = (outlines: ReadonlyArray<Outline>): Summary => {
   // A run that sent no message of some type counts as 0 there, not as a run that lacks the figure.
   const none = Object.fromEntries(outlines.flatMap(({ by_type }) => Object.keys(by_type)).map((type) => [type, 0]))
   const columns = new Map<string, Array<number>>()
-  // If all runs were aborted early, their coverage stays, so that the JSON output keeps this field.
-  const hasWholeRun = outlines.some(({ convergence_checked }) => convergence_checked !== false)
-  const counted = hasWholeRun ? outlines.map(withoutEarlyCoverage) : outlines
-  for (const { by_type, convergence_checked: _isChecked, seed: _seed, ...rest } of counted) {
+  for (const run of outlines) {
+    const { by_type, convergence_checked: _isChecked, seed: _seed, ...rest } = run
     for (const [path, number] of numbersIn({ ...rest, by_type: { ...none, ...by_type } })) {
-      const column = columns.get(path)
-      if (column === undefined) columns.set(path, [number])
-      else column.push(number)
+      if (countsFor(run, path)) columns.getOrInsert(path, []).push(number)
     }
   }
   return Object.fromEntries([...columns].map(([path, numbers]) => [path, statistics(numbers)]))

@@ -47,6 +47,64 @@ describe("simulate", () => {
     )
   )
 
+  it.live("--csv has a row for each run with the figures of its JSON, also for a single run", () =>
+    live(
+      Effect.gen(function* () {
+        const flags = `${plain} --runs 2 --vary fanout=1,7`
+        const { exitCode, lines } = yield* simulate(`${flags} --csv --show coverage,hops`)
+        const runs = parse(yield* simulate(`${flags} --json`)).slice(0, 4)
+        assert.deepStrictEqual(lines, [
+          "fanout,seed,valid,complete,coverage,hops",
+          ...runs.map((one) =>
+            [one.variant.fanout, one.seed, one.valid, one.complete, one.spread.coverage, one.spread.ldh].join()
+          )
+        ])
+        assert.strictEqual(exitCode, 1)
+        assert.match(
+          (yield* simulate(`${brief} --csv`)).stdout,
+          /^seed,valid,complete,availability,.*\n1,true,true,1,.*\n$/
+        )
+      })
+    )
+  )
+
+  it.live.each(["--runs 2", "--vary fanout=1,2"])("--show chooses the columns of %s", (flags) =>
+    live(
+      Effect.map(simulate(`${brief} ${flags} --show redundancy,bytes_between_nodes`), ({ stdout }) => {
+        assertMentions(stdout, "redundancy", "between nodes", "kB")
+        assert.notInclude(stdout, "per request")
+      })
+    )
+  )
+
+  it.live.each([
+    ["loss-rate=0,0.5", "--nemesis loss"],
+    ["topology=line,total", "--peers topology"],
+    ["nemesis-interval=1,2", "--nemesis"]
+  ])("--vary %s changes no figure, so a warning names %s, on standard error beside JSON", ([vary, flag = ""]) =>
+    live(
+      Effect.gen(function* () {
+        const flags = `${brief} --vary fanout=1,3 --vary ${vary}`
+        const { stdout } = yield* simulate(flags)
+        assertMentions(stdout, "warning", `--${vary?.split("=")[0]}`, flag)
+        assert.notInclude(stdout, "--fanout")
+        assertMentions((yield* simulate(`${flags} --json`)).stderr, "warning", flag)
+      })
+    )
+  )
+
+  it.live("the heading has the node's settings that all variants share, and a topology only if the node uses it", () =>
+    live(
+      Effect.gen(function* () {
+        const headingOf = (flags: string) => Effect.map(simulate(flags), ({ stdout }) => stdout.split("\n\n")[0] ?? "")
+        const varied = yield* headingOf(`${plain} --vary fanout=6,7`)
+        assertMentions(varied, "meeting-ms 0")
+        assert.notMatch(varied, /fanout|topology/)
+        assertMentions(yield* headingOf(`${brief} --runs 2 --peers topology`), "peers topology", "grid topology")
+      })
+    )
+  )
+
   it.live("a switch can vary, and a varied flag wins over its variable", () =>
     live(
       Effect.gen(function* () {
@@ -71,7 +129,12 @@ describe("simulate", () => {
     ["--vary nemesis=none,join", "nemesis=join"],
     ["--vary fanout=1,2 --runs 500001", "1,000,002"],
     ["--vary fanout=1,2 --shrink", "--shrink"],
-    ...["seed", "runs", "jobs", "workload", "script", "shrink", "out", "json"].map((name) => [
+    ["--show hops", "--show"],
+    ["--runs 2 --json --show hops", "--show"],
+    ["--runs 2 --show bytes", "bytes_between_nodes"],
+    ["--csv --json", "--csv"],
+    ["--csv --shrink", "--csv"],
+    ...["csv", "show", "seed", "runs", "jobs", "workload", "script", "shrink", "out", "json"].map((name) => [
       `--vary ${name}=1,2`,
       `--${name}`
     ])

@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
-import { outline, summarise } from "../../../src/harness/report/Summary.ts"
+import { outline, summarise, runOf } from "../../../src/harness/report/Summary.ts"
 import { kafka, type KafkaOperation } from "../../../src/harness/workload/Kafka.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { atReply, failAtEachReply, kindsOf, limitMessages, reportOf, simulate, textOf } from "./Aborts.ts"
@@ -133,9 +133,9 @@ describe("a run that exceeds max_messages", () => {
         assertMentions(textOf(aborted), "not yet")
         assert.notInclude(textOf(aborted), "never")
         assert.notMatch(page(aborted), /never (read|did)|Values never/)
-        assert.notInclude(RunTable.row(RunTable.runOf(aborted)), "%")
+        assert.notInclude(RunTable.row(runOf(aborted)), "%")
         assert.strictEqual(summarise([aborted, whole].map(outline))["spread.coverage"]?.min, 1)
-        assert.isBelow(summarise([outline(aborted)])["spread.coverage"]?.max ?? 1, 1)
+        assert.notProperty(summarise([outline(aborted)]), "spread.coverage")
       })
   )
 })

@@ -6,6 +6,7 @@ import * as Effect from "effect/Effect"
 import type * as Driver from "../../../src/harness/drivers/Driver.ts"
 import * as RunPage from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
+import { runOf } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { echo } from "../../../src/harness/workload/Echo.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
@@ -55,7 +56,7 @@ describe("faults without effect", () => {
       )
       assertMentions(account(report).join("\n"), "loss had no effect", "loss_rate", "verdict")
       assertMentions(account(report, { settingNames: "flags" }).join("\n"), "loss had no effect", "--loss-rate")
-      assertMentions(RunTable.footer([report, report].map(RunTable.runOf), 2).join("\n"), "2 runs", "--loss-rate")
+      assertMentions(RunTable.footer([report, report].map(runOf), 2).join("\n"), "2 runs", "--loss-rate")
       assert.match(RunPage.page(report), /<p>[^\n]*loss had no effect/)
     })
   )

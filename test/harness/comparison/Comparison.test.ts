@@ -6,13 +6,14 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Fanout from "../../../docs/examples/fanout.ts"
 import * as GCounter from "../../../docs/examples/g-counter.ts"
-import { compare, page, table } from "../../../src/harness/comparison/Comparison.ts"
+import { compare, csv, page, table } from "../../../src/harness/comparison/Comparison.ts"
 import { formatMeasure } from "../../../src/harness/comparison/Rows.ts"
 import { grid } from "../../../src/harness/comparison/Variant.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { simulate } from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { gCounter } from "../../../src/harness/workload/Counter.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
+import { Forwarding } from "../../../src/node/gossip/Forwarding.ts"
 import { Settings } from "../../../src/node/gossip/Settings.ts"
 import { assertMentions } from "../../Mentions.ts"
 
@@ -73,10 +74,35 @@ describe("variants", () => {
   it.effect.each([
     { parts: Gossip.layer, scenario },
     { parts: {}, scenario },
-    { parts: { one: Gossip.layer }, scenario, runs: 0 }
-  ])("a comparison without variants or without runs is refused: %#", (options) =>
+    { parts: { one: Gossip.layer }, scenario, runs: 0 },
+    { parts: { one: Gossip.layer }, scenario, show: ["hop"] }
+  ])("a comparison without variants, without runs or with an unknown figure is refused: %#", (options) =>
     Effect.gen(function* () {
       assert.strictEqual((yield* Effect.flip(compare(options)))._tag, "InvalidOptions")
+    })
+  )
+
+  it.effect.each([{ loss_rate: 30 }, { nemesis: ["join"] }, { nemesis: ["restore"], disks: false }] as const)(
+    "a last scenario with %o is refused before the first node starts, and the error names it",
+    (mistake) =>
+      Effect.gen(function* () {
+        const parts = Layer.effectDiscard(Effect.die("a node has started"))
+        const options = { parts, scenario: { calm: scenario, stormy: { ...scenario, ...mistake } } }
+        assertMentions((yield* Effect.flip(compare(options))).message, "scenario=stormy")
+      })
+  )
+
+  it.effect("numeric names come in numeric order, and the options of a simulation reach every run", () =>
+    Effect.gen(function* () {
+      const nodes = ["a", "b", "c"]
+      const options = { parts: { 0.5: plain(1), 2: plain(2), 1: plain(1) }, scenario: { ...scenario, node_count: 3 } }
+      const [numbered, named] = [yield* compare(options), yield* compare({ ...options, nodes, topology: "own" })]
+      assert.deepStrictEqual(
+        named.rows.map(({ variant }) => variant["parts"]),
+        [0.5, 1, 2]
+      )
+      const [long = 0, short = 0] = [numbered, named].map(({ rows }) => rows[0]?.figures["bytes_between_nodes"]?.mean)
+      assert.isBelow(short, long)
     })
   )
 })
@@ -90,6 +116,49 @@ describe("figures", () => {
       assert.property(rows[2]?.figures, "stable_latency_median")
     })
   )
+
+  it.effect("the table of broadcast has the median and the maximum stable latency, unless show chooses others", () =>
+    Effect.gen(function* () {
+      const options = { parts: { lossy: plain(1), all: plain(7) }, scenario }
+      const keysOf = ({ mainColumns }: Effect.Success<ReturnType<typeof compare>>) => mainColumns.map(({ key }) => key)
+      assert.includeMembers(keysOf(yield* compare(options)), ["stable_latency_median", "stable_latency_at_most"])
+      assert.deepStrictEqual(keysOf(yield* compare({ ...options, show: ["hops", "checker.lost"] })), [
+        "hops",
+        "checker.lost"
+      ])
+    })
+  )
+
+  it.effect("table and page name the defect of a variant", () =>
+    Effect.gen(function* () {
+      const slip = Layer.provide(plain(2), Forwarding.layer({ forward: () => assert.fail("my slip") }))
+      const comparison = yield* compare({ parts: { plain: plain(2), mine: slip }, scenario, runs: 2 })
+      assert.lengthOf(comparison.warnings, 1)
+      for (const text of [table(comparison).join(" "), page(comparison)]) {
+        assertMentions(text, "parts=mine", "in 2 runs", "my slip")
+      }
+    })
+  )
+
+  it("a share has as many decimals as tell it from 0 % and 100 %", () => {
+    const cell = (mean: number) =>
+      formatMeasure(
+        {
+          variant: {},
+          runs: 2,
+          valid: 2,
+          complete: 2,
+          figures: { c: { mean, min: 0, max: 1, runs: 2, standardError: 1e-6 } }
+        },
+        { key: "c", label: "c", unit: "share" }
+      ).join(" ")
+    assert.deepStrictEqual([0.797, 0.999999, 0.0006, 1].map(cell), [
+      "79.7 % ± 0.0",
+      "99.9999 % ± 0.0002",
+      "0.06 % ± 0.00",
+      "100.0 % ± 0.0"
+    ])
+  })
 
   it("a mean has its range unless all runs agree, and a star if only some runs have the figure", () => {
     const column = { key: "time", label: "time", unit: "ms" } as const
@@ -120,5 +189,15 @@ it.effect("the name of a variant stays text in the table and on the page", () =>
     const comparison = yield* compare({ parts: { [name]: plain(7) }, scenario: { [name]: scenario } })
     assert.notMatch(table(comparison).join(" "), /\p{Cc}/u)
     assert.notInclude(page(comparison), "<b>")
+  })
+)
+
+it.effect("the CSV has a line for each run, in which a name never becomes a formula", () =>
+  Effect.gen(function* () {
+    const comparison = yield* compare({ parts: { '=cmd("a,b")': plain(7), "-1x": plain(1) }, scenario, runs: 2 })
+    const [header, first, , third] = csv(comparison).split("\n")
+    assert.match(header ?? "", /^parts,seed,valid,complete,.*,coverage,reached_all,/)
+    assert.match(first ?? "", /^"'=cmd\(""a,b""\)",1,true,true,/)
+    assert.match(third ?? "", /^'-1x,1,\w+,false,/)
   })
 )

@@ -7,6 +7,7 @@ import { format } from "../../../src/harness/report/Figure.ts"
 import * as Figures from "../../../src/harness/report/Figures.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
+import { runOf } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { assertMentions } from "../../Mentions.ts"
@@ -34,11 +35,12 @@ const ofRequests = [
   "requests",
   ...quantiles("request_latency"),
   "messages_per_request",
+  "messages_per_broadcast",
   "messages_between_nodes",
   "bytes_between_nodes"
 ]
 const ofReads = [...quantiles("stable_latency"), "checker.stable"]
-const ofTrace = ["coverage", ...quantiles("spread_time"), "redundancy", "hops", "healing_time_at_most"]
+const ofTrace = ["coverage", "reached_all", ...quantiles("spread_time"), "redundancy", "hops", "healing_time_at_most"]
 const failures = [{ node: "n0", at: 950, text: "exited with code 1", hasRun: true }]
 
 it.each<[string, Report.Report, Array<string>]>([
@@ -73,7 +75,7 @@ it("after a message storm, neither the terminal, the page nor the table of runs 
     assert.match(text, /left out/i)
     assert.notMatch(text, /stable latency|nodes learned/i)
   }
-  assert.match(RunTable.row(RunTable.runOf(report)), /0\.40 +— +— +—$/)
+  assert.match(RunTable.row(runOf(report)), /0\.40 +— +— +—$/)
 })
 
 it("a figure of a user's checker keeps a key of its own, and its name stays text on the page", () => {

@@ -7,7 +7,9 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import type { History } from "../../../src/harness/history/History.ts"
 import { page } from "../../../src/harness/report/page/Page.ts"
 import { pageData } from "../../../src/harness/report/page/PageData.ts"
-import { columnData, runOf } from "../../../src/harness/report/RunTable.ts"
+import { ofChecker } from "../../../src/harness/report/Column.ts"
+import { valueOf } from "../../../src/harness/report/RunTable.ts"
+import { outline, runOf, summarise } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
@@ -55,12 +57,13 @@ const lossy = new Script()
 it.each([
   { what: "no final read is answered", script: slowSet(addition, "value"), count: undefined },
   { what: "an answered read lacks a value", script: lossy, count: 1 }
-])("terminal, page and table of runs agree on the lost values if $what", ({ count, script }) => {
+])("terminal, page, table of runs and JSON summary agree on the lost values if $what", ({ count, script }) => {
   const report = script.report(gSet, { nodes })
   assert.strictEqual(report.verdict.figures["lost"], 1)
   assert.strictEqual(/^lost +1/m.test(textOf(report)), count !== undefined)
   assert.strictEqual(page(pageData(report, "")).includes("<dt>Lost"), count !== undefined)
-  assert.deepStrictEqual(columnData([runOf(report)]).find(({ name }) => name === "lost")?.numbers, [count])
+  assert.strictEqual(valueOf(runOf(report), ofChecker("lost")), count)
+  assert.strictEqual(summarise([outline(report)])["set.lost_count"]?.mean, count)
 })
 
 const poll = (offset: number) => ({ type: "poll", offsets: { k: offset } })

@@ -4,7 +4,7 @@ import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import type { History } from "../../../src/harness/history/History.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
-import { legend } from "../../../src/harness/report/RunTable.ts"
+import { columnsOf, legend } from "../../../src/harness/report/RunTable.ts"
 import { outline } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
@@ -61,6 +61,6 @@ it.each<Case>([
 
 it("the legend of several runs says that nodes learned values only if all runs passed", () => {
   const [passed, failed] = [outline(reportOf(deliver, [7])), outline(reportOf(deliver, []))]
-  assertMentions(legend([passed, passed]), "learned")
-  assertMentions(legend([passed, failed]), "received", "messages")
+  assertMentions(legend([passed, passed], columnsOf(passed)), "learned")
+  assertMentions(legend([passed, failed], columnsOf(passed)), "received", "messages")
 })

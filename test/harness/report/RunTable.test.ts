@@ -4,6 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
+import { runOf } from "../../../src/harness/report/Summary.ts"
 import type { Judgement } from "../../../src/harness/checker/Verdict.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
@@ -14,7 +15,7 @@ const nodes = ["n0", "n1"]
 
 /** A run in which a value takes `latency` ms to reach every node, and nodes exchange `messages` messages. */
 const run = (seed: number, latency: number, messages: number) =>
-  RunTable.runOf(
+  runOf(
     assess(
       history(
         [
@@ -34,7 +35,7 @@ const run = (seed: number, latency: number, messages: number) =>
     )
   )
 
-const lost = RunTable.runOf(
+const lost = runOf(
   assess(history([broadcast(1, [0, 0]), ...nodes.map((node) => read([], 9, { node, final: true }))], { nodes }), {
     ...Scenario.defaults,
     seed: 1234
@@ -47,7 +48,7 @@ describe("the table of several runs", () => {
 
   it("the table of several runs has a header, and a row for each run with figures as in its text report", () => {
     assert.deepStrictEqual(
-      [...RunTable.header(first.outline), ...[first, second, lost].map(RunTable.row)],
+      [...RunTable.header(first.outline), ...[first, second, lost].map((one) => RunTable.row(one))],
       [
         "                                 messages     stable,     stable,",
         "seed  verdict                 per request      median     at most coverage",
@@ -69,25 +70,25 @@ describe("the table of several runs", () => {
     const footer = RunTable.footer([first, run(8, 2000, 8), lost], 3)
     assert.deepStrictEqual(footer.slice(0, 4), [
       "",
-      "mean                                 1.00    1,617 ms    1,617 ms   66.7 %",
-      " min                                 0.00    1,234 ms    1,234 ms    0.0 %",
-      " max                                 2.00    2,000 ms    2,000 ms  100.0 %"
+      "mean                                 1.00   1,617 ms*   1,617 ms*   66.7 %",
+      " min                                 0.00   1,234 ms*   1,234 ms*    0.0 %",
+      " max                                 2.00   2,000 ms*   2,000 ms*  100.0 %"
     ])
-    assertMentions(footer.slice(4, -1).join(" "), "Stable latency", "Coverage")
+    assertMentions(footer.slice(4, -1).join(" "), "Stable latency", "Coverage", "star")
     assertMentions(footer.at(-1), "3 runs", "valid 2", "complete 2")
   })
 
   it("the table of several runs says why verdicts are unknown, unless the report that follows says so", () => {
-    const idle = (seed: number) => RunTable.runOf(assess(history([], { nodes }), { ...Scenario.defaults, seed }))
+    const idle = (seed: number) => runOf(assess(history([], { nodes }), { ...Scenario.defaults, seed }))
     const runs = [first, idle(8), idle(9)]
     assertMentions(inOneLine(RunTable.footer(runs, 3).join("\n")), "in 2 runs", "no value was added", "seed 8")
-    assert.notInclude(RunTable.footer(runs, 3, runs[1]?.outline).join("\n"), "warning")
+    assert.notInclude(RunTable.footer(runs, 3, { shown: runs[1]?.outline }).join("\n"), "warning")
   })
 
   it("the table of several runs names the warnings of the runs that passed", () => {
     const madeUp = (seed: number) => {
       const operations = [broadcast(1, [0, 0]), ...nodes.map((node) => read([1, 77, 78], 9, { node, final: true }))]
-      return RunTable.runOf(assess(history(operations, { nodes }), { ...Scenario.defaults, seed }))
+      return runOf(assess(history(operations, { nodes }), { ...Scenario.defaults, seed }))
     }
     const footer = inOneLine(RunTable.footer([first, madeUp(8), madeUp(9)], 3).join("\n"))
     assertMentions(footer, "warning: in 2 runs, unexpected", "no client added", "seed 8", "valid 3 of 3")
@@ -100,7 +101,7 @@ describe("the table of several runs", () => {
   it("the table of several runs has the checker's figures of a workload other than broadcast", () => {
     const runWith = (figures: Judgement["figures"]) => {
       const check = () => ({ valid: true, complete: true, problems: [], figures })
-      return RunTable.runOf(Report.assess(Scenario.defaults, { name: "reading", check }, history([])))
+      return runOf(Report.assess(Scenario.defaults, { name: "reading", check }, history([])))
     }
     const reading = runWith({ reads: 3, mean_time: 2.5 })
     assert.deepStrictEqual(
@@ -112,7 +113,7 @@ describe("the table of several runs", () => {
       ]
     )
     const doubtful = runWith({ reads: 3, in_doubt: 1 })
-    assertMentions(RunTable.footer([doubtful], 1).join(" "), "in doubt", "acknowledged")
+    assertMentions(RunTable.footer([doubtful], 1).join(" "), "In doubt", "acknowledged")
     const busy = runWith({ reads: 12_346, mean_time: 2.5 })
     assert.strictEqual(
       RunTable.footer([reading, busy], 2)[1],

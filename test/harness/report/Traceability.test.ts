@@ -9,7 +9,7 @@ import { pageData } from "../../../src/harness/report/page/PageData.ts"
 import { record } from "../../../src/harness/report/recording/Recorder.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
-import { outline } from "../../../src/harness/report/Summary.ts"
+import { outline, runOf } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
@@ -161,8 +161,8 @@ it.each<[string, (text: (message: string) => object) => Run]>([
           .send("n1", "n0", { type: "error", ...text("full") }, 41)
     })
   ]
-])("a status text %s gets no row, and changes no figure of the trace", (_, runOf) => {
-  const [report, plain] = [reportOf(runOf((message) => ({ message }))), reportOf(runOf(() => ({})))]
+])("a status text %s gets no row, and changes no figure of the trace", (_, runWith) => {
+  const [report, plain] = [reportOf(runWith((message) => ({ message }))), reportOf(runWith(() => ({})))]
   assertTraced(report, true)
   assert.deepStrictEqual([...report.courses.byKey.keys()], ["7"])
   assert.deepStrictEqual([report.spread, report.healing], [plain.spread, plain.healing])
@@ -190,15 +190,10 @@ it("`explain` does not blame the sender for a value in a batch that its peers ig
 })
 
 it("the overview page does not credit a figure to runs that lack it", () => {
-  const rows = [1, undefined].map((figure, seed) => ({
-    seed,
-    page: "",
-    isValid: true,
-    isComplete: true,
-    numbers: [figure]
-  }))
-  const columns = [{ name: "coverage", text: String }]
-  assertMentions(overview({ scenario: "", command: "", legend: "", columns, rows }), "coverage", "1 of 2 runs")
+  const runs = [{ message: 7 }, { value: 7 }].map((fields) => runOf(reportOf({ fields })))
+  const columns = runs.slice(0, 1).flatMap((run) => RunTable.columnsOf(run.outline))
+  const html = overview({ heading: "", command: "", columns, runs, pageOf: String })
+  assertMentions(html, "coverage", "1 of 2 runs", "cannot be traced", "messages")
 })
 
 it("a run that is not traced still lists its missing, lost and unanswered values", () => {
@@ -216,12 +211,12 @@ it("a run that is not traced still lists its missing, lost and unanswered values
 })
 
 it("traced and untraced runs have the same columns, with a dash for the coverage that a run lacks", () => {
-  const traced = RunTable.runOf(reportOf({ fields: { message: 7 } }))
-  const untraced = RunTable.runOf(reportOf({ fields: { value: 7 } }))
+  const traced = runOf(reportOf({ fields: { message: 7 } }))
+  const untraced = runOf(reportOf({ fields: { value: 7 } }))
   assert.deepStrictEqual(RunTable.header(untraced.outline), RunTable.header(traced.outline))
   assert.strictEqual(RunTable.row(untraced), RunTable.row(traced).replace("100.0 %", "      —"))
   assertMentions(RunTable.footer([untraced, traced], 2).join("\n"), "min", "100.0 %", "max", "dash", "messages")
-  assert.notInclude(RunTable.legend([traced.outline]), "dash")
+  assert.notInclude(RunTable.legend([traced.outline], RunTable.columnsOf(traced.outline)), "dash")
 })
 
 const gSetRun = new Script()
@@ -232,7 +227,7 @@ const gSetRun = new Script()
 it("a g-set run has its stable latency in the text, on the page and in the table of runs", () => {
   const report = gSetRun.report(gSet)
   assertStableLatency(report)
-  assertMentions(RunTable.row(RunTable.runOf(report)), "675 ms", "675 ms")
+  assertMentions(RunTable.row(runOf(report)), "675 ms", "675 ms")
 })
 
 it("a user's checker may have a field `set` and a figure `stable` of its own", () => {

@@ -3,13 +3,15 @@
  * partition.
  *
  * All are computed from the propagation of the values (see `Courses.courses`). Relative message redundancy and last
- * delivery hop are defined in Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007).
+ * delivery hop are defined in Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007). Nodes that have left
+ * the cluster for good count only for those two metrics.
  *
  * @module
  * @since 0.1.0
  */
 import { firstIndexWhere } from "../../../node/collections/Sorted.ts"
 import { type Course, type Courses, started } from "./Propagation.ts"
+import { ofSurvivors, type Reach } from "./Reach.ts"
 import { convergedAt } from "./Trace.ts"
 import type { FaultPeriod, History } from "../../history/History.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
@@ -29,6 +31,12 @@ export interface Spread {
   readonly times: Quantiles | null
   /** How many values never reached every node. They are not included in `times`. */
   readonly partial_count: number
+  /**
+   * The share of the values that reached every node.
+   *
+   * @since 0.12.0
+   */
+  readonly reached_all: number
   /** The mean share of nodes that ever learned a value. */
   readonly coverage: number
   /**
@@ -56,8 +64,13 @@ export interface Spread {
 export const mean = (numbers: ReadonlyArray<number>): number =>
   numbers.length === 0 ? 0 : numbers.reduce((sum, number) => sum + number, 0) / numbers.length
 
-/** When the last node to learn a value did so, in ms since the start. */
-const lastDeliveryAt = ({ lessons }: Course): number => [...lessons.values()].at(-1)?.at ?? -Infinity
+const lastDeliveryAt = ({ start, times }: Reach): number => times.at(-1) ?? start
+
+const coverageOver = (reaches: ReadonlyArray<Reach>, nodeCount: number): ((after: number) => number) => {
+  const delays = Float64Array.from(reaches.flatMap(({ start, times }) => times.map((at) => at - start))).toSorted()
+  return (after) =>
+    reaches.length === 0 ? 0 : firstIndexWhere(delays, (delay) => delay > after) / (nodeCount * reaches.length)
+}
 
 /**
  * Coverage over time: the mean share of nodes that know a value, as a function of the ms since its first delivery.
@@ -65,14 +78,11 @@ const lastDeliveryAt = ({ lessons }: Course): number => [...lessons.values()].at
  * @category measuring
  * @since 0.1.0
  */
-export const coverageOf = (courses: Courses, nodeCount: number): ((after: number) => number) => {
-  const known = started(courses)
-  const delays = Float64Array.from(
-    known.flatMap(({ lessons, start }) => [...lessons.values()].map(({ at }) => at - start))
-  ).toSorted()
-  return (after) =>
-    known.length === 0 ? 0 : firstIndexWhere(delays, (delay) => delay > after) / (nodeCount * known.length)
-}
+export const coverageOf = (courses: Courses, nodeCount: number): ((after: number) => number) =>
+  coverageOver(
+    started(courses).map(({ lessons, start }) => ({ start, times: Array.from(lessons.values(), ({ at }) => at) })),
+    nodeCount
+  )
 
 const redundancy = ({ carried, lessons }: Course): number => carried / (lessons.size - 1) - 1
 
@@ -85,17 +95,19 @@ const coverageSteps = 20
  * @category measuring
  * @since 0.1.0
  */
-export const measure = (courses: Courses, { nodes }: History): Spread => {
+export const measure = (courses: Courses, history: History): Spread => {
   const known = started(courses)
-  const everywhere = known.filter(({ lessons }) => lessons.size === nodes.length)
-  const longest = known.reduce((most, course) => Math.max(most, lastDeliveryAt(course) - course.start), 0)
+  const { nodeCount, reaches } = ofSurvivors(courses, history)
+  const everywhere = reaches.filter(({ times }) => times.length === nodeCount)
+  const longest = reaches.reduce((most, reach) => Math.max(most, lastDeliveryAt(reach) - reach.start), 0)
   const sampleTimes = Array.from({ length: coverageSteps + 1 }, (_, step) => (step * longest) / coverageSteps)
-  const coverageAfter = coverageOf(courses, nodes.length)
+  const coverageAfter = coverageOver(reaches, nodeCount)
   const carried = known.reduce((sum, course) => sum + course.carried, 0)
   return {
-    times: quantiles(everywhere.map((course) => lastDeliveryAt(course) - course.start)),
+    times: quantiles(everywhere.map((reach) => lastDeliveryAt(reach) - reach.start)),
     partial_count: known.length - everywhere.length,
-    coverage: mean(known.map(({ lessons }) => lessons.size / nodes.length)),
+    reached_all: known.length === 0 ? 0 : everywhere.length / known.length,
+    coverage: mean(reaches.map(({ times }) => times.length / nodeCount)),
     coverage_over_time: sampleTimes.map((after) => ({ after, coverage: coverageAfter(after) })),
     rmr: mean(known.filter(({ lessons }) => lessons.size > 1).map(redundancy)),
     ldh: mean(known.map(({ lessons }) => Math.max(...[...lessons.values()].map(({ hop }) => hop)))),
@@ -133,11 +145,13 @@ const isPartition = ({ fault }: FaultPeriod): boolean =>
  * @category measuring
  * @since 0.1.0
  */
-export const healings = (courses: Courses, { faults, nodes }: History): ReadonlyArray<Healing> => {
+export const healings = (courses: Courses, history: History): ReadonlyArray<Healing> => {
+  const { faults } = history
+  const { nodeCount, reaches } = ofSurvivors(courses, history)
   // A course has only first deliveries, so a node that forgets a value later still counts as having it.
-  const values = started(courses).map((course) => ({
-    start: course.start,
-    gaps: [{ from: course.start, to: course.lessons.size < nodes.length ? Infinity : lastDeliveryAt(course) }]
+  const values = reaches.map((reach) => ({
+    start: reach.start,
+    gaps: [{ from: reach.start, to: reach.times.length < nodeCount ? Infinity : lastDeliveryAt(reach) }]
   }))
   return faults
     .filter(isPartition)

@@ -9,24 +9,21 @@
  */
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
-import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
-import * as Issue from "../../../node/protocol/Issue.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import { names as serviceNames } from "../../../node/kv/Services.ts"
 import * as EngineCheck from "../../../node/runtime/setup/EngineCheck.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Fault, Operation } from "../../history/History.ts"
 import type * as Workload from "../../workload/Workload.ts"
 import { InvalidOptions } from "../../world/ClusterError.ts"
-import * as NodeNames from "../../world/nodes/NodeNames.ts"
 import type { Progress } from "../Driver.ts"
 import { clientCount } from "../Requests.ts"
-import * as Scenario from "../Scenario.ts"
+import type * as Scenario from "../Scenario.ts"
 import type { NodeError, Requirements } from "../Signatures.ts"
 import * as Validation from "../Validation.ts"
 import * as VirtualRun from "../VirtualRun.ts"
 import * as LayerBackend from "./LayerBackend.ts"
+import * as RunOptions from "./RunOptions.ts"
 
 export type { Progress } from "../Driver.ts"
 export type { NodeError, Requirements } from "../Signatures.ts"
@@ -59,27 +56,6 @@ export interface Options<A, E, R, Op extends Operation> {
   readonly disks?: boolean
 }
 
-/** Fails if the scenario or the names are invalid. Returns the node names. */
-const validate = Effect.fnUntraced(function* (scenario: Scenario.Scenario, names?: ReadonlyArray<NodeId>) {
-  yield* Effect.mapError(
-    Schema.decodeEffect(Scenario.Scenario)(scenario),
-    ({ issue }) => new InvalidOptions({ message: `scenario: ${Issue.format(issue)}` })
-  )
-  const nodes = names ?? NodeNames.of(scenario)
-  yield* NodeNames.validate(nodes, serviceNames)
-  if (nodes.length !== scenario.node_count) {
-    const message = `nodes: there are ${nodes.length} names, but node_count of the scenario is ${scenario.node_count}; make them equal`
-    return yield* new InvalidOptions({ message })
-  }
-  yield* Validation.validate(scenario, nodes)
-  return nodes
-})
-
-/** The kinds of fault after which a node reads its disk. */
-const readsDisk: ReadonlySet<string> = new Set(["crash", "restore", "leave"])
-
-const noBackups = "restore takes a backup of a disk, and the nodes have none; start with disks: true"
-
 /**
  * Starts the nodes, and advances time until all are ready for clients. The run ends when the scope closes. `progress`
  * is called periodically; it runs outside virtual time, so it cannot affect the run.
@@ -99,11 +75,7 @@ export const start: <A, E, R, Op extends Operation>(
     yield* EngineCheck.check
     const { parts, scenario, topology = "whole", workload } = options
     const disks = options.disks ?? scenario.disks
-    const nodes = yield* validate(scenario, options.nodes)
-    yield* Validation.validateInputs(scenario, workload, nodes)
-    const kinds = Validation.faultKinds(scenario)
-    const hasDisks = disks ?? kinds.some((kind) => readsDisk.has(kind))
-    if (!hasDisks && kinds.includes("restore")) return yield* new InvalidOptions({ message: noBackups })
+    const { hasDisks, nodes } = yield* RunOptions.resolve(options, workload)
     const run = yield* VirtualRun.start(
       { clients: clientCount(scenario), nodes, scenario, topology, clientScheduling: "round-robin", workload },
       ({ time }) => LayerBackend.make({ hasDisks, nodes, parts, scenario }, time),
@@ -112,8 +84,8 @@ export const start: <A, E, R, Op extends Operation>(
     const refusalOf = (fault: Fault): string | undefined => {
       const { name } = descriptorOf(fault)
       const unsupported = Validation.unsupportedReason(name, scenario)
-      if (unsupported !== undefined || hasDisks || !readsDisk.has(name)) return unsupported
-      if (name === "restore") return noBackups
+      if (unsupported !== undefined || hasDisks || !RunOptions.readsDisk.has(name)) return unsupported
+      if (name === "restore") return RunOptions.noBackups
       // Refuse the fault unless disks were turned off explicitly. A scenario that lists this fault gets disks by
       // default, so a replay would differ from this run, which has none.
       return disks === false

@@ -30,6 +30,20 @@ export const json = (value: unknown): string =>
 export const badge = (isGood: boolean, text: string): string =>
   `<span class="${isGood ? "good" : "bad"}">${text}</span>`
 
+/** The comparison that a page belongs to. */
+export interface Parent {
+  /** The page's variant, as in `fanout=3`. */
+  readonly variant: string
+  /** The relative URL of the comparison's page. */
+  readonly href: string
+}
+
+/** Names the variant of a page, and links back to its comparison. */
+export const backlink = (parent: Parent | undefined): string =>
+  parent === undefined
+    ? ""
+    : `<nav><a href="${escape(parent.href)}">All variants</a> › <strong>${escape(parent.variant)}</strong></nav>`
+
 const hash = (text: string): string => `'sha256-${Crypto.createHash("sha256").update(text).digest("base64")}'`
 
 /** The scripts, style and policy of a page. */

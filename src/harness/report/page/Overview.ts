@@ -5,38 +5,24 @@
  */
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../node/text/Words.ts"
-import { badge, document, escape, sentence } from "./Html.ts"
-
-/** A column: one figure of every run. Some runs may lack it. */
-export interface Column {
-  readonly name: string
-  /** Formats a number of this column, with its unit. */
-  readonly text: (value: number) => string
-}
-
-/** One run. */
-export interface Row {
-  readonly seed: number
-  /** The relative URL of the run's page. */
-  readonly page: string
-  readonly isValid: boolean | "unknown"
-  readonly isComplete: boolean
-  /** One number for each column; undefined where the run lacks the figure. */
-  readonly numbers: ReadonlyArray<number | undefined>
-}
+import type { Column } from "../Figure.ts"
+import * as RunNotes from "../RunNotes.ts"
+import * as RunTable from "../RunTable.ts"
+import { isStarred, type Measure, median, starLegend } from "../Statistics.ts"
+import { countsFor, isPassed, measures, type Run } from "../Summary.ts"
+import { backlink, badge, document, escape, type Parent, sentence } from "./Html.ts"
 
 /** What the page shows. */
 export interface OverviewData {
   /** A one-line description of the scenario. */
-  readonly scenario: string
+  readonly heading: string
   /** The command that reproduces all runs. */
   readonly command: string
   readonly columns: ReadonlyArray<Column>
-  /** What the columns mean. */
-  readonly legend: string
-  /** What the rows have no room for, such as the reason why a verdict is unknown. Default: nothing. */
-  readonly notes?: ReadonlyArray<string>
-  readonly rows: ReadonlyArray<Row>
+  readonly runs: ReadonlyArray<Run>
+  /** The relative URL of the page of the run with this seed. */
+  readonly pageOf: (seed: number) => string
+  readonly parent?: Parent | undefined
 }
 
 /** How many bars a histogram has; the width of each and the height of the highest, in pixels. */
@@ -56,24 +42,28 @@ export const histogram = (numbers: ReadonlyArray<number>): ReadonlyArray<number>
   return counts
 }
 
-const distribution = (column: Column, numbers: ReadonlyArray<number>, runCount: number): string => {
-  const heading = `<dt>${escape(column.name)}</dt>`
-  const sorted = numbers.toSorted((a, b) => a - b)
-  const [least] = sorted
-  const most = sorted.at(-1)
-  if (least === undefined || most === undefined) return `<div>${heading}<dd>—</dd><small>no run has it</small></div>`
-  const median = sorted[Math.floor(sorted.length / 2)] ?? least
+/** The median and the histogram of a figure, over the runs that count for it. */
+const distribution = (column: Column, runs: ReadonlyArray<Run>, measure: Measure | undefined): string => {
+  const heading = `<dt>${escape(column.label)}</dt>`
+  if (measure === undefined) return `<div>${heading}<dd>—</dd><small>no run counts for it</small></div>`
+  const numbers = runs.flatMap((run) =>
+    countsFor(run.outline, column.key) ? (RunTable.valueOf(run, column) ?? []) : []
+  )
+  const [least, middle, most] = [measure.min, median(numbers), measure.max].map((value) =>
+    RunTable.formatCell(column, value)
+  )
   const counts = histogram(numbers)
   const highest = Math.max(...counts)
   const drawn = counts.map((count, bar) => {
     const size = (height * count) / highest
     return `<rect x="${bar * barWidth}" y="${height - size}" width="${barWidth - 1}" height="${size}"/>`
   })
-  const label = `${column.name}: from ${column.text(least)} to ${column.text(most)}`
-  const everyRun =
-    numbers.length === runCount ? "in every run" : `in ${number(numbers.length)} of ${number(runCount)} runs`
-  const hint = least === most ? everyRun : `the median; ${column.text(least)} to ${column.text(most)}`
-  return `<div>${heading}<dd>${column.text(median)}</dd><small>${sentence(hint)}</small>
+  const label = `${column.label}: from ${least} to ${most}`
+  const which =
+    numbers.length === runs.length ? "every run" : `${number(numbers.length)} of ${number(runs.length)} runs`
+  const ofSome = numbers.length === runs.length ? "" : ` of ${which}`
+  const hint = measure.min === measure.max ? `in ${which}` : `the median${ofSome}; ${least} to ${most}`
+  return `<div>${heading}<dd>${middle}${isStarred(measure, runs.length) ? "*" : ""}</dd><small>${sentence(hint)}</small>
 <svg class="histogram" viewBox="0 0 ${bars * barWidth} ${height}" role="img" aria-label="${escape(label)}">${drawn.join("")}</svg></div>`
 }
 
@@ -87,47 +77,42 @@ export const sortableTable = (heads: ReadonlyArray<string>, rows: ReadonlyArray<
 ${rows.map((cells) => `<tr>${cells.join("")}</tr>`).join("\n")}
 </tbody></table></div>`
 
-const row = (
-  { isComplete, isValid, numbers, page, seed }: Row,
-  columns: ReadonlyArray<Column>
-): ReadonlyArray<string> => {
-  const isGood = isValid === true && isComplete
-  const verdict = `${isValid === true ? "valid" : isValid === false ? "not valid" : "validity unknown"}, ${isComplete ? "complete" : "not complete"}`
-  const cells = columns.map((column, index) => {
-    const value = numbers[index]
-    return sortableCell(value === undefined ? "—" : column.text(value), value)
+const row = (run: Run, { columns, pageOf }: OverviewData): ReadonlyArray<string> => {
+  const { complete, seed, valid } = run.outline
+  const isGood = isPassed(run.outline)
+  const verdict = `${valid === true ? "valid" : valid === false ? "not valid" : "validity unknown"}, ${complete ? "complete" : "not complete"}`
+  const cells = columns.map((column) => {
+    const value = RunTable.valueOf(run, column)
+    return sortableCell(value === undefined ? "—" : RunTable.formatCell(column, value), value)
   })
-  const link = sortableCell(`<a href="${escape(page)}">${seed}</a>`, seed)
+  const link = sortableCell(`<a href="${escape(pageOf(seed))}">${seed}</a>`, seed)
   return [link, `<td data-value="${isGood ? 1 : 0}">${badge(isGood, verdict)}</td>`, ...cells]
 }
 
 /** The page as HTML. */
-export const overview = ({ columns, command, legend, notes = [], rows, scenario }: OverviewData): string => {
-  const good = rows.filter(({ isComplete, isValid }) => isValid === true && isComplete).length
-  const heads = ["seed", "verdict", ...columns.map(({ name }) => name)]
+export const overview = (data: OverviewData): string => {
+  const { columns, command, heading, parent, runs } = data
+  const outlines = runs.map(({ outline }) => outline)
+  const figures = measures(runs)
+  const [good, all] = [outlines.filter(isPassed).length, runs.length]
+  const hasStar = columns.some(({ key }) => isStarred(figures[key], all))
   return document(
-    `maelstrom-gossip, ${number(rows.length)} runs`,
-    `<header>
-<h1>${number(rows.length)} runs <span class="verdict">${badge(good === rows.length, `${number(good)} of ${number(rows.length)} valid and complete`)}</span></h1>
-<p>${sentence(scenario)}</p>
+    `maelstrom-gossip, ${number(all)} runs`,
+    `<header>${backlink(parent)}
+<h1>${number(all)} runs <span class="verdict">${badge(good === all, `${number(good)} of ${number(all)} valid and complete`)}</span></h1>
+<p>${sentence(heading)}</p>
 <pre>${escape(command)}</pre>
-${notes.map((note) => `<p><strong>Warning:</strong> ${escape(note)}.</p>`).join("")}
+${RunNotes.of(outlines)
+  .map((note) => `<p><strong>Warning:</strong> ${escape(note)}.</p>`)
+  .join("")}
 </header>
 <dl>
-${columns
-  .map((column, index) =>
-    distribution(
-      column,
-      rows.flatMap(({ numbers }) => numbers[index] ?? []),
-      rows.length
-    )
-  )
-  .join("\n")}
+${columns.map((column) => distribution(column, runs, figures[column.key])).join("\n")}
 </dl>
-<section><h2>Runs</h2><p>Click a column header to sort by it. A seed links to the page of its run. ${escape(legend)}</p>
+<section><h2>Runs</h2><p>Click a column header to sort by it. A seed links to the page of its run. ${escape(RunTable.legend(outlines, columns))} ${hasStar ? starLegend : ""}</p>
 ${sortableTable(
-  heads,
-  rows.map((one) => row(one, columns))
+  ["seed", "verdict", ...columns.map(({ label }) => label)],
+  runs.map((run) => row(run, data))
 )}</section>`,
     { programs: [program] }
   )

@@ -17,7 +17,7 @@ import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
 import * as Findings from "./Findings.ts"
 import { logTail } from "../PlainText.ts"
-import { badge, document, escape, json, sentence, table } from "./Html.ts"
+import { backlink, badge, document, escape, json, sentence, table, type Parent } from "./Html.ts"
 import type { Charts, PageData } from "./PageData.ts"
 import { notChecked } from "../ProblemText.ts"
 import { formatFate } from "../ScenarioText.ts"
@@ -192,12 +192,12 @@ ${problemTables(data)}
 ${logs(data)}`
 }
 
-/** The page as HTML. */
-export const page = (data: PageData): string => {
+/** The page as HTML. `parent` is the comparison that the run belongs to. */
+export const page = (data: PageData, parent?: Parent): string => {
   const { charts, command, headline, diagrams, scenario, workload } = data
   return document(
     `maelstrom-gossip, seed ${scenario.seed}`,
-    `<header>
+    `<header>${backlink(parent)}
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
 <p class="headline">${sentence(headline)}</p>
 <p>${sentence(data.description)} · seed ${scenario.seed}</p>

@@ -4,7 +4,8 @@
  * A curve has at most a few hundred points. The recording grows with the run, and is omitted if it would make the page
  * too large for a browser.
  */
-import { type Courses, started } from "../../checker/propagation/Propagation.ts"
+import type { Courses } from "../../checker/propagation/Propagation.ts"
+import * as Reach from "../../checker/propagation/Reach.ts"
 import { betweenServers, type History } from "../../history/History.ts"
 import type { MessageFate } from "../../history/Inputs.ts"
 import * as SetFindings from "../../checker/set/SetFindings.ts"
@@ -169,16 +170,15 @@ const counts = (times: ReadonlyArray<number>, at: ReadonlyArray<number>): Readon
   })
 }
 
-const curves = (courses: Courses, { nodes }: History): Curves | undefined => {
-  const delays = started(courses).map(({ lessons, start }) =>
-    [...lessons.values()].map(({ at }) => at - start).toSorted((a, b) => a - b)
-  )
+const curves = (courses: Courses, history: History): Curves | undefined => {
+  const { nodeCount, reaches } = Reach.ofSurvivors(courses, history)
+  const delays = reaches.map(({ start, times }) => times.map((at) => at - start))
   if (delays.length === 0) return undefined
   const rises = delays.flat()
   const after = sampleTimes(rises.some((delay) => delay > 0) ? rises : [minCurveMs])
   const known = delays.map((times) => counts(times, after))
   const shares = after.map((_, index) =>
-    known.map((count) => (count[index] ?? 0) / nodes.length).toSorted((a, b) => a - b)
+    known.map((count) => (count[index] ?? 0) / nodeCount).toSorted((a, b) => a - b)
   )
   const at = (share: number) => shares.map((sorted) => sorted[Math.floor((sorted.length - 1) * share)] ?? 0)
   return {

@@ -6,9 +6,10 @@ import type { Unit } from "../Figure.ts"
 /** A figure of one variant. */
 export interface Point {
   readonly mean: number
-  readonly min: number
-  readonly max: number
-  /** The mean and the range, formatted. */
+  /** The ends of the vertical bar. */
+  readonly low: number
+  readonly high: number
+  /** The mean and its interval, formatted. */
   readonly text: string
 }
 
@@ -18,11 +19,19 @@ export interface Plot {
   readonly lines: ReadonlyArray<{ readonly label: string; readonly points: ReadonlyArray<Point | null> }>
 }
 
-/** All charts. They share their horizontal axis, which is the first parameter of the comparison. */
+/** The infection curve of one variant. All curves have the same times: 0, `stepMs`, 2 × `stepMs`, … */
+export interface CurveLine {
+  readonly label: string
+  readonly stepMs: number
+  readonly shares: ReadonlyArray<number>
+}
+
+/** All charts. The plots share their horizontal axis, which is the first parameter of the comparison. */
 export interface PlotData {
   readonly name: string
   /** Where the parameter's values lie on the axis, ascending, and how they are written. */
   readonly positions: ReadonlyArray<number>
   readonly labels: ReadonlyArray<string>
   readonly plots: ReadonlyArray<Plot>
+  readonly curves: ReadonlyArray<CurveLine>
 }

@@ -2,21 +2,32 @@
  * The overview page of several runs.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import { labelled } from "../../../../src/harness/report/Column.ts"
 import { histogram, overview, type OverviewData } from "../../../../src/harness/report/page/Overview.ts"
+import { outline, type Outline } from "../../../../src/harness/report/Summary.ts"
 import { assertMentions } from "../../../Mentions.ts"
+import { assess, broadcast, history, read } from "../../checker/Histories.ts"
+
+const passed = outline(assess(history([broadcast(1, [0, 10]), read([1], 200, { final: true })]), Scenario.defaults))
+const columns = [labelled("messages per request"), labelled("stable latency, median")]
+
+const run = (seed: number, numbers: ReadonlyArray<number>, verdict: Partial<Outline> = {}) => ({
+  outline: { ...passed, seed, ...verdict },
+  figures: columns.flatMap((column, index) =>
+    numbers[index] === undefined ? [] : [{ ...column, value: numbers[index] }]
+  )
+})
 
 const data: OverviewData = {
-  scenario: "5 nodes",
+  heading: "5 nodes",
   command: "maelstrom-gossip simulate --runs 3",
-  legend: "Coverage is a share.",
-  columns: [
-    { name: "messages per request", text: (value) => value.toFixed(2) },
-    { name: "stable, median", text: (value) => `${value.toLocaleString("en-US")} ms` }
-  ],
-  rows: [
-    { seed: 1, page: "seed-1/index.html", isValid: true, isComplete: true, numbers: [1.5, 1200] },
-    { seed: 2, page: "seed-2/index.html", isValid: false, isComplete: true, numbers: [2.5, 300] },
-    { seed: 3, page: "seed-3/index.html", isValid: "unknown", isComplete: false, numbers: [0.5, undefined] }
+  columns,
+  pageOf: (seed) => `seed-${seed}/index.html`,
+  runs: [
+    run(1, [1.5, 1200]),
+    run(2, [2.5, 300], { valid: false }),
+    run(3, [0.5], { valid: "unknown", complete: false, unknown_reason: "no <value> was added" })
   ]
 }
 
@@ -33,20 +44,19 @@ describe("the overview page", () => {
     ])
     assert.include(html, '<a href="seed-2/index.html">2</a>')
     assertMentions(html, "1 of 3")
-    assert.include(html, "Coverage is a share.")
+    assert.include(html, "Stable latency is")
     assert.include(html, "<pre>maelstrom-gossip simulate --runs 3</pre>")
   })
 
-  it("the overview page gives the median and the range of each figure over the runs that have it", () => {
-    const html = overview(data)
+  it("the overview page gives the median and the range of each figure over the runs that count for it", () => {
+    const html = overview({ ...data, runs: [...data.runs, run(4, [2, 400]), run(5, [1, 500])] })
     assert.match(html, /<dd>1\.50<\/dd><small>[^<]*0\.50[^<]*2\.50/)
-    assert.match(html, /<small>[^<]*300&nbsp;ms[^<]*1,200&nbsp;ms/)
-    const none = overview({ ...data, rows: data.rows.slice(2) })
-    assert.include(none, "<dt>stable, median</dt><dd>—</dd>")
+    assert.match(html, /<dd>500 ms\*<\/dd><small>[^<]*3 of 5 runs[^<]*400&nbsp;ms[^<]*1,200&nbsp;ms/)
+    assert.include(overview({ ...data, runs: data.runs.slice(1) }), "<dt>stable latency, median</dt><dd>—</dd>")
   })
 
   it("the overview page has the notes of the table, such as the reason why a verdict is unknown", () => {
-    assertMentions(overview({ ...data, notes: ["in 1 run, no <value> was added"] }), "no &lt;value&gt; was added")
+    assertMentions(overview(data), "no &lt;value&gt; was added")
   })
 
   it("the overview page shows what comes from a run as text, never as HTML", () => {

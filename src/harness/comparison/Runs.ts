@@ -1,0 +1,85 @@
+/**
+ * Compares the runs of `simulate` or `test`: sums up the runs of each variant as a row, and chooses the columns.
+ */
+import * as Arr from "effect/Array"
+import * as Curve from "../checker/propagation/Curve.ts"
+import type { Column, Figure } from "../report/Figure.ts"
+import * as RunNotes from "../report/RunNotes.ts"
+import { valueOf } from "../report/RunTable.ts"
+import { describeCommon } from "../report/ScenarioText.ts"
+import * as Summary from "../report/Summary.ts"
+import type * as Csv from "./Csv.ts"
+import type { Comparison, Row } from "./Rows.ts"
+import * as Variant from "./Variant.ts"
+
+/** The finished runs of a variant. */
+export interface Results {
+  readonly variant: Variant.Variant
+  /** The facts of the variant's heading. */
+  readonly clauses: ReadonlyArray<string>
+  readonly runs: ReadonlyArray<Summary.Run>
+}
+
+const rowOf = ({ runs, variant }: Results): Row => ({
+  variant,
+  runs: runs.length,
+  valid: Arr.countBy(runs, ({ outline }) => outline.valid === true),
+  complete: Arr.countBy(runs, ({ outline }) => outline.complete),
+  figures: Summary.measures(runs),
+  curve: Curve.mean(
+    runs.flatMap(({ curve, outline }) => (curve && Summary.countsFor(outline, "coverage") ? [curve] : []))
+  )
+})
+
+/** The distinct columns of some figures. */
+const columnsOf = (figures: ReadonlyArray<Figure>): ReadonlyArray<Column> => [
+  ...new Map(figures.map(({ key, label, unit }) => [key, { key, label, unit }])).values()
+]
+
+const costKeys = ["messages_per_request", "between_zones_per_request"]
+
+/** The spread time counts deliveries, which a node may drop. So broadcast is also compared by what clients see. */
+const broadcastKeys = ["coverage", ...costKeys, "spread_time_median", "stable_latency_median", "stable_latency_at_most"]
+
+const mainKeysOf = (workload: string, figures: ReadonlyArray<Figure>): ReadonlyArray<string> => {
+  if (workload === "broadcast") return broadcastKeys
+  const keys = new Set(figures.flatMap(({ key, value }) => (value === 0 ? [] : [key])))
+  const timeKey = keys.has("stable_latency_at_most") ? "stable_latency_median" : "request_latency_median"
+  return ["availability", ...costKeys, timeKey, ...[...keys].filter((key) => key.startsWith("checker."))]
+}
+
+/** Compares variants, each of which has at least one run. `chosen` replaces the workload's columns. */
+export const summarize = (
+  workload: string,
+  results: ReadonlyArray<Results>,
+  chosen?: ReadonlyArray<Column>
+): Comparison => {
+  const figures = results.flatMap(({ runs }) => runs.flatMap(Summary.countedFigures))
+  const columns = columnsOf(figures)
+  const mainColumns =
+    chosen ?? mainKeysOf(workload, figures).flatMap((main) => columns.filter(({ key }) => key === main))
+  return {
+    heading: `${workload}: ${describeCommon(results.map(({ clauses }) => clauses))}`,
+    of: "runs",
+    rows: results.map(rowOf),
+    mainColumns,
+    otherColumns: columns.filter(({ key }) => !mainColumns.some((main) => main.key === key)),
+    warnings: results.flatMap(({ runs, variant }) =>
+      RunNotes.of(runs.map(({ outline }) => outline)).map((note) => Variant.prefix(variant) + note)
+    )
+  }
+}
+
+/** The lines of the CSV: the header, and a line for each run, with all of its figures or with the `chosen` ones. */
+export const toLines = (results: ReadonlyArray<Results>, chosen?: ReadonlyArray<Column>): ReadonlyArray<Csv.Line> => {
+  const columns = chosen ?? columnsOf(results.flatMap(({ runs }) => runs.flatMap(({ figures }) => figures)))
+  return [
+    [...Object.keys(results[0]?.variant ?? {}), "seed", "valid", "complete", ...columns.map(({ key }) => key)],
+    ...results.flatMap(({ runs, variant }) =>
+      runs.map((run) => {
+        const { complete, seed, valid } = run.outline
+        return [...Object.values(variant), seed, valid, complete, ...columns.map((column) => valueOf(run, column))]
+      })
+    )
+  ]
+}

@@ -1,0 +1,64 @@
+/**
+ * The warnings below a table of runs: all that spoils a row, and that the row has no room for.
+ */
+import * as Arr from "effect/Array"
+import { plural } from "../../node/text/Words.ts"
+import { isDefect } from "../checker/Defects.ts"
+import * as Finding from "../checker/Finding.ts"
+import * as StormWarning from "../checker/storm/StormWarning.ts"
+import * as Kinds from "./Kinds.ts"
+import { shortenSentence } from "./PlainText.ts"
+import { isPassed, type Outline } from "./Summary.ts"
+
+/** A warning of one run. Warnings of the same kind are shown once, with the text of the first. */
+interface Note {
+  readonly kind: string
+  readonly text: string
+}
+
+const plain = (text: string): Note => ({ kind: text, text })
+
+/**
+ * The kinds of warning of a run that passed. The warnings' own sentences cite requests, which a table does not show. A
+ * message storm is left out, because it is logged as soon as its run ends.
+ */
+const warningsOf = (outline: Outline): ReadonlyArray<Note> => {
+  const names = isPassed(outline) ? (outline.findings ?? []).map(Finding.nameOf) : []
+  return Arr.difference(Arr.dedupe(names), [StormWarning.kind]).map((name) =>
+    plain([name, ...Arr.fromNullishOr(Kinds.meaning(name))].join(": "))
+  )
+}
+
+/** Why the figures of a run may mislead, or are missing: its first defect, its abort, and a trace that failed. */
+const flawsOf = ({ failures = [], findings = [], why_untraceable }: Outline): ReadonlyArray<Note> =>
+  [
+    ...Arr.fromNullishOr(findings.find(isDefect)),
+    ...failures.slice(0, 1).map(({ node, text }) => ({
+      kind: "aborted",
+      text: `an abort leaves no cost or time: ${node} ${text}`
+    })),
+    ...Arr.fromNullishOr(why_untraceable).map((why) => ({
+      kind: "untraceable",
+      text: `values cannot be traced: ${why}`
+    }))
+  ].map(({ kind, text }) => ({ kind, text: shortenSentence(text) }))
+
+/**
+ * The warnings of some runs: flaws, why a verdict is unknown, the warnings of runs that passed, and faults that had no
+ * effect. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
+ */
+export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
+  const all = outlines.flatMap((outline) => {
+    const { ineffective_faults = [], seed, unknown_reason: reason } = outline
+    const isNewReason = reason !== undefined && reason !== shown?.unknown_reason
+    return [
+      ...flawsOf(outline),
+      ...(isNewReason ? [plain(`the validity is unknown: ${shortenSentence(reason)}`)] : []),
+      ...warningsOf(outline),
+      ...ineffective_faults.map(({ text }) => plain(text))
+    ].map((note) => ({ ...note, seed }))
+  })
+  return Object.values(Arr.groupBy(all, ({ kind }) => kind)).map(
+    (same) => `in ${plural(same.length, "run", "runs")}, ${same[0].text} (first with seed ${same[0].seed})`
+  )
+}
