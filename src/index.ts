@@ -18,7 +18,7 @@
  *   `Echo`, `UniqueIds`, `GSet`, `Counter`, `Kafka`, `LinKvWorkload`, `TxnListAppend` and `TxnRwRegister`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
  *   faults, `Run.start` for a simulated run that you drive by hand, `Search.search` to find a failing run and shrink
- *   it, `Comparison.compare` to compare variants
+ *   it, `Comparison.compare` to compare variants, `Epidemic.spread` to follow values through a million nodes
  * - the result of a run: `History`, `Verdict`, `Report`; `Account` for its text report, `RunPage` for its HTML report,
  *   `Explain` to trace how one value spread
  */
@@ -30,6 +30,7 @@ export * as History from "./harness/history/History.ts"
 export * as Quantiles from "./harness/checker/Quantiles.ts"
 export * as Report from "./harness/checker/Report.ts"
 export * as Comparison from "./harness/comparison/Comparison.ts"
+export * as Epidemic from "./harness/epidemic/Epidemic.ts"
 export * as RunPage from "./harness/report/RunPage.ts"
 export * as SetFull from "./harness/checker/set/SetFull.ts"
 export * as Spread from "./harness/checker/propagation/Spread.ts"

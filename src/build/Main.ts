@@ -110,7 +110,7 @@ const otlpExporter = bundle({
   mainFields: ["module", "main"]
 })
 
-/** The entry point, the bundles that it dispatches to, the threads of `simulate` and `judge`, and NATS's client. */
+/** The entry point, the bundles that it dispatches to, the worker threads, and NATS's client. */
 const executable = bundle({
   ...forNode,
   entryPoints: {
@@ -118,6 +118,7 @@ const executable = bundle({
     "cli/Node": "src/cli/node/Main.ts",
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
+    "cli/SpreadThread": "src/cli/runs/SpreadThread.ts",
     "cli/JudgeThread": "src/cli/judge/ThreadMain.ts",
     "cli/Nats": "src/service/nats/Client.ts",
     "cli/Serve": "src/cli/commands/Serve.ts"

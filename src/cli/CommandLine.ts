@@ -92,7 +92,7 @@ const splitShortFlag = (arg: string): string =>
   /^-(nemesis|network|no-ssh|nodes?|workload)\b/.test(arg) ? `-${arg}` : arg.replace(/^(-[wn])(?=[^=])/, "$1=")
 
 /** The commands whose arguments are normalized. The others take keys and values, which must not be altered. */
-const normalizedCommands = new Set(["simulate", "play", "plan", "test", "search", "judge", "serve"])
+const normalizedCommands = new Set(["simulate", "spread", "play", "plan", "test", "search", "judge", "serve"])
 
 /**
  * Normalizes the arguments before `--`. Maelstrom's command lines put node flags after `--`: `simulate` accepts them

@@ -16,6 +16,7 @@ import { read } from "./commands/Read.ts"
 import { remove, removeAliases } from "./commands/Remove.ts"
 import { search } from "./commands/Search.ts"
 import { simulate } from "./commands/Simulate.ts"
+import { spread } from "./commands/Spread.ts"
 import { status } from "./commands/Status.ts"
 import { test } from "./commands/Test.ts"
 import { watch } from "./commands/Watch.ts"
@@ -31,6 +32,7 @@ const commands = Command.withSubcommands(CommandLine.root, [
     group: "To study gossip",
     commands: [
       summarize(simulate, "Simulates a cluster under faults, in virtual time"),
+      summarize(spread, "Follows values through up to ten million nodes, by forwarding alone"),
       summarize(play, "Opens a cluster in the browser, to break it by hand"),
       summarize(plan, "Finds the settings with the fewest messages")
     ]

@@ -13,9 +13,9 @@ import { Chromium, emptyPage } from "./Chromium.ts"
 export const browse = layer(Layer.merge(Chromium.layer, NodeServices.layer), { excludeTestServices: true })
 
 /** Runs a simulation with these flags, and returns its output folder. */
-export const simulate = Effect.fnUntraced(function* (flags: string) {
+export const simulate = Effect.fnUntraced(function* (flags: string, command = "simulate") {
   const folder = yield* emptyFolder
-  yield* run("", { args: ["simulate", ...flags.split(" "), "--out", folder] })
+  yield* run("", { args: [command, ...flags.split(" "), "--out", folder] })
   return folder
 })
 

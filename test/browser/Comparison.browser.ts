@@ -3,9 +3,23 @@
  */
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import type { Page } from "playwright-core"
+import { assertMentions } from "../Mentions.ts"
 import { browse, simulate, textsOf, visit } from "./Browser.ts"
 
 const flags = "--node-count 8 --rate 20 --time-limit 1 --meeting-ms 0 --repair-interval-ms 0 --runs 2"
+
+/** Records each text that is drawn on a canvas: its chart, and where it begins. */
+const before = `window.drawn = []
+  const { fillText } = CanvasRenderingContext2D.prototype
+  CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+    const left = x - (this.textAlign === "right" ? this.measureText(text).width : 0)
+    drawn.push({ text, left, chart: this.canvas.closest("section").querySelector("h2").textContent })
+    fillText.call(this, text, x, y)
+  }`
+
+const drawnTexts = (page: Page) =>
+  Effect.promise(() => page.evaluate<Array<{ text: string; left: number; chart: string }>>("drawn"))
 
 browse("the page of a comparison", (it) => {
   it.effect(
@@ -43,5 +57,52 @@ browse("the page of a comparison", (it) => {
         yield* Effect.promise(() => page.waitForURL(/variant-3\/index\.html$/))
         assert.include((yield* textsOf(page, "pre")).join(), "--fanout 1")
       })
+  )
+
+  it.effect("the labels of an axis are whole, also from 10,000 ms on", () =>
+    Effect.gen(function* () {
+      const folder = yield* simulate(
+        "--vary latency=100,1000,3000 --nemesis partition --time-limit 30 --nemesis-interval 20 --seed 2"
+      )
+      const texts = yield* drawnTexts((yield* visit(`${folder}/index.html`, { before })).page)
+      assert.isNotEmpty(texts.filter(({ text }) => /^\d\d,\d{3} ms$/.test(text)))
+      assert.isEmpty(texts.filter(({ left, text }) => /\d/.test(text) && left < 0))
+    })
+  )
+
+  it.effect("the axis of a coverage fits the data, and spread draws an infection curve for each variant", () =>
+    Effect.gen(function* () {
+      const folder = yield* simulate("--node-count 5000 --values 5 --vary fanout=4.5,5.8", "spread")
+      const { consoleOutput, page } = yield* visit(`${folder}/index.html`, { before })
+      const ticks = (yield* drawnTexts(page)).filter(
+        ({ chart, text }) => chart === "Coverage, mean" && text.endsWith("%")
+      )
+      assert.isAbove(new Set(ticks.map(({ text }) => text)).size, 2)
+      assert.isAbove(Math.min(...ticks.map(({ text }) => Number.parseFloat(text))), 98)
+      assert.deepStrictEqual((yield* textsOf(page, "#curves .u-label")).slice(1), ["fanout=4.5", "fanout=5.8"])
+      assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
+  it.effect.each([1, 2])("with --runs %i, each page of a variant names it, and links back to the curves", (runs) =>
+    Effect.gen(function* () {
+      const folder = yield* simulate(`--time-limit 1 --latency 10 --runs ${runs} --vary fanout=1,2`)
+      for (const path of runs === 1 ? ["variant-2"] : ["variant-2", "variant-2/seed-1"]) {
+        const { page } = yield* visit(`${folder}/${path}/index.html`)
+        assertMentions((yield* textsOf(page, "header nav")).join(), "fanout=2")
+        yield* Effect.promise(() => page.locator("header nav a").click())
+        yield* Effect.promise(() => page.locator("#curves canvas").waitFor())
+        assert.strictEqual(page.url(), `file://${folder}/index.html`)
+      }
+    })
+  )
+
+  it.effect("the median of two runs in their overview is their mean", () =>
+    Effect.gen(function* () {
+      const { page } = yield* visit(`${yield* simulate(flags)}/index.html`)
+      const [one = 0, other = 0] = (yield* textsOf(page, "#runs td:nth-child(3)")).map(Number)
+      assert.isAbove(Math.abs(one - other), 0.1)
+      assert.closeTo(Number((yield* textsOf(page, "dd"))[0]), (one + other) / 2, 0.011)
+    })
   )
 })

@@ -14,6 +14,7 @@ import * as Serve from "../../src/cli/commands/Serve.ts"
 import * as Main from "../../src/cli/Main.ts"
 import * as Process from "../../src/cli/Process.ts"
 import * as Job from "../../src/cli/runs/Job.ts"
+import * as Spread from "../../src/harness/epidemic/Run.ts"
 
 /** Flags of `simulate` for a run that succeeds. */
 export const healthy = "--fanout 100 --rate 30 --time-limit 3 --latency 20"
@@ -41,7 +42,8 @@ const inProcess = Layer.effect(
       )
     return {
       start: () => Effect.succeed(simulate),
-      startTrials: () => Effect.succeed((job: Job.Job) => Effect.orDie(Job.attempt(job)))
+      startTrials: () => Effect.succeed((job: Job.Job) => Effect.orDie(Job.attempt(job))),
+      spread: (...args: Parameters<typeof Spread.run>) => Effect.asVoid(Spread.run(...args))
     }
   })
 )

@@ -1,9 +1,9 @@
-/** The commands of docs/GLOMERS.md are accepted, and the sweep over K prints what the manual shows. */
+/** The commands of docs/GLOMERS.md are accepted, and the sweeps over K print what the manual shows. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { run } from "../cli/CommandLine.ts"
-import { file, live, root } from "../process/Executable.ts"
+import { file, lib, live, root, run as runFile } from "../process/Executable.ts"
 
 describe("the page on Gossip Glomers", () => {
   it.live("each command on the Gossip Glomers page parses, and tries to start the node", () =>
@@ -27,20 +27,34 @@ describe("the page on Gossip Glomers", () => {
   )
 })
 
-it.live("the sweep over K prints the table in SIMULATOR.md, and the coverage that the README states", () =>
+/** The commands of a page that are followed by a table, each as its arguments. */
+const tablesOf = (page: string) =>
+  Array.from(page.matchAll(/```sh\n(dist[^`]*)```\n\n```text\n([^`]*)```/g), ([, command = "", table = ""]) => ({
+    args: command
+      .trim()
+      .split(/[\s\\]+/)
+      .slice(1),
+    table
+  }))
+
+it.live.each(["docs/SIMULATOR.md", "docs/SPREAD.md"])("the commands of %s print the tables that it shows", (name) =>
   live(
     Effect.gen(function* () {
-      const [readme, manual] = [yield* file(root, "README.md"), yield* file(root, "docs/SIMULATOR.md")]
-      const [, command = "", table] = /```sh\n([^`]*--vary fanout[^`]*)```\n\n```text\n([^`]*)```/.exec(manual) ?? []
-      assert.include(readme, command)
-      const { stdout } = yield* run(
-        command
-          .trim()
-          .split(/[\s\\]+/)
-          .slice(1)
-      )
-      assert.include(stdout, table ?? assert.fail("the manual shows no table"))
-      assert.include(readme, `${/^2 .*? ([\d.]+ %)/m.exec(stdout)?.[1]} of the nodes with K = 2`)
+      const tables = tablesOf(yield* file(root, name))
+      assert.isNotEmpty(tables)
+      for (const { args, table } of tables) assert.include((yield* run(args)).stdout, table)
+    })
+  )
+)
+
+it.live("the README shows the first table of SPREAD.md, and that page shows what its program prints", () =>
+  live(
+    Effect.gen(function* () {
+      const page = yield* file(root, "docs/SPREAD.md")
+      assert.deepStrictEqual(tablesOf(yield* file(root, "README.md")), tablesOf(page).slice(0, 1))
+      yield* lib
+      const { stdout } = yield* runFile("", { folder: `${root}/docs/examples`, file: "threshold.ts" })
+      assert.include(page, stdout.split("\n\n")[1] ?? assert.fail("the program prints no table"))
     })
   )
 )

@@ -19,15 +19,17 @@ const quotations = (text: string) =>
   }))
 
 describe("the documentation", () => {
-  it.effect.each(["README.md", "docs/ARCHITECTURE.md"])("%s quotes code that matches its source file", (document) =>
-    Effect.gen(function* () {
-      const fs = yield* FileSystem.FileSystem
-      const found = quotations(yield* fs.readFileString(`${root}/${document}`))
-      assert.isNotEmpty(found)
-      for (const { parts, path } of found) {
-        const source = withoutCommas(yield* fs.readFileString(`${root}/${path}`))
-        for (const part of parts) assert.include(source, withoutCommas(part), `${document} quotes ${path}`)
-      }
-    }).pipe(Effect.provide(NodeServices.layer))
+  it.effect.each(["README.md", "docs/ARCHITECTURE.md", "docs/SPREAD.md"])(
+    "%s quotes code that matches its source file",
+    (document) =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const found = quotations(yield* fs.readFileString(`${root}/${document}`))
+        assert.isNotEmpty(found)
+        for (const { parts, path } of found) {
+          const source = withoutCommas(yield* fs.readFileString(`${root}/${path}`))
+          for (const part of parts) assert.include(source, withoutCommas(part), `${document} quotes ${path}`)
+        }
+      }).pipe(Effect.provide(NodeServices.layer))
   )
 })

@@ -18,6 +18,8 @@ import { type Outcome, outcomeOf } from "../../harness/search/Trial.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import type * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
+import type { Slice } from "../../harness/epidemic/Cluster.ts"
+import type { Resolved } from "../../harness/epidemic/Options.ts"
 import * as Folder from "../output/Folder.ts"
 import type * as Node from "../node/Node.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
@@ -119,5 +121,10 @@ export class Simulator extends Context.Service<
     readonly startTrials: (
       count: number
     ) => Effect.Effect<(job: Job) => Effect.Effect<Outcome, NotFinished | Folder.NotWritten>, never, Scope.Scope>
+    /** Runs one variant of `spread` on a worker of its own. */
+    readonly spread: (
+      options: Resolved,
+      onSlice: (slice: Slice) => Effect.Effect<void>
+    ) => Effect.Effect<void, NotFinished>
   }
 >()("maelstrom-gossip/cli/Simulator") {}

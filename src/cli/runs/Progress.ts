@@ -43,7 +43,7 @@ const fractionDone = ({ at }: Simulation.Progress, { quiet, time_limit }: Times,
  * Formats the remaining time, given that the fraction `done` took `elapsed` ms. A tiny fraction gives no reliable
  * estimate.
  */
-const formatTimeLeft = (elapsedMs: number, done: number): string => {
+export const formatTimeLeft = (elapsedMs: number, done: number): string => {
   if (done < 0.02) return ""
   const left = (elapsedMs / done - elapsedMs) / 1000
   return left < 100 ? `, about ${Words.number(Math.ceil(left))} s left` : `, about ${Words.number(left / 60)} min left`
@@ -75,7 +75,7 @@ export const formatLine = (
  * Keeps a line up to date on standard error until the scope closes, if that is a terminal. The returned effect `clear`
  * erases the line.
  */
-const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
+export const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
   const { stderr, stderrIsTerminal } = yield* Stdio.Stdio
   const isShown = yield* stderrIsTerminal
   const draw = (text: string) =>

@@ -7,23 +7,43 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Pool from "effect/Pool"
 import * as Queue from "effect/Queue"
+import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import type { Slice } from "../../harness/epidemic/Cluster.ts"
+import type { Resolved } from "../../harness/epidemic/Options.ts"
 import { describeHeapShortage } from "../../harness/readers/HeapGuard.ts"
 import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import * as Folder from "../output/Folder.ts"
 import * as Job from "./Job.ts"
 import type { Finished, Message, Progressed, Request, Tried } from "./Thread.ts"
 
-/** The path of the bundle of `Thread.ts`, which lies beside this module's bundle. */
-const program = () => `${__dirname}/Thread.cjs`
-
 // Simulations allocate many short-lived objects. With a larger young generation, the GC copies fewer of them.
 const resourceLimits = { maxYoungGenerationSizeMb: 96 }
 
-const thread = Effect.acquireRelease(
-  Effect.sync(() => new Worker(program(), { resourceLimits })),
-  (worker) => Effect.promise(() => worker.terminate())
-)
+/** Starts a worker from a bundle that lies beside this module's bundle. */
+const spawn = (bundle: string, workerData?: unknown): Effect.Effect<Worker, never, Scope.Scope> =>
+  Effect.acquireRelease(
+    Effect.sync(() => new Worker(`${__dirname}/${bundle}`, { resourceLimits, workerData })),
+    (worker) => Effect.promise(() => worker.terminate())
+  )
+
+const thread = spawn("Thread.cjs")
+
+const describeCrash = (error: Error): string =>
+  HeapLimit.isWorkerOutOfMemory(error) ? describeHeapShortage("the run") : error.message
+
+/** The slices of one variant of `spread`. */
+const slicesOf = (options: Resolved): Stream.Stream<Slice, Job.NotFinished> =>
+  Stream.callback<Slice, Job.NotFinished>((queue) => {
+    const fail = (why: string) =>
+      Queue.failCauseUnsafe(queue, Cause.fail(new Job.NotFinished({ message: `a run did not finish: ${why}` })))
+    return Effect.map(spawn("SpreadThread.cjs", options), (worker) =>
+      worker
+        .on("message", (slice: Slice) => Queue.offerUnsafe(queue, slice))
+        .on("error", (error: Error) => fail(describeCrash(error)))
+        .on("exit", () => fail("its thread ended"))
+    )
+  }).pipe(Stream.takeUntil(({ progress }) => progress === 1))
 
 /**
  * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so it must not get
@@ -43,8 +63,7 @@ const assign = (worker: Worker, request: Request) =>
             return Queue.failCauseUnsafe(queue, Cause.fail(new Folder.NotWritten(report)))
           return Queue.offerUnsafe(queue, report)
         }
-        const failWith = (error: Error) =>
-          fail(HeapLimit.isWorkerOutOfMemory(error) ? describeHeapShortage("the run") : error.message)
+        const failWith = (error: Error) => fail(describeCrash(error))
         const failAtExit = () => fail("its thread ended")
         worker.on("message", onMessage).on("error", failWith).on("exit", failAtExit)
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
@@ -84,5 +103,6 @@ export const layer = Layer.succeed(Job.Simulator, {
       )
       return (yield* Effect.orDie(Effect.fromOption(tried))).outcome
     }, Effect.scoped)
-  })
+  }),
+  spread: (options, onSlice) => Stream.runForEach(slicesOf(options), onSlice)
 })

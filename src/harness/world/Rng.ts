@@ -61,3 +61,39 @@ export class KeyedRng implements Random.Random {
     return avalanche(this.#state)
   }
 }
+
+/**
+ * An RNG for billions of draws: sfc32, from PractRand. Effect's seeded RNG is cryptographic, and would take most of the
+ * time of `spread`. A {@link KeyedRng} repeats after 2³¹ draws.
+ */
+export class FastRng implements Random.Random {
+  /** Three words and a counter. */
+  readonly #state: Int32Array
+
+  constructor(seed: string | number, part: string) {
+    const keyed = new KeyedRng(seed, part)
+    this.#state = Int32Array.from({ length: 4 }, (_, word) => keyed.seek(word, seed).nextIntUnsafe())
+  }
+
+  nextDoubleUnsafe(): number {
+    return this.#next() / 2 ** 32
+  }
+
+  nextIntUnsafe(): number {
+    return Math.trunc((2 * this.nextDoubleUnsafe() - 1) * Number.MAX_SAFE_INTEGER)
+  }
+
+  #next(): number {
+    const state = this.#state
+    const a = state[0] ?? 0,
+      b = state[1] ?? 0,
+      c = state[2] ?? 0,
+      counter = state[3] ?? 0
+    const output = (a + b + counter) | 0
+    state[0] = b ^ (b >>> 9)
+    state[1] = c + (c << 3)
+    state[2] = ((c << 21) | (c >>> 11)) + output
+    state[3] = counter + 1
+    return output >>> 0
+  }
+}

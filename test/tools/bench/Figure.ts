@@ -28,5 +28,5 @@ export const measure = Effect.fnUntraced(function* <E>({ baseline, limit, name, 
   const amount = (side: 0 | 1) => `${median(pairs.map((pair) => pair[side])).toFixed(1)} ${unit}`
   const ratio = median(pairs.map(([one, other]) => one / other))
   if (!(ratio <= limit)) yield* reportFailure(`${name}: ${ratio.toFixed(2)} times the baseline; the limit is ${limit}`)
-  return [`${name} (${runs} runs)`, amount(0), amount(1), ratio.toFixed(2), limit.toFixed(2)]
+  return [`${name} (${runs} runs)`, amount(0), amount(1), ratio.toFixed(limit < 0.5 ? 3 : 2), String(limit)]
 })

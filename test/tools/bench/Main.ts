@@ -22,6 +22,7 @@ import * as Reads from "./Reads.ts"
 import * as Repairs from "./Repairs.ts"
 import * as Routing from "./Routing.ts"
 import * as Simulations from "./Simulations.ts"
+import * as Spreads from "./Spreads.ts"
 
 // This file is run as a bundle in node_modules/.cache/bench.
 const resolveFromBundle = (path: string) => fileURLToPath(new URL(path, import.meta.url))
@@ -90,6 +91,7 @@ const groups: ReadonlyArray<{ readonly name: string; readonly figures: Figures }
   { name: "heap", figures: Effect.succeed([Heap.figure]) },
   { name: "repair", figures: Effect.succeed([Repairs.figure]) },
   { name: "simulator", figures: Simulations.figures },
+  { name: "spread", figures: Effect.succeed(Spreads.figures(executable)) },
   { name: "routing", figures: Effect.all([routing]) }
 ]
 

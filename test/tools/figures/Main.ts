@@ -33,8 +33,7 @@ const main = Effect.gen(function* () {
     clocks: yield* Profiles.clocks(rows),
     absence: yield* Absence.table,
     intervals: yield* Frontier.draw(folder, rows),
-    formulas: yield* Laws.meetings(folder),
-    coverage: yield* Laws.coverage(folder)
+    formulas: yield* Laws.meetings(folder)
   })
   yield* Partitions.draw(folder)
   yield* update("GLOMERS.md", { broadcasts: yield* Glomers.broadcastTable, others: yield* Glomers.otherTable })

@@ -10,6 +10,7 @@ import * as Serve from "../../../src/cli/flags/ServeFlags.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
 import * as SearchFlags from "../../../src/cli/flags/SearchFlags.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"
+import * as Spread from "../../../src/cli/commands/Spread.ts"
 import * as TestFlags from "../../../src/cli/flags/TestFlags.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Range from "../../../src/node/text/Range.ts"
@@ -57,6 +58,7 @@ const withVariable = (doc: Flags.Doc): Flags.Doc =>
 const tables = {
   node,
   simulate: flagTable(Simulate.described),
+  spread: flagTable(Spread.described),
   test: flagTable(TestFlags.described),
   search: flagTable(SearchFlags.described),
   plan: flagTable(Plan.described),
@@ -67,6 +69,7 @@ const tables = {
 export const documents = [
   "docs/SETTINGS.md",
   "docs/SIMULATOR.md",
+  "docs/SPREAD.md",
   "docs/TEST.md",
   "docs/SEARCH.md",
   "docs/PLAN.md",

@@ -1,0 +1,202 @@
+/**
+ * The event loop of `spread`: one value at a time travels through a cluster, by forwarding alone.
+ *
+ * The node's own `Peers` and `Forwarding` decide where a value goes. All else is left out: a node is an index into a
+ * few arrays, and a message is never built. Only a value's first arrival at a node has an effect, so a message is
+ * queued only if it is due before all earlier messages to that node, as in Dijkstra's algorithm.
+ */
+import type { WirePolicy } from "../../node/gossip/Forwarding.ts"
+import type { Selection } from "../../node/gossip/Peers.ts"
+import { normalizePeers } from "../../node/gossip/transitions/Policy.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import type { Env } from "../../node/runtime/contract/Registry.ts"
+import { randomIndex } from "../../node/runtime/environment/RandomIndex.ts"
+import { Arrivals, type Curve } from "../checker/propagation/Curve.ts"
+import * as Latency from "../world/network/Latency.ts"
+import { FastRng } from "../world/Rng.ts"
+import { EventQueue } from "../world/time/EventQueue.ts"
+import * as Graph from "./Graph.ts"
+import { deadCountOf, defaultFanout, type Resolved } from "./Options.ts"
+import type { Outcome } from "./Outcome.ts"
+
+/** What one call of {@link Cluster.advance} has done. */
+export interface Slice {
+  /** The values that it has finished. */
+  readonly outcomes: ReadonlyArray<Outcome>
+  /** The curve of all values that are finished, also of the earlier ones. */
+  readonly curve: Curve
+  /** The share of the run that is done. It is 1 only in the last slice. */
+  readonly progress: number
+}
+
+/** The arrival time of a node that no message has been sent to, apart from lost messages. */
+const untouched = Infinity
+
+/** The arrival time of a dead node. No message is due before it, so none is queued. */
+const dead = -1
+
+/** The sender of a value's first node. */
+const client = -1
+
+/** The cluster of a run. It is mutable, because it has up to ten million nodes. */
+export class Cluster {
+  readonly #options: Resolved
+  readonly #nodes: Graph.Nodes
+  /** `env.nodes`. It is frozen, so that a policy that sorts it throws, and does not corrupt the run. */
+  readonly #members: ReadonlyArray<NodeId>
+  readonly #policy: WirePolicy | undefined
+  readonly #meanFanout: number
+  readonly #random: FastRng
+  readonly #selections: Array<Selection>
+  readonly #queue = new EventQueue<number>()
+  readonly #arrivals = new Arrivals()
+  /** The current value, and the time at which its first node got it. */
+  #value = 0
+  #startMs = 0
+  #messages = 0
+
+  /** For each node, the message that brings it the current value first: its time since `#startMs`, sender and hop. */
+  readonly #arrivalMs: Float64Array
+  readonly #senders: Int32Array
+  readonly #hops: Int32Array
+  /** For each node, the header with which it has forwarded the value. */
+  readonly #headers: Array<unknown>
+  /** The nodes that are not `untouched`. Only those are reset, so a value that dies out early costs little. */
+  readonly #touched: Int32Array
+  #touchedCount = 0
+  /** How many of the untouched nodes are dead. */
+  #deadLeft = 0
+
+  constructor(options: Resolved, peers: Selection, policy: WirePolicy | undefined) {
+    const { fanout, node_count, seed } = options
+    this.#options = options
+    this.#nodes = Graph.nodesOf(options)
+    this.#members = Object.freeze(this.#nodes.names.slice())
+    this.#policy = policy
+    this.#random = new FastRng(seed, "spread")
+    const topology = Graph.topologyOf(options, this.#nodes)
+    this.#meanFanout = fanout ?? (topology !== undefined && peers.hosts === undefined ? node_count : defaultFanout)
+    this.#selections = this.#nodes.names.map((self) =>
+      topology === undefined ? peers : peers.withTopology(topology, this.#envOf(self, 0))
+    )
+    this.#arrivalMs = new Float64Array(node_count).fill(untouched)
+    this.#senders = new Int32Array(node_count)
+    this.#hops = new Int32Array(node_count)
+    this.#headers = policy === undefined ? [] : this.#nodes.names.map(() => undefined)
+    this.#touched = new Int32Array(node_count)
+  }
+
+  /** Goes on for about this many events, which are sends and deliveries. Throws on a defect of the policy or peers. */
+  advance(maxEvents: number): Slice {
+    const { node_count, values } = this.#options
+    const outcomes: Array<Outcome> = []
+    for (let eventsLeft = maxEvents; eventsLeft > 0 && this.#value < values;) {
+      if (this.#touchedCount === 0) this.#begin()
+      eventsLeft = this.#deliverAll(eventsLeft)
+      if (this.#queue.size === 0) outcomes.push(this.#finish())
+    }
+    const curve = this.#arrivals.toCurve(this.#value * (node_count - deadCountOf(this.#options)))
+    return { outcomes, curve, progress: (this.#value + this.#touchedCount / (node_count + 1)) / values }
+  }
+
+  /** Gives the value to a random node. That node is alive: the dead nodes are drawn from the others. */
+  #begin(): void {
+    const first = randomIndex(this.#random, this.#options.node_count)
+    this.#deadLeft = deadCountOf(this.#options)
+    this.#touched[this.#touchedCount++] = first
+    this.#schedule(first, 0, client, 0)
+  }
+
+  #schedule(node: number, atMs: number, sender: number, hop: number): void {
+    this.#arrivalMs[node] = atMs
+    this.#senders[node] = sender
+    this.#hops[node] = hop
+    this.#queue.push(atMs, node)
+  }
+
+  /** Delivers messages until none is queued or no event is left. Returns how many events are left. */
+  #deliverAll(maxEvents: number): number {
+    const queue = this.#queue
+    let eventsLeft = maxEvents
+    for (let atMs = queue.nextTime; atMs !== undefined && eventsLeft > 0; atMs = queue.nextTime) {
+      const node = queue.pop() ?? 0
+      // If the times differ, a message that was sent later has overtaken this one.
+      if (this.#arrivalMs[node] !== atMs) continue
+      const peers = this.#choosePeers(node, atMs)
+      for (const peer of peers) this.#send(node, this.#nodes.indexOf(peer), atMs)
+      this.#messages += peers.length
+      eventsLeft -= 1 + peers.length
+    }
+    return eventsLeft
+  }
+
+  /** Asks the policy, if there is one, and then the node's selection, as the node does. */
+  #choosePeers(node: number, atMs: number): ReadonlyArray<NodeId> {
+    const { names } = this.#nodes
+    const from = this.#senders[node] ?? client
+    const sender = from === client ? undefined : names[from]
+    const env = this.#envOf(names[node] ?? "", atMs)
+    const whole = Math.floor(this.#meanFanout)
+    const fanout = this.#happens(this.#meanFanout - whole) ? whole + 1 : whole
+    let peers: number | ReadonlyArray<NodeId> = fanout
+    if (this.#policy !== undefined) {
+      const header = from === client ? undefined : this.#headers[from]
+      const decision = this.#policy.forward({ value: this.#value, sender, header, fanout }, env)
+      this.#headers[node] = decision.header
+      peers = normalizePeers(decision.peers, sender, env)
+    }
+    if (typeof peers !== "number") return peers
+    const choice = peers === 0 ? undefined : this.#selections[node]?.take(peers, sender, env)
+    if (choice === undefined) return []
+    this.#selections[node] = choice[1]
+    return choice[0]
+  }
+
+  #send(node: number, peer: number, sentMs: number): void {
+    const { latency, latency_dist, loss, zone_latency = latency, zones = 1 } = this.#options
+    const earliestMs = this.#arrivalMs[peer] ?? dead
+    if (earliestMs <= sentMs || this.#happens(loss) || (earliestMs === untouched && !this.#drawAlive(peer))) return
+    const meanMs = zones === 1 || node % zones === peer % zones ? latency : zone_latency
+    const atMs = sentMs + Latency.draw(meanMs, latency_dist, this.#random)
+    if (atMs < earliestMs) this.#schedule(peer, atMs, node, (this.#hops[node] ?? 0) + 1)
+  }
+
+  /** Draws whether an untouched node is alive. That is sampling without replacement, so the count of the dead is exact. */
+  #drawAlive(node: number): boolean {
+    const isDead = this.#deadLeft > 0 && this.#happens(this.#deadLeft / (this.#options.node_count - this.#touchedCount))
+    this.#touched[this.#touchedCount++] = node
+    if (!isDead) return true
+    this.#deadLeft--
+    this.#arrivalMs[node] = dead
+    return false
+  }
+
+  #happens(probability: number): boolean {
+    return probability > 0 && this.#random.nextDoubleUnsafe() < probability
+  }
+
+  #envOf(self: NodeId, atMs: number): Env {
+    return { self, nodes: this.#members, now: this.#startMs + atMs, random: this.#random }
+  }
+
+  /** Measures the current value, and resets the nodes for the next. */
+  #finish(): Outcome {
+    let [reached, sumMs, last_ms, hops] = [0, 0, 0, 0]
+    while (this.#touchedCount > 0) {
+      const node = this.#touched[--this.#touchedCount] ?? 0
+      const atMs = this.#arrivalMs[node] ?? dead
+      this.#arrivalMs[node] = untouched
+      if (atMs === dead) continue
+      reached++
+      sumMs += atMs
+      last_ms = Math.max(last_ms, atMs)
+      hops = Math.max(hops, this.#hops[node] ?? 0)
+      this.#arrivals.add(atMs)
+    }
+    const live = this.#options.node_count - deadCountOf(this.#options)
+    const messages = this.#messages
+    this.#messages = 0
+    this.#startMs += last_ms
+    return { value: this.#value++, live, reached, messages, mean_ms: sumMs / reached, last_ms, hops }
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * `spread` as a process, with its worker threads.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { run as runHere } from "../cli/CommandLine.ts"
+import { assertMentions } from "../Mentions.ts"
+import { assertRefused, live, run, start } from "./Executable.ts"
+
+const spread = (flags: string) => ["spread", ...flags.split(" ")]
+
+it.live("spread prints the same rows in the same order with --jobs, although a later variant ends first", () =>
+  live(
+    Effect.gen(function* () {
+      const flags = "--values 5 --csv --vary node-count=100000,10,2000"
+      const parallel = yield* run("", { args: spread(`${flags} --jobs 3`) })
+      assert.deepStrictEqual(parallel, yield* runHere(spread(flags)))
+    })
+  )
+)
+
+it.live("Ctrl-C ends spread with a summary of the finished values, exit code 130", () =>
+  live(
+    Effect.gen(function* () {
+      const { exitCode, next, rest, signal } = yield* start({ args: spread("--json --vary values=2,1000000") })
+      yield* next
+      yield* signal("SIGINT")
+      const { lines, log } = yield* rest
+      const objects = lines.map((line) => JSON.parse(line))
+      const counted = objects.reduce((sum, { summary }) => sum + (summary?.coverage.runs ?? 0), 0)
+      assert.strictEqual(counted, 1 + objects.filter(({ summary }) => summary === undefined).length)
+      assertMentions(log.join(" "), "interrupted", "1,000,002")
+      assert.strictEqual(yield* exitCode, 130)
+    })
+  )
+)
+
+it.live.each(["total", "line", "grid", "random"])(
+  "the largest cluster with the topology %s that spread accepts fits the heap",
+  (topology) =>
+    live(
+      Effect.gen(function* () {
+        const execArgv = ["--max-old-space-size=64"]
+        const runWith = (count: number) =>
+          run("", { execArgv, args: spread(`--topology ${topology} --values 2 --node-count ${count}`) })
+        const refused = yield* runWith(10_000_000)
+        assertRefused(refused, "--node-count", "max-old-space-size")
+        const neededMb = Number(/max-old-space-size=(\d+)/.exec(refused.stderr)?.[1]) / 1.5
+        const { exitCode, stderr } = yield* runWith(Math.floor((10_000_000 * (64 - 17)) / (neededMb - 16)))
+        assert.deepStrictEqual([exitCode, stderr], [0, ""])
+      })
+    )
+)
