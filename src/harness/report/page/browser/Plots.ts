@@ -22,6 +22,8 @@ const styleOf = (line: number): uPlot.Series => ({
   dash: line < seriesColours ? [] : [3 * Math.floor(line / seriesColours), 4]
 })
 
+const legend: uPlot.Legend = { markers: { dash: (_, series) => (series > seriesColours ? "dotted" : "solid") } }
+
 /** Draws the interval of each point as a vertical bar with two ends. */
 const drawBars =
   ({ lines }: Plot) =>
@@ -99,6 +101,7 @@ const drawPlot = (plot: Plot, container: HTMLElement): uPlot => {
   const options: uPlot.Options = {
     width: container.clientWidth,
     height: 240,
+    legend,
     cursor: { drag: { x: false } },
     scales: { x: { time: false, range: [first - margin, last + margin] }, y: { range: rangeOf(plot) } },
     axes: [{ ...axis(name), splits: () => [...positions], values: fitLabels }, valueAxis(unit)],
@@ -128,6 +131,7 @@ const drawCurves = (container: HTMLElement): uPlot => {
   const options: uPlot.Options = {
     width: container.clientWidth,
     height: 320,
+    legend,
     scales: { x: { time: false }, y: { range: (_, __, top) => [0, Math.min(1, 1.05 * top) || 1] } },
     axes: [{ ...axis("time since the first node"), space: 90, values: tickLabels("ms") }, valueAxis("share")],
     series: [
