@@ -103,7 +103,7 @@ const forNode: esbuild.BuildOptions = {
   outExtension: { ".js": ".cjs" }
 }
 
-/** OpenTelemetry's exporter. From its ES modules, esbuild can drop the code for traces and logs. */
+/** The exporter of metrics. From OpenTelemetry's ES modules, esbuild can drop the code for traces and logs. */
 const otlpExporter = bundle({
   ...forNode,
   entryPoints: { "cli/Otlp": "src/service/metrics/Exporter.ts" },

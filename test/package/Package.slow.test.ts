@@ -332,7 +332,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         for (const name of ["effect", "@effect/platform-node", "@effect/platform-node-shared", "csv-parse", "uplot"]) {
           assert.match(texts, new RegExp(`^${name} \\d+\\.\\d+\\.\\d+\n\n.*?\n\nPermission is hereby granted`, "ms"))
         }
-        assert.match(texts, /^@opentelemetry\/otlp-exporter-base \S+\s+Apache License/m)
+        assert.match(texts, /^@opentelemetry\/otlp-transformer \S+\s+Apache License/m)
         assert.include(texts, "Yves-Marie K. Rinquin")
         yield* succeed(folder, [
           `${own}/maelstrom-gossip.cjs`,

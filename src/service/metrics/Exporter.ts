@@ -1,15 +1,12 @@
 /**
- * One attempt at an export by OpenTelemetry's OTLP/HTTP exporter, which encodes, compresses and sends it. In the
- * executable, this module is a bundle of its own, without Effect.
- *
- * The exporter is put together as in OpenTelemetry's classes `OTLPMetricExporter`. Those classes do not fit: they add
- * the headers from the environment even if these are invalid, and tell only a global logger of rejected data points.
+ * One attempt at an export over OTLP/HTTP. In the executable, this module is a bundle of its own, without Effect.
+ * OpenTelemetry only encodes: its exporter makes retries that cannot be turned off, and hides `Retry-After`.
  */
-import { subscribe, unsubscribe } from "node:diagnostics_channel"
 import { readFile } from "node:fs/promises"
-import { IncomingMessage } from "node:http"
-import { globalAgent } from "node:https"
-import { createOtlpHttpExportDelegate, httpAgentFactoryFromOptions } from "@opentelemetry/otlp-exporter-base/node-http"
+import * as http from "node:http"
+import * as https from "node:https"
+import { buffer } from "node:stream/consumers"
+import { gzipSync } from "node:zlib"
 import * as Transformer from "@opentelemetry/otlp-transformer"
 import { defaultResource, resourceFromAttributes } from "@opentelemetry/resources"
 import manifest from "../../../package.json" with { type: "json" }
@@ -26,59 +23,50 @@ const encodings = {
   "http/protobuf": ["application/x-protobuf", Transformer.ProtobufMetricsSerializer]
 } as const
 
-const responseChannel = "http.client.response.finish"
+const userAgent = `${manifest.name}/${manifest.version}`
+const maxResponseBytes = 4 * 1024 * 1024
 
-/** Exports the metrics of a period. It rejects if the collector has not answered, or if `signal` aborts first. */
-export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
-  const { attributes, compression, headers, protocol, temporality, tls, url } = config
-  // The TLS files may be rotated, so each export reads them, and has an exporter of its own.
+/** Posts a request, and resolves when the head of the response has arrived. */
+const post = async (config: OtelConfig, body: Uint8Array, signal: AbortSignal): Promise<http.IncomingMessage> => {
+  const { compression, protocol, timeoutMs, tls, url } = config
+  const { Agent, request } = url.startsWith("https:") ? https : http
+  // The TLS files may be rotated, so each export reads them, and has an agent of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
   const [ca, cert, key] = await Promise.all([read(tls.ca), read(tls.cert), read(tls.key)])
+  signal.throwIfAborted()
   // Under NODE_USE_ENV_PROXY or --use-env-proxy, Node.js gives the proxy's variables only to its global agents.
-  const options = { ca, cert, key, proxyEnv: globalAgent.options.proxyEnv }
-  const agent = await httpAgentFactoryFromOptions(options)(new URL(url).protocol)
-  // An abort closes the connection. With the agent's `signal` option, a later socket would throw an uncaught error.
-  signal.addEventListener("abort", () => agent.destroy())
-  const [contentType, { deserializeResponse, serializeRequest }] = encodings[protocol]
-  let response: Transformer.IExportMetricsServiceResponse | undefined
-  const exporter = createOtlpHttpExportDelegate(
-    {
-      url,
-      compression,
-      // Turns off the exporter's retries. They would hide each failure, and the counts that wait, for up to 10 s.
-      timeoutMillis: 0,
-      concurrencyLimit: 1,
-      // A destroyed agent can still connect. So check for an abort here, at the exporter's last await before that.
-      headers: async () => {
-        signal.throwIfAborted()
-        return { ...headers, "content-type": contentType }
-      },
-      userAgent: Object.entries(headers).find(([name]) => name.toLowerCase() === "user-agent")?.[1] ?? "",
-      agentFactory: () => agent
-    },
-    { serializeRequest, deserializeResponse: (bytes) => (response = deserializeResponse(bytes)) },
-    "otlp_http_metric_exporter",
-    Transformer.MetricsExporterMetricsHelper,
-    undefined
-  )
-  const resource = defaultResource().merge(resourceFromAttributes(attributes))
+  const agent = new Agent({ ca, cert, key, proxyEnv: https.globalAgent.options.proxyEnv })
+  // If a proxy refuses a tunnel, Node.js neither closes that socket nor listens for its errors.
+  const connect = agent.createConnection.bind(agent)
+  agent.createConnection = (options, callback) =>
+    connect(options, (error, socket) => callback?.(error, error ? socket.destroy() : socket))
+  const headers = { ...config.headers, "content-type": encodings[protocol][0] }
+  // `signal` does not close a tunnel that a proxy has yet to confirm, but `timeout` does.
+  const outgoing = request(url, { method: "POST", agent, headers, signal, timeout: timeoutMs })
+  outgoing.setHeader("user-agent", `${outgoing.getHeader("user-agent") ?? ""} ${userAgent}`.trim())
+  if (compression === "gzip") outgoing.setHeader("content-encoding", "gzip")
+  outgoing.end(compression === "gzip" ? gzipSync(body) : body)
+  // The listener for errors stays, because the connection can also fail after the head has arrived.
+  return new Promise((resolve, reject) => outgoing.on("response", resolve).on("error", reject))
+}
+
+/** Exports the metrics of a period. It rejects if there is no answer. Abort `signal` to close the connection. */
+export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
+  const [, { deserializeResponse, serializeRequest }] = encodings[config.protocol]
+  const resource = defaultResource().merge(resourceFromAttributes(config.attributes))
   const scope = { name: manifest.name, version: manifest.version }
-  const scopeMetrics = [{ scope, metrics: MetricData.ofPeriod(period, temporality) }]
-  // The exporter reports neither a retryable status nor its `Retry-After`. The process makes no other HTTP requests.
-  let last: IncomingMessage | undefined
-  const onResponse = (event: unknown) => {
-    const message: unknown = Reflect.get(Object(event), "response")
-    if (message instanceof IncomingMessage) last = message
-  }
-  subscribe(responseChannel, onResponse)
-  const { error } = await new Promise<{ readonly error?: Error }>((resolve) =>
-    exporter.export({ resource, scopeMetrics }, resolve)
-  ).finally(() => unsubscribe(responseChannel, onResponse))
-  const status = last?.statusCode ?? 0
-  if (error !== undefined && status >= 300)
-    return { _tag: "Refused", status, retryAfter: last?.headers["retry-after"] ?? "" }
-  if (error !== undefined) throw error
+  const scopeMetrics = [{ scope, metrics: MetricData.ofPeriod(period, config.temporality) }]
+  const response = await post(config, serializeRequest({ resource, scopeMetrics }) ?? new Uint8Array(), signal)
+  const { headers, statusCode: status = 0 } = response
+  if (status < 200 || status >= 300) return { _tag: "Refused", status, retryAfter: headers["retry-after"] ?? "" }
+  let bytes = 0
+  response.on("data", ({ length }: Buffer) => (bytes += length) > maxResponseBytes && response.destroy())
+  // The status says that the data is accepted, even if the body breaks off or is malformed.
+  const body = await buffer(response)
+    .then(deserializeResponse)
+    .catch(() => undefined)
+  if (bytes > maxResponseBytes) throw new Error(`its response has more than ${maxResponseBytes} bytes`)
   // OTLP's JSON may write the count as a string.
-  const { errorMessage, rejectedDataPoints } = response?.partialSuccess ?? {}
+  const { errorMessage, rejectedDataPoints } = body?.partialSuccess ?? {}
   return { _tag: "Accepted", rejectedCount: Number(rejectedDataPoints) || 0, message: errorMessage ?? "" }
 }

@@ -58,8 +58,10 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
     outage.warn(`metrics cannot be exported to ${origin} (${reason})`, { oncePer: kind })
   return Effect.fnUntraced(
     function* (period: Period, timeoutMs: number) {
-      const sending = Effect.tryPromise((signal) => send(config, period, signal))
-      const answer = yield* Effect.timeout(sending, timeoutMs)
+      const sending = Effect.flatMap(Effect.abortSignal, (signal) =>
+        Effect.tryPromise(() => send(config, period, signal))
+      )
+      const answer = yield* Effect.timeout(Effect.scoped(sending), timeoutMs)
       if (answer._tag === "Refused") {
         yield* warn(answer.status, `HTTP status ${answer.status}`)
         if (!retryableStatuses.has(answer.status)) return undefined
