@@ -219,13 +219,8 @@ export const join = async (options: JoinOptions | StandaloneOptions): Promise<Jo
       Stream.catchCauseIf(stream, Cause.hasInterruptsOnly, () => end),
       closed
     )
-    return Stream.toAsyncIterableWith(
-      Loops.untilAborted(
-        Stream.suspend(() => (hasEnded() ? end : working)),
-        loopOptions
-      ),
-      logging
-    )
+    const unlessEnded = Stream.suspend(() => (hasEnded() ? end : working))
+    return Loops.iterate(unlessEnded, logging, loopOptions)
   }
   const close = Effect.andThen(Fiber.interrupt(node), Effect.provide(Service.checkDelivered(service), context))
   const joined = Effect.mapError(Deferred.await(started), OptionNames.replaceInError)

@@ -1,6 +1,7 @@
 /**
  * Ends a loop of the Promise API, such as `map.watch`, when its `AbortSignal` aborts.
  */
+import type * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Predicate from "effect/Predicate"
@@ -15,7 +16,7 @@ import * as UnknownOption from "./UnknownOption.ts"
  * @since 0.11.0
  */
 export interface LoopOptions {
-  /** When it aborts, the loop throws an {@link AbortError}, and yields nothing more. Default: none. */
+  /** An abort releases the loop at once, and its next step throws an {@link AbortError}. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -37,23 +38,39 @@ const problemOf = (options: unknown): string | undefined => {
   return UnknownOption.find("options", options, ["signal"])
 }
 
-/** The stream, until the signal of `options` aborts. */
-export const untilAborted = <A, E>(
+/**
+ * Iterates over a stream until the signal of `options` aborts. The loop may never take another step, and even a closed
+ * iterator holds its snapshot. So an abort closes the iterator, and replaces it with one that only throws.
+ */
+export const iterate = <A, E>(
   stream: Stream.Stream<A, E>,
+  context: Context.Context<never>,
   options: LoopOptions = {}
-): Stream.Stream<A, AbortError | E | TypeError> => {
+): AsyncIterable<A> => {
+  const toIterable = Stream.toAsyncIterableWith(context)
   const problem = problemOf(options)
-  if (problem !== undefined) return Stream.fail(new TypeError(problem))
+  if (problem !== undefined) return toIterable(Stream.fail(new TypeError(problem)))
   const { signal } = options
-  if (signal === undefined) return stream
-  const check = Effect.suspend(() => (signal.aborted ? new AbortError({ cause: signal.reason }) : Effect.void))
-  const awaitAbort = Effect.callback<void>((resume) => {
-    const onAbort = () => resume(Effect.void)
-    if (signal.aborted) return onAbort()
-    signal.addEventListener("abort", onAbort, { once: true })
-    return Effect.sync(() => signal.removeEventListener("abort", onAbort))
-  })
-  // The check before each element keeps the loop from yielding the rest of a chunk.
-  const checked = Stream.tap(Stream.interruptWhen(stream, Effect.andThen(awaitAbort, check)), () => check)
-  return Stream.unwrap(Effect.as(check, checked))
+  if (signal === undefined) return toIterable(stream)
+  const aborted = Stream.failSync(() => new AbortError({ cause: signal.reason }))
+  const start = (): AsyncIterator<A> => {
+    const onAbort = (): void => {
+      void iterator.return?.()
+      iterator = toIterable(aborted)[Symbol.asyncIterator]()
+    }
+    const listening = Stream.suspend((): Stream.Stream<A, AbortError | E> => {
+      signal.addEventListener("abort", onAbort)
+      return signal.aborted ? aborted : stream
+    }).pipe(Stream.ensuring(Effect.sync(() => signal.removeEventListener("abort", onAbort))))
+    let iterator = toIterable(listening)[Symbol.asyncIterator]()
+    return {
+      next: async () => {
+        const [asked, result] = [iterator, await iterator.next()]
+        return asked === iterator ? result : iterator.next()
+      },
+      return: async () => iterator.return?.() ?? { done: true, value: undefined },
+      throw: (error) => iterator.throw?.(error) ?? Promise.reject(error)
+    }
+  }
+  return { [Symbol.asyncIterator]: start }
 }

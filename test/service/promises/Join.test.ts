@@ -124,6 +124,25 @@ describe.each<readonly [string, (node: JoinedNode, options: LoopOptions) => Asyn
     await expect(waiting).rejects.toThrow(AbortError)
   })
 
+  it(`after an abort, ${name} leaves no listener on its signal, and throws only once`, async () => {
+    const controller = new AbortController()
+    const loop = await startLoop({ signal: controller.signal })
+    await loop.next()
+    controller.abort()
+    await expect.poll(() => getEventListeners(controller.signal, "abort")).toEqual([])
+    await expect(loop.next()).rejects.toThrow(AbortError)
+    assert.isTrue((await loop.next()).done)
+  })
+
+  it.each(["return", "throw"] as const)(`an abort after %s does not make ${name} throw`, async (method) => {
+    const controller = new AbortController()
+    const loop = await startLoop({ signal: controller.signal })
+    await loop.next()
+    await Promise.allSettled([loop[method]?.()])
+    controller.abort()
+    assert.isTrue((await loop.next()).done)
+  })
+
   it(`${name} leaves no listener on its signal after a break`, async () => {
     const { signal } = new AbortController()
     const loop = await startLoop({ signal })
