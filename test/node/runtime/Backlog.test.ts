@@ -1,5 +1,6 @@
 /** The limits of the requests that wait for a handler during the initial sync. */
 import { assert, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as HeapLimit from "../../../src/node/runtime/environment/HeapLimit.ts"
 import * as Backlog from "../../../src/node/runtime/backpressure/Backlog.ts"
@@ -38,6 +39,7 @@ it.effect.each([
       const start = Backlog.make(
         permits,
         () => true,
+        Deferred.makeUnsafe(),
         (effect) => Effect.forkDetach(effect, { startImmediately: true }),
         {
           handle: () =>

@@ -4,8 +4,10 @@
  * While no permit is free, the node normally stops reading its input (backpressure). But in its initial sync, it must
  * go on reading, because its peers' messages end the sync, and the running handlers may be waiting for that. So the
  * handlers that cannot start yet wait in a backlog, and a request that finds the backlog full is refused. After the
- * sync, the node reads on only when that backlog is empty.
+ * sync, the node reads on only when that backlog is empty. In a shutdown, it must read on to store its peers' last
+ * writes, so it refuses the requests that would have to wait.
  */
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
 import * as MutableList from "effect/MutableList"
@@ -24,6 +26,7 @@ const capacity = { requests: 50_000, shareOfHeap: 1 / 8 }
 const overheadBytes = 1024
 
 const fullReason = "this node is in its initial sync, and too many requests wait for its handlers"
+const stoppingReason = "this node is shutting down, and all its handlers are busy: ask another node"
 
 /** What the backlog does with a task. */
 export interface Handlers {
@@ -40,6 +43,7 @@ export type Start = (task: Task) => Effect.Effect<unknown>
 export const make = (
   permits: Permits,
   isSyncing: () => boolean,
+  stopping: Deferred.Deferred<void>,
   fork: (effect: Effect.Effect<void>) => Effect.Effect<unknown>,
   { handle, refuse }: Handlers
 ): Start => {
@@ -61,17 +65,19 @@ export const make = (
     yield* fullLog.end("no request waits for a handler any more")
   })
   const enqueue: Start = Effect.fnUntraced(function* (task) {
+    const refuseWith = (text: string) =>
+      refuse(task, new RequestError({ code: ErrorCode.temporarilyUnavailable, text }))
+    if (!isSyncing() && Deferred.isDoneUnsafe(stopping)) return yield* refuseWith(stoppingReason)
     if (isSyncing() && isFull()) {
       yield* fullLog.warn(`${fullReason}: it refuses further requests`, { oncePer: "full" })
-      return yield* refuse(task, new RequestError({ code: ErrorCode.temporarilyUnavailable, text: fullReason }))
+      return yield* refuseWith(fullReason)
     }
     const bytes = overheadBytes + HeapSize.ofDecoded(task.received.message)
     backlogBytes += bytes
     MutableList.append(backlog, { task, bytes })
     if (drained.closeUnsafe()) yield* fork(drain)
-    if (!isSyncing()) yield* drained.await
+    if (!isSyncing()) yield* Effect.raceFirst(drained.await, Deferred.await(stopping))
   })
 
-  return (task) =>
-    Effect.suspend(() => (!drained.isOpen() || (permits.areExhausted() && isSyncing()) ? enqueue(task) : start(task)))
+  return (task) => Effect.suspend(() => (!drained.isOpen() || permits.areExhausted() ? enqueue(task) : start(task)))
 }

@@ -1,5 +1,6 @@
 /** Runs handlers concurrently with the node's loop: a bounded number at a time, each until its reply deadline. */
 import * as Cause from "effect/Cause"
+import * as Deferred from "effect/Deferred"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -12,6 +13,7 @@ import { ErrorCode } from "../../protocol/Message.ts"
 import { Defect } from "../diagnostics/Defect.ts"
 import { RequestError } from "../contract/RequestError.ts"
 import * as Rpc from "./Rpc.ts"
+import * as Lifecycle from "../setup/Lifecycle.ts"
 import { NodeState } from "../step/State.ts"
 import type { Done } from "../step/Step.ts"
 import * as Backlog from "../backpressure/Backlog.ts"
@@ -117,7 +119,8 @@ export const make = Effect.fnUntraced(function* (
     )
   }
   const refuse = (task: Task, error: RequestError) => report({ _tag: "Done", task, result: Result.fail(error) })
-  const start = Backlog.make(permits, isSyncing, forkHandler, { handle, refuse })
+  const stopping = (yield* Lifecycle.Current)?.stopping ?? Deferred.makeUnsafe<void>()
+  const start = Backlog.make(permits, isSyncing, stopping, forkHandler, { handle, refuse })
 
   return { fork, start, awaitHandlers: FiberSet.awaitEmpty(handlers), awaitEmpty: FiberSet.awaitEmpty(fibers) }
 })
