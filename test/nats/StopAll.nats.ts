@@ -1,8 +1,10 @@
 /** All nodes of a cluster get SIGTERM at once, as from `docker compose down`, while those in memory take writes. */
+import { rmSync, statSync, writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
+import { mockDisk } from "../service/journal/MockDisk.ts"
 import { eventually, mapClient } from "./Keys.ts"
 import { node, server } from "./Servers.ts"
 
@@ -47,4 +49,51 @@ it.live.each([[["d1"]], [["d1", "d2"]]] as const)(
         )
       })
     )
+)
+
+it.live("a disk that is stopped during a slow commit stores the writes that wait behind that commit", () =>
+  live(
+    Effect.gen(function* () {
+      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const requests = yield* mapClient(nats.url)
+      const startDisk = node(nats.url, "d1", "--data", `${folder}/d1`, mockDisk(folder))
+      const [disk, writer] = [yield* startDisk, yield* node(nats.url, "m1")]
+      yield* requests.ready("d1", "m1")
+      yield* requests.put("m1", "before", 0)
+      yield* requests.shows("d1", { before: 0 })
+
+      const hang = `${folder}/hang-fdatasync-journal`
+      writeFileSync(hang, "")
+      yield* requests.put("m1", "first", 1)
+      yield* eventually(
+        Effect.sync(() => statSync(hang).size),
+        (size) => assert.strictEqual(size, 1)
+      )
+      yield* requests.put("m1", "second", 2)
+      for (const { signal } of [disk, writer]) yield* signal("SIGTERM")
+      // The writer gives up after 3 s, long after the disk's linger and grace periods.
+      yield* writer.exitCode
+      rmSync(hang)
+      assert.strictEqual(yield* disk.exitCode, 130)
+
+      yield* startDisk
+      yield* requests.ready("d1")
+      assert.deepStrictEqual(yield* requests.contents("d1"), { before: 0, first: 1, second: 2 })
+    })
+  )
+)
+
+it.live("a disk whose journal fails beside a peer in memory exits, and does not wait for its commit", () =>
+  live(
+    Effect.gen(function* () {
+      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const requests = yield* mapClient(nats.url)
+      const disk = yield* node(nats.url, "d1", "--data", folder)
+      yield* node(nats.url, "m1")
+      yield* requests.ready("d1", "m1")
+      writeFileSync(`${folder}/d1/journal`, "")
+      yield* requests.put("m1", "k", 1)
+      assert.strictEqual(yield* disk.exitCode, 3)
+    })
+  )
 )

@@ -213,6 +213,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const journal: Journal.Keeper = {
     open,
     stalls: watchdog.stalls,
+    awaitFailed: Effect.exit(Deferred.await(commitQueue.failure)),
     note: (records) => {
       if (records.length === 0) return
       commitQueue.pending ??= { records: [], committed: Deferred.makeUnsafe() }

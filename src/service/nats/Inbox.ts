@@ -4,6 +4,7 @@
  *
  * Messages wait as bytes, outside the heap, and are decoded when the node takes them.
  */
+import type * as Cause from "effect/Cause"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
@@ -33,6 +34,8 @@ export interface Inbox<A> {
   readonly offer: (message: A) => void
   /** The messages, in chunks. */
   readonly messages: Stream.Stream<A>
+  /** Ends `messages` after the messages that wait now. Later offers are ignored. */
+  readonly end: Effect.Effect<unknown>
 }
 
 /** Makes an inbox that calls `onDrop` for every message that it drops. */
@@ -41,7 +44,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
 ): Effect.fn.Return<Inbox<A>> {
   const waiting = MutableList.make<A>()
   let waitingBytes = 0
-  const wakeUp = yield* Queue.sliding<void>(1)
+  const wakeUp = yield* Queue.sliding<void, Cause.Done>(1)
 
   const reportBacklog = yield* ReportBacklog
   const hasBacklog = (): boolean =>
@@ -55,7 +58,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     return message
   }
 
-  const takeChunk: Effect.Effect<readonly [A, ...ReadonlyArray<A>]> = Effect.suspend(() => {
+  const takeChunk: Effect.Effect<readonly [A, ...ReadonlyArray<A>], Cause.Done> = Effect.suspend(() => {
     const first = take()
     if (first === undefined) return Effect.andThen(Queue.take(wakeUp), takeChunk)
     const chunk: [A, ...Array<A>] = [first]
@@ -72,6 +75,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
 
   return {
     offer: (message) => {
+      if (!Queue.offerUnsafe(wakeUp, undefined)) return
       MutableList.append(waiting, message)
       waitingBytes += message.payload.length
       reportBacklog(hasBacklog())
@@ -79,8 +83,8 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
         take()
         onDrop()
       }
-      Queue.offerUnsafe(wakeUp, undefined)
     },
+    end: Queue.end(wakeUp),
     messages: Stream.fromPull(Effect.succeed(pull))
   }
 })

@@ -215,7 +215,9 @@ const make = Effect.fnUntraced(function* (options: Options) {
       return connection.maxBytes()
     },
     batches: true,
-    farewell: shutdownGrace
+    farewell: shutdownGrace,
+    // On a busy machine, messages may still wait in the socket. The answer to a ping comes after them.
+    endIncoming: Effect.andThen(Effect.timeoutOption(connection.flush, "100 millis"), inbox.end)
   })
 })
 

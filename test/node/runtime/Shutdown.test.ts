@@ -1,13 +1,18 @@
 /** How long a node goes on reading after it is interrupted. */
 import { assert, it } from "@effect/vitest"
+import type * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
+import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
+import { print } from "../../../src/node/protocol/JsonText.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { connected } from "../gossip/transitions/ScriptedNode.ts"
 import { message } from "./Cluster.ts"
@@ -37,5 +42,118 @@ it.effect.each([
       yield* TestClock.adjust(1000)
       assert.strictEqual(yield* Fiber.join(stopped), stopMs)
       assert.strictEqual(JSON.stringify(records).includes("late"), stopMs > 0)
+    })
+)
+
+interface Setup {
+  readonly commitMs: number
+  readonly peerHasDisk?: boolean
+  readonly keeper?: Partial<Journal.Keeper>
+  readonly parts?: Parameters<typeof runNode>[1]
+}
+
+/** A node whose commits take `commitMs`, on a transport that can end its input. It reads one line at a time. */
+const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, parts, peerHasDisk = false }: Setup) {
+  const records: Array<Journal.Entry> = []
+  let [syncedCount, delayMs] = [0, 0]
+  const journal: Journal.Keeper = {
+    ...Journal.none,
+    // The record shows that the initial sync is done.
+    open: (_, start, restore) => Effect.succeed(restore(start, { set: "gossip", kind: "add", at: 0, values: ["old"] })),
+    note: (more) => void records.push(...more),
+    synced: Effect.suspend(() => {
+      const count = records.length
+      const commit = Effect.sync(() => void (syncedCount = Math.max(syncedCount, count)))
+      return count === syncedCount || delayMs === 0 ? commit : Effect.interruptible(Effect.delay(commit, delayMs))
+    }),
+    awaitFailed: Effect.never,
+    ...keeper
+  }
+  const [inbox, scope] = [yield* Queue.unbounded<string, Cause.Done>(), yield* Scope.make()]
+  const link = { ...connected, peers: new Map([["n2", { process: "first", isDurable: peerHasDisk }]]) }
+  const running = runNode(journal, parts, {
+    incoming: Stream.fromPull(Effect.succeed(Effect.map(Queue.take(inbox), (line) => [line] as const))),
+    endIncoming: Effect.asVoid(Queue.end(inbox)),
+    members: Stream.concat(Stream.make({ self: "n1", nodes: ["n1", "n2"], link }), Stream.never),
+    batches: true,
+    farewell: 450
+  })
+  const { sent } = yield* Scope.provide(running, scope)
+  yield* yieldToOthers
+  delayMs = commitMs
+  const receive = (body: Parameters<typeof message>[0]) => Queue.offer(inbox, print(message(body, "n2")))
+  return {
+    receive,
+    sent,
+    /** A peer's write. If it has an `id`, it asks for an acknowledgement, so that the node waits for its commit. */
+    write: (value: string, id?: number) =>
+      receive({ type: "gossip", messages: [value], meeting: 0, wait: 0, ...(id && { ack: { by: "n1", id } }) }),
+    isStored: (value: string) => JSON.stringify(records.slice(0, syncedCount)).includes(`"${value}"`),
+    /** Interrupts the node, and returns the time at which it has ended. */
+    stop: Effect.gen(function* () {
+      yield* yieldToOthers
+      const stopped = yield* Effect.forkChild(Effect.andThen(Scope.close(scope, Exit.void), Clock.currentTimeMillis))
+      while (stopped.pollUnsafe() === undefined) yield* Effect.andThen(yieldToOthers, TestClock.adjust(50))
+      return yield* Fiber.join(stopped)
+    })
+  }
+})
+
+it.effect.each([0, 300, 5000])(
+  "with commits of %i ms, a node stores and acknowledges what arrived during its linger, and leaves amid further writes",
+  (commitMs) =>
+    Effect.gen(function* () {
+      const { isStored, sent, stop, write } = yield* startWithInbox({ commitMs })
+      yield* Effect.forkChild(
+        Effect.gen(function* () {
+          for (let id = 1; ; id++) yield* Effect.andThen(write(`v${id}`, id), Effect.sleep(130))
+        })
+      )
+      assert.isAtMost(yield* stop, 500 + 4 * commitMs)
+      assert.deepStrictEqual(["v1", "v2", "v3", "v4", "v5"].map(isStored), [true, true, true, true, false])
+      const acks = (yield* sent).filter(({ body }) => body.type === "gossip_ack").map(({ body }) => body["id"])
+      assert.includeMembers(acks, [1, 2, 3, 4])
+    })
+)
+
+it.effect("a leaving node also waits for the commit of a last write that asks for no acknowledgement", () =>
+  Effect.gen(function* () {
+    const { isStored, stop, write } = yield* startWithInbox({ commitMs: 5000 })
+    yield* Effect.andThen(write("first", 1), write("last"))
+    yield* stop
+    assert.isTrue(isStored("last"))
+  })
+)
+
+it.effect.each<Omit<Setup, "commitMs"> & { when: string; stopMs: number }>([
+  { when: "all its peers have disks", peerHasDisk: true, stopMs: 900 },
+  { when: "its journal has failed", keeper: { awaitFailed: Effect.void }, stopMs: 900 },
+  { when: "its journal fails meanwhile", keeper: { awaitFailed: Effect.sleep(2000) }, stopMs: 2900 },
+  { when: "its journal reports no failures", keeper: { awaitFailed: undefined as never }, stopMs: 1350 }
+])("a node does not wait for a commit that never ends if $when", ({ stopMs, ...setup }) =>
+  Effect.gen(function* () {
+    const { stop, write } = yield* startWithInbox({ commitMs: Infinity, ...setup })
+    yield* Effect.andThen(write("first", 1), write("second", 2))
+    assert.strictEqual(yield* stop, stopMs)
+  })
+)
+
+it.effect(
+  "handlers that hold all permits neither keep a node from leaving, nor from storing the writes behind them",
+  () =>
+    Effect.gen(function* () {
+      const parts = Handler.layer({ request: Message.body("hang", {}), sends: [], handle: () => Effect.never })
+      const { isStored, receive, sent, stop, write } = yield* startWithInbox({ commitMs: 0, parts })
+      for (let id = 1; id <= 1030; id++) yield* receive({ type: "hang", msg_id: id })
+      yield* write("behind", 1)
+      yield* Effect.repeat(yieldToOthers, { times: 20 })
+      assert.isFalse(isStored("behind"))
+      assert.isBelow(yield* stop, 1000)
+      assert.isTrue(isStored("behind"))
+      // 1,024 handlers run, and one was already waiting for its permit.
+      assert.lengthOf(
+        (yield* sent).filter(({ body }) => body["code"] === 11),
+        5
+      )
     })
 )

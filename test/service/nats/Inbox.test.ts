@@ -1,6 +1,7 @@
 /** The bounded queue of incoming NATS messages. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
 import * as Stream from "effect/Stream"
 import * as Inbox from "../../../src/service/nats/Inbox.ts"
 
@@ -53,4 +54,18 @@ it.effect.each([
       yield* Stream.runHead(inbox.messages)
       assert.isFalse(reports.at(-1))
     })
+)
+
+it.effect.each([0, 300])("an inbox that is ended hands over the %i messages that wait, and no later one", (count) =>
+  Effect.gen(function* () {
+    const inbox = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => assert.fail("dropped"))
+    const early = Array.from({ length: count }, (_, index) => ({ payload: new Uint8Array(80), index }))
+    const reading = yield* Effect.forkChild(Stream.runCollect(inbox.messages), { startImmediately: true })
+    early.forEach(inbox.offer)
+    yield* inbox.end
+    // More than the inbox holds, so they would also displace the early messages.
+    const megabyte = new Uint8Array(1024 * 1024)
+    for (let late = 0; late < 100; late++) inbox.offer({ payload: megabyte, index: -1 })
+    assert.deepStrictEqual(yield* Fiber.join(reading), early)
+  })
 )

@@ -13,6 +13,7 @@ import * as EndOfInput from "./EndOfInput.ts"
 import * as Journal from "../persistence/Journal.ts"
 import * as Lifecycle from "../setup/Lifecycle.ts"
 import { NodeState, type State } from "../step/State.ts"
+import { Transport } from "../transport/Transport.ts"
 import type { Stepper } from "./Stepper.ts"
 
 /**
@@ -36,8 +37,7 @@ const pollInterval = "2 millis"
 
 /**
  * A node with a disk drains for at least this long if a peer may have no disk. That peer may have got the same SIGTERM,
- * and its last writes survive only if this node still stores them. The wait counts towards the transport's grace
- * period, so it does not raise the limit on the duration of a shutdown.
+ * and its last writes survive only if this node still stores them. The wait counts towards the grace period.
  */
 const lingerMs = 400
 
@@ -45,18 +45,10 @@ const mayHavePeerInMemory = ({ identity }: State): boolean =>
   [...(identity?.link?.peers?.values() ?? [])].some(({ isDurable }) => isDurable !== true)
 
 /**
- * Runs an effect until it completes or `limit` completes. The effect runs in a detached fiber, so that the caller's
- * pending interruption does not stop it.
- */
-const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknown>): Effect.Effect<void> =>
-  Effect.flatMap(Effect.forkDetach(effect), (fiber) =>
-    Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
-  )
-
-/**
  * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
  * each of these may take up to `grace`. For a node without a disk, `grace` does not limit the drain: its parts stop
- * draining by themselves once they make no progress. A node that fails stops at once, also during the shutdown.
+ * draining by themselves once they make no progress. In between, a node that has lingered stores the rest of its input,
+ * however long its commits take. A node that fails stops at once, also during the shutdown.
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
@@ -65,18 +57,29 @@ export const gracefully = Effect.fnUntraced(function* <E>(
   grace: Duration.Input
 ) {
   const state = yield* NodeState
-  const isDurable = (yield* Journal.Journal) !== Journal.none
-  const drain = Effect.gen(function* () {
-    const lingersUntilMs = isDurable && mayHavePeerInMemory(yield* Ref.get(state)) ? nowMs() + lingerMs : -Infinity
+  const [journal, { endIncoming }] = [yield* Journal.Journal, yield* Transport]
+  const isDurable = journal !== Journal.none
+  const drain = Effect.fnUntraced(function* (untilMs: number) {
     yield* Lifecycle.beginStop
     yield* dispatcher.dispatch({ _tag: "Drain", isDurable })
     while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
-    if (nowMs() < lingersUntilMs) yield* Effect.sleep(lingersUntilMs - nowMs())
+    if (nowMs() < untilMs) yield* Effect.sleep(untilMs - nowMs())
   })
+  /** A phase runs in a detached fiber, so that the pending interruption of the node does not stop it. */
+  const runPhase = (phase: Effect.Effect<unknown>, limit: Effect.Effect<unknown> = Effect.sleep(grace)) =>
+    Effect.flatMap(Effect.forkDetach(untilFailure(supervise(Effect.asVoid(phase)))), (fiber) =>
+      Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
+    )
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
-    yield* runDetached(untilFailure(supervise(drain)), isDurable ? Effect.sleep(grace) : Fiber.await(reader))
+    const lingers = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
+    yield* runPhase(drain(lingers ? nowMs() + lingerMs : -Infinity), isDurable ? undefined : Fiber.await(reader))
+    if (lingers && endIncoming !== undefined) {
+      // The reader does not wait for the fsync of lines to which it sends no answer.
+      const storeRest = Effect.all([endIncoming, Fiber.await(reader), journal.synced])
+      yield* runPhase(storeRest, journal.awaitFailed)
+    }
     yield* Fiber.interrupt(reader)
-    yield* runDetached(untilFailure(supervise(EndOfInput.finishWithoutTicks(dispatcher))), Effect.sleep(grace))
+    yield* runPhase(EndOfInput.finishWithoutTicks(dispatcher))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)

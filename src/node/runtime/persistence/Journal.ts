@@ -114,6 +114,12 @@ export interface Keeper {
    * @since 0.8.1
    */
   readonly stalls?: Stalls | undefined
+  /**
+   * Completes when no fsync can succeed any more. Default: unknown, so a shutdown limits its wait for `synced`.
+   *
+   * @since 0.12.0
+   */
+  readonly awaitFailed?: Effect.Effect<unknown>
 }
 
 /**

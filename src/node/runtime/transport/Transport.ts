@@ -114,6 +114,13 @@ export class Transport extends Context.Service<
      */
     readonly farewell?: Duration.Input
     /**
+     * Ends `incoming` after the lines that have arrived so far. A node with a journal runs it after its drain if a peer
+     * may have no disk, and stores these lines even if that outlasts `farewell`. Default: the node drops unread lines.
+     *
+     * @since 0.12.0
+     */
+    readonly endIncoming?: Effect.Effect<void>
+    /**
      * Called whenever the health of the node's parts changes, provided that the updates in `members` have a `link`.
      * `components` has the names of the parts that report health.
      *
