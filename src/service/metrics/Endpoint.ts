@@ -10,7 +10,7 @@ import { type Availability, describeRefusal } from "../../node/runtime/cluster/A
 import { isReady } from "../../node/runtime/cluster/Readiness.ts"
 import * as Connections from "../http/Connections.ts"
 import type { ListenError } from "../ListenError.ts"
-import { Renamed } from "./Names.ts"
+import { rename } from "./Names.ts"
 
 /** What is served, and where. */
 export interface Options {
@@ -42,7 +42,7 @@ const respond = (
     case "/metrics":
       return {
         status: 200,
-        body: PrometheusMetrics.formatUnsafe(Context.make(Metric.MetricRegistry, new Renamed(metrics, "_total"))),
+        body: PrometheusMetrics.formatUnsafe(Context.make(Metric.MetricRegistry, rename(metrics, "_total"))),
         headers: { "content-type": "text/plain; version=0.0.4; charset=utf-8" }
       }
     case "/healthz":

@@ -4,7 +4,6 @@
  */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
-import { constVoid } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
 import * as Scope from "effect/Scope"
@@ -52,21 +51,6 @@ const zeroInitialized = [
   ...types.out.flatMap((type) => [Metrics.messagesOut, Metrics.bytesOut].map(Metric.withAttributes({ type })))
 ]
 
-const memory = Metric.gauge("process_resident_memory_bytes", {
-  description: "Resident memory of the process, in bytes"
-})
-
-/** Registers the gauge of resident memory until the scope closes. */
-const registerMemory = Effect.gen(function* () {
-  const { remove } = Metric.registerUnsafe(memory, yield* Effect.context<never>(), {
-    // oxlint-disable-next-line no-restricted-globals -- Effect has no service for this
-    get: () => ({ value: process.memoryUsage.rss() }),
-    update: constVoid,
-    modify: constVoid
-  })
-  yield* Effect.addFinalizer(() => Effect.sync(remove))
-})
-
 /** The variables that name a collector. */
 const collectorVariables = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"]
 
@@ -82,7 +66,6 @@ const lastExportTimeout = "300 millis"
 const exportMetrics = Effect.fnUntraced(function* (options: Options) {
   const context = yield* Effect.context<never>()
   yield* Readings.register
-  yield* registerMemory
   for (const counter of zeroInitialized) counter.updateUnsafe(0, context)
   Readings.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry

@@ -19,28 +19,14 @@ const names: Readonly<Record<string, string>> = {
   journal_write_seconds: "gossip_journal_write_seconds"
 }
 
-type Registered = Metric.MetricRegistry extends Map<string, infer One> ? One : never
-
-/**
- * A view of a registry with the exported names. Prometheus wants a suffix for counters; collectors add it themselves.
- */
-export class Renamed extends Map<string, Registered> {
-  readonly #metrics: Metric.MetricRegistry
-  readonly #counterSuffix: string
-
-  constructor(metrics: Metric.MetricRegistry, counterSuffix: string) {
-    super()
-    this.#metrics = metrics
-    this.#counterSuffix = counterSuffix
-  }
-
-  override *values() {
-    for (const metric of this.#metrics.values()) {
-      yield { ...metric, id: `${names[metric.id] ?? metric.id}${metric.type === "Counter" ? this.#counterSuffix : ""}` }
-    }
-    return undefined
-  }
-}
+/** Copies a registry with the exported names. Prometheus wants a suffix for counters; collectors add it themselves. */
+export const rename = (metrics: Metric.MetricRegistry, counterSuffix: string): Metric.MetricRegistry =>
+  new Map(
+    metrics.entries().map(([key, metric]) => {
+      const suffix = metric.type === "Counter" ? counterSuffix : ""
+      return [key, { ...metric, id: `${names[metric.id] ?? metric.id}${suffix}` }]
+    })
+  )
 
 const units: Readonly<Record<string, string>> = { seconds: "s", milliseconds: "ms", bytes: "By", ratio: "1" }
 

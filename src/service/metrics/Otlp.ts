@@ -6,6 +6,7 @@
  */
 import { randomUUID } from "node:crypto"
 import * as Clock from "effect/Clock"
+import * as Context from "effect/Context"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -18,7 +19,7 @@ import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { quoteAfterColon } from "../../node/text/Untrusted.ts"
 import { plural } from "../../node/text/Words.ts"
 import type { Period, Snapshot } from "./MetricData.ts"
-import { Renamed } from "./Names.ts"
+import { rename } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
 const retryableStatuses = new Set([429, 502, 503, 504])
@@ -95,7 +96,7 @@ export const start = Effect.fnUntraced(function* (
   cluster: string | undefined
 ) {
   const send = yield* makeSend(withIdentity(config, cluster))
-  const snapshot = Effect.provideService(Metric.snapshot, Metric.MetricRegistry, new Renamed(metrics, ""))
+  const snapshot = Effect.sync(() => Metric.snapshotUnsafe(Context.make(Metric.MetricRegistry, rename(metrics, ""))))
   let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
   const isDelta = config.temporality === "delta"
   /**

@@ -1,5 +1,5 @@
 /**
- * The metrics of the set and the map.
+ * The metrics of the set, the map and the process.
  *
  * Most are read from the node's state at each scrape. The others are derived from how a step has changed it, so that
  * the steps themselves need not count.
@@ -83,12 +83,18 @@ export const observe =
     }
   }
 
+/** Registers a metric whose state `get` reads at each scrape, for as long as the scope is open. */
+const registerReader = Effect.fnUntraced(function* <S>(metric: Metric.Metric<number, S>, get: () => S) {
+  const context = yield* Effect.context<never>()
+  const { remove } = Metric.registerUnsafe(metric, context, { get, update: constVoid, modify: constVoid })
+  yield* Effect.addFinalizer(() => Effect.sync(remove))
+})
+
 /** Registers metrics of the replica whose state `stateOf` finds, for as long as the scope is open. */
 const registerReadings = Effect.fnUntraced(function* (
   stateOf: (node: Node) => State | undefined,
   readings: Readonly<Record<"gauges" | "counters", ReadonlyArray<Reading>>>
 ) {
-  const context = yield* Effect.context<never>()
   const [ref, clock] = [yield* NodeState, yield* Clock.Clock]
   let nowMs: (() => number) | undefined
   yield* Effect.forkScoped(Effect.map(Deferred.await((yield* Self).awake), (running) => (nowMs = running.nowMs)))
@@ -97,22 +103,10 @@ const registerReadings = Effect.fnUntraced(function* (
     const state = stateOf(node)
     return state === undefined ? 0 : read(state, node, nowMs?.() ?? node.time, clock.currentTimeMillisUnsafe())
   }
-  const readOnly = { update: constVoid, modify: constVoid }
-  const registrations = [
-    ...readings.gauges.map(([name, description, read]) =>
-      Metric.registerUnsafe(Metric.gauge(name, { description }), context, {
-        ...readOnly,
-        get: () => ({ value: scrape(read) })
-      })
-    ),
-    ...readings.counters.map(([name, description, read]) =>
-      Metric.registerUnsafe(Metric.counter(name, { description }), context, {
-        ...readOnly,
-        get: () => ({ count: scrape(read), incremental: true })
-      })
-    )
-  ]
-  yield* Effect.addFinalizer(() => Effect.sync(() => registrations.forEach(({ remove }) => remove())))
+  for (const [name, description, read] of readings.gauges)
+    yield* registerReader(Metric.gauge(name, { description }), () => ({ value: scrape(read) }))
+  for (const [name, description, read] of readings.counters)
+    yield* registerReader(Metric.counter(name, { description }), () => ({ count: scrape(read), incremental: true }))
 })
 
 const ofTable = (
@@ -134,5 +128,11 @@ const registerMap = registerReadings(mapIn, {
   counters: ofTable(["gossip_map_expiries", "Keys that have expired", ({ keys }) => keys.counts.expiries])
 })
 
-/** Registers the metrics of the set and the map, for as long as the scope is open. */
-export const register = Effect.andThen(registerReadings(setIn, { gauges, counters }), registerMap)
+const registerMemory = registerReader(
+  Metric.gauge("process_resident_memory_bytes", { description: "Resident memory of the process, in bytes" }),
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for this
+  () => ({ value: process.memoryUsage.rss() })
+)
+
+/** Registers the metrics of the set, the map and the process, for as long as the scope is open. */
+export const register = Effect.all([registerReadings(setIn, { gauges, counters }), registerMap, registerMemory])
