@@ -3,6 +3,7 @@
  * small ones.
  */
 import * as Effect from "effect/Effect"
+import * as Latch from "effect/Latch"
 
 /** A semaphore. */
 export interface FifoSemaphore {
@@ -13,42 +14,34 @@ export interface FifoSemaphore {
 
 interface Waiter {
   readonly weight: number
-  readonly start: () => void
+  readonly admitted: Latch.Latch
 }
 
 /** Makes a semaphore. */
 export const make = (capacity: number): FifoSemaphore => {
   const waiting = new Set<Waiter>()
   let used = 0
-  const fits = (weight: number): boolean => used === 0 || used + weight <= capacity
 
   const admit = (): void => {
     for (const waiter of waiting) {
-      if (!fits(waiter.weight)) return
+      if (used > 0 && used + waiter.weight > capacity) return
       waiting.delete(waiter)
       used += waiter.weight
-      waiter.start()
+      waiter.admitted.openUnsafe()
     }
   }
 
   const run: FifoSemaphore["run"] = (weight, effect) =>
     Effect.uninterruptibleMask((restore) => {
-      let start = (): void => undefined
-      const waiter: Waiter = { weight, start: () => start() }
+      const waiter: Waiter = { weight, admitted: Latch.makeUnsafe() }
       const leave = Effect.sync(() => {
         if (!waiting.delete(waiter)) used -= weight
         admit()
       })
-      if (waiting.size === 0 && fits(weight)) {
-        used += weight
-        return Effect.ensuring(restore(effect), leave)
-      }
       waiting.add(waiter)
-      const turn = Effect.callback<void>((resume) => {
-        // Yield, so that the waiter does not run on the call stack of the fiber that releases the semaphore.
-        start = () => resume(Effect.yieldNow)
-        if (!waiting.has(waiter)) start()
-      })
+      admit()
+      // Yield, so that a waiter does not run on the call stack of the fiber that releases the semaphore.
+      const turn = waiting.has(waiter) ? Effect.andThen(waiter.admitted.await, Effect.yieldNow) : Effect.void
       return Effect.ensuring(restore(Effect.andThen(turn, effect)), leave)
     })
 
