@@ -41,12 +41,7 @@ export interface Options {
 export type Provided = Gossip | LocalNode | Node.Provided | ReplicatedMap
 
 /** Loaded only for nodes with a journal. */
-const files = Layer.unwrap(
-  Effect.map(
-    Effect.promise(() => import("./journal/NodeFiles.ts")),
-    ({ layer }) => layer
-  )
-)
+const files = Layer.unwrap(Effect.promise(async () => (await import("./journal/NodeFiles.ts")).layer))
 
 const transportOf = ({ journal, nats, node }: Options) =>
   nats === undefined
