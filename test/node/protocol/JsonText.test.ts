@@ -92,6 +92,16 @@ describe("JsonText", () => {
     }
   )
 
+  it.each(["a", "ö", "日", "🦄", "\ud800"])(
+    "byteLength counts a long text of %j, wherever its pieces end",
+    (letter) => {
+      for (const start of ["", "a", "aa", "aaa"]) {
+        const text = start + letter.repeat(50_000)
+        assert.strictEqual(byteLength(text), Buffer.byteLength(text))
+      }
+    }
+  )
+
   it("a value nested a thousand deep is printed", () => {
     assert.strictEqual(depthOf(print(nested(1000))), 1000)
   })
