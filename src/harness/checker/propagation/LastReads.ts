@@ -28,8 +28,9 @@ export interface LastRead {
 /** Finds the last read of each node that has answered any. Memoized, because several parts of a report ask. */
 export const lastReads = memoize(({ nodes, operations }: History<BroadcastOperation>): ReadonlyArray<LastRead> => {
   const answered = operations.filter((one) => one.f === "read" && one.ending === "ok")
+  const byNode = Map.groupBy(answered, ({ node }) => node)
   return nodes.flatMap((name, node) => {
-    const own = answered.filter((one) => one.node === name)
+    const own = byNode.get(name) ?? []
     const read = own.findLast(({ final }) => final) ?? own.at(-1)
     return read === undefined ? [] : [{ node, shown: new Set(read.reply.messages.map(key)), isFinal: read.final }]
   })
