@@ -5,9 +5,17 @@
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import * as Schema from "effect/Schema"
 import { Gossip } from "../../node/api/Gossip.ts"
+import * as InitialSyncWait from "../../node/api/InitialSyncWait.ts"
+import { setIn } from "../../node/api/Replicas.ts"
+import { asGSet, GSet as Store } from "../../node/gossip/data/GSet.ts"
 import * as Handler from "../../node/runtime/parts/Handler.ts"
 import { RequestError } from "../../node/runtime/contract/RequestError.ts"
+import { NodeState } from "../../node/runtime/step/State.ts"
+import { Printed } from "../../node/protocol/JsonText.ts"
+import * as Message from "../../node/protocol/Message.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as GSet from "../workload/GSet.ts"
@@ -18,7 +26,10 @@ const addValue = (value: Value) =>
     Effect.mapError(({ code, message, refusalCode = code }) => new RequestError({ code: refusalCode, text: message }))
   )
 
-const known = Gossip.use((gossip) => gossip.known)
+/** Makes the effect that gets gossip's set after the initial sync. `Gossip.known` would copy all values each time. */
+const makeGetStore = Effect.zipWith(NodeState, InitialSyncWait.make(setIn), (ref, { after }) =>
+  Effect.map(after("read", Ref.get(ref)), (node) => asGSet(setIn(node)?.store ?? Store.empty))
+)
 
 /** A grow-only set. It overrides gossip's `read`. */
 export const gSet = Layer.merge(
@@ -27,12 +38,16 @@ export const gSet = Layer.merge(
     sends: [GSet.AddOk],
     handle: ({ element }, { reply }) => Effect.as(addValue(element), [reply({ type: "add_ok" })])
   }),
-  Handler.layer({
-    request: GSet.Read,
-    sends: [GSet.ReadOk],
-    override: true,
-    handle: (_, { reply }) => Effect.map(known, (value) => [reply({ type: "read_ok", value })])
-  })
+  Layer.unwrap(
+    Effect.map(makeGetStore, (getStore) =>
+      Handler.layer({
+        request: GSet.Read,
+        sends: [Message.body("read_ok", { value: Schema.instanceOf(Printed) })],
+        override: true,
+        handle: (_, { reply }) => Effect.map(getStore, (store) => [reply({ type: "read_ok", value: store.printed() })])
+      })
+    )
+  )
 )
 
 /** The delta of an increment, which is stored as `[node, random tag, delta]`. */
@@ -46,13 +61,20 @@ export const counter = Layer.merge(
     handle: ({ delta }, { random, reply, self }) =>
       Effect.as(addValue([self, random.nextIntUnsafe(), delta]), [reply({ type: "add_ok" })])
   }),
-  Handler.layer({
-    request: Counter.Read,
-    sends: [Counter.ReadOk],
-    override: true,
-    handle: (_, { reply }) =>
-      Effect.map(known, (increments) => [
-        reply({ type: "read_ok", value: increments.reduce<number>((sum, increment) => sum + deltaOf(increment), 0) })
-      ])
-  })
+  Layer.unwrap(
+    Effect.map(makeGetStore, (getStore) => {
+      // The sum of the first `count` increments. While a process runs, its set only grows at the end.
+      let [count, sum] = [0, 0]
+      return Handler.layer({
+        request: Counter.Read,
+        sends: [Counter.ReadOk],
+        override: true,
+        handle: (_, { reply }) =>
+          Effect.map(getStore, (store) => {
+            for (const increment of store.valuesFrom(count)) [count, sum] = [count + 1, sum + deltaOf(increment)]
+            return [reply({ type: "read_ok", value: sum })]
+          })
+      })
+    })
+  )
 )
