@@ -2,14 +2,16 @@
  * Totally available transactions on registers: every node commits locally, even during a partition.
  *
  * A transaction's writes become visible atomically. Each write is versioned with a Lamport timestamp: a number above
- * all that the node has seen, and the node's name. Five times a second, a node sends all registers to a random peer,
- * which keeps the newer version of each. So the nodes converge, and no transaction reads a version newer than its own,
- * which gives read committed. Lost updates remain possible: only coordination could prevent them.
+ * all that the node has seen, and the node's name. Five times a second, a node asks a random peer for the registers that
+ * have changed there since it last asked, and keeps the newer version of each. So the nodes converge, and no transaction
+ * reads a version newer than its own, which gives read committed. Lost updates remain possible: only coordination could
+ * prevent them.
  *
  * Survives partitions (including one-way), loss, duplication, reordering, pauses and clock faults. A real crash, like
- * the fault `amnesia`, loses the writes that a node had not sent yet. Nodes keep sending even when nothing has changed.
+ * the fault `amnesia`, loses the writes that no peer had pulled yet. Nodes keep asking even when nothing has changed.
  */
-import * as Record from "effect/Record"
+import * as HashMap from "effect/HashMap"
+import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import * as Component from "maelstrom-gossip/node/Component"
 import * as Output from "maelstrom-gossip/node/Output"
@@ -20,54 +22,105 @@ const Txn = Message.body("txn", { txn: Steps })
 const TxnOk = Message.body("txn_ok", { txn: Steps })
 
 const Register = Schema.Struct({ value: Schema.NullOr(Schema.Int), version: Schema.Int, node: Schema.String })
-const Merge = Message.body("merge", { registers: Schema.Record(Schema.String, Register) })
+const Registers = Schema.Record(Schema.String, Register)
+// Both times are on the clock of the node that answers the pull, so the clocks need not agree.
+const Pull = Message.body("pull", { since: Schema.Finite })
+const Merge = Message.body("merge", { registers: Registers, until: Schema.Finite })
 
-const Request = Message.union(Txn, Merge)
-const Sent = Message.union(TxnOk, Merge)
+const Request = Message.union(Txn, Pull, Merge)
+const Sent = Message.union(TxnOk, Pull, Merge)
 
 type Register = typeof Register.Type
 
+/** A linked list of changes, newest first. `at` is in ms since the epoch. */
+interface Changes {
+  readonly at: number
+  readonly registers: typeof Registers.Type
+  readonly earlier?: Changes
+}
+
 interface State {
-  readonly registers: typeof Merge.Type.registers
-  /** When the node last sent its registers, in ms since the epoch. */
+  readonly registers: HashMap.HashMap<string, Register>
+  /** The highest version among the registers. */
+  readonly version: number
+  readonly changes: Changes
+  /** For each peer, the `until` of its last `merge`. */
+  readonly cursors: Readonly<Record<string, number>>
+  /** When the node last sent a `pull`, in ms since the epoch. */
   readonly sentAt: number
 }
 type Step = Component.Step<State, typeof Sent.Type>
 
+const initial: State = {
+  registers: HashMap.empty(),
+  version: 0,
+  changes: { at: 0, registers: {} },
+  cursors: {},
+  sentAt: 0
+}
+
 const { reply, send } = Output.of<typeof Sent.Type>()
 
-const newer = (a: Register, b: Register): Register =>
-  a.version > b.version || (a.version === b.version && a.node > b.node) ? a : b
+const get = (state: State, key: string) => Option.getOrUndefined(HashMap.get(state.registers, key))
+
+const isNewer = (a: Register, b: Register | undefined): boolean =>
+  b === undefined || a.version > b.version || (a.version === b.version && a.node > b.node)
+
+const store = (state: State, registers: typeof Registers.Type, now: number): State => {
+  const newer = Object.entries(registers).filter(([key, register]) => isNewer(register, get(state, key)))
+  if (newer.length === 0) return state
+  return {
+    ...state,
+    registers: HashMap.setMany(state.registers, newer),
+    version: newer.reduce((most, [, { version }]) => Math.max(most, version), state.version),
+    changes: { at: Math.max(now, state.changes.at), registers: Object.fromEntries(newer), earlier: state.changes }
+  }
+}
+
+const changedSince = (changes: Changes, since: number): typeof Registers.Type => {
+  const registers: Record<string, Register> = {}
+  for (let one: Changes | undefined = changes; one !== undefined && one.at >= since; one = one.earlier) {
+    for (const [key, register] of Object.entries(one.registers)) registers[key] ??= register
+  }
+  return registers
+}
 
 export const parts = Component.layer({
   name: "txn-rw-register",
   requests: Request,
   sends: Sent,
-  initial: { registers: {}, sentAt: 0 },
+  initial,
   // The state survives only a simulated crash. A real process would need `persistence`.
   recover: (state) => state,
   // `awake` is when the node handled its first message. Until then it must not send anything.
   due: ({ sentAt }, awake) => Math.max(sentAt, awake) + 200,
   step: (state: State, input, { nodes, now, random, self }): Step => {
-    const { registers } = state
+    const { changes, cursors } = state
     switch (input._tag) {
       case "Received":
         return Request.match(input.message, {
           txn: ({ txn }): Step => {
-            const version = 1 + Object.values(registers).reduce((most, one) => Math.max(most, one.version), 0)
-            const after: Record<string, Register> = { ...registers }
+            const writes: Record<string, Register> = {}
             const done = txn.map(([f, key, value]) => {
-              if (f === "w") after[key] = { value, version, node: self }
-              return [f, key, after[key]?.value ?? null] as const
+              if (f === "w") writes[key] = { value, version: state.version + 1, node: self }
+              return [f, key, (writes[key] ?? get(state, String(key)))?.value ?? null] as const
             })
-            return [{ ...state, registers: after }, [reply({ type: "txn_ok", txn: done })]]
+            return [store(state, writes, now), [reply({ type: "txn_ok", txn: done })]]
           },
-          merge: (message): Step => [{ ...state, registers: Record.union(registers, message.registers, newer) }, []]
+          pull: ({ since }): Step => [
+            state,
+            [send(input.from, { type: "merge", registers: changedSince(changes, since), until: changes.at })]
+          ],
+          merge: ({ registers, until }): Step => [
+            { ...store(state, registers, now), cursors: { ...cursors, [input.from]: until } },
+            []
+          ]
         })
       case "Tick": {
         const peers = nodes.filter((node) => node !== self)
         const peer = peers[Math.floor(random.nextDoubleUnsafe() * peers.length)]
-        return [{ registers, sentAt: now }, peer === undefined ? [] : [send(peer, { type: "merge", registers })]]
+        const pulls = peer === undefined ? [] : [send(peer, { type: "pull", since: cursors[peer] ?? 0 })]
+        return [{ ...state, sentAt: now }, pulls]
       }
       case "Ended":
         return [state, []]
