@@ -5,28 +5,22 @@ import { number } from "../../../node/text/Words.ts"
 import { Fate, type Recording } from "../recording/Recording.ts"
 import { firstDeliveries, dropReasons } from "../recording/ValueTrace.ts"
 import { meaning } from "../recording/Terms.ts"
+import { dotCount, kindOf } from "./Dots.ts"
 import type { ViewState } from "./ViewState.ts"
 import type { TimelineDiagram } from "./Timeline.ts"
 import { ms, seconds } from "../recording/Time.ts"
 import { maxRows, type SpaceTimeDiagram } from "./SpaceTime.ts"
 
 /** The legend of the timeline. */
-export const timeline = (
-  { isAbortedEarly = false, isReadable, operations, suspects, values }: Recording,
-  { bars, faultNotes, isAnyRed, lacking }: TimelineDiagram
-): string => {
+export const timeline = (recording: Recording, { bars, faultNotes, isAnyRed, lacking }: TimelineDiagram): string => {
+  const { isAbortedEarly = false, operations, suspects, values } = recording
+  const { legend, none } = kindOf(recording)
   const drag = "drag over a time range to see all its messages."
-  if ((isReadable ? values : operations).length === 0) {
-    return [`No client ${isReadable ? "broadcast a value" : "sent a request"}.`, ...faultNotes, `You can ${drag}`].join(
-      " "
-    )
-  }
+  if (dotCount(recording) === 0) return [none, ...faultNotes, `You can ${drag}`].join(" ")
   const late = isAbortedEarly ? "lacked it at the abort" : "never received it, or lacks it in the end"
   return [
-    isReadable
-      ? "A dot is a value that a client broadcast: the higher, the longer until every node had it."
-      : "A dot is a request of a client: the higher, the longer until it was answered.",
-    ...(isReadable && isAnyRed ? [`Red: some node ${late}.`] : []),
+    legend,
+    ...(isAnyRed ? [`Red: some node ${late}.`] : []),
     ...(values.some(({ deliveries }) => deliveries.length === 0) ? ["Grey: it reached no node."] : []),
     ...(suspects.length > 0 ? ["Red: it is evidence of a failure."] : []),
     ...(operations.some(({ reason }) => reason !== -1) ? ["Grey: it got an error or no reply."] : []),
@@ -54,7 +48,7 @@ const request = ({ names, operations, reasons: failureReasons, suspects, types }
 export const title = (recording: Recording, { dot, range }: ViewState): string =>
   range !== undefined
     ? `All messages from ${range.map((time) => seconds(time, Math.min(100_000, range[1] - range[0]))).join(" to ")}`
-    : recording.isReadable && dot in recording.values
+    : dot in recording.values
       ? `Trace of value ${recording.values[dot]?.text}`
       : request(recording, dot)
 
@@ -78,28 +72,24 @@ export const terms = (recording: Recording, index: number): string => {
 
 /** The legend of the space-time diagram. */
 export const spaceTime = (
-  { isReadable, nodeCount }: Recording,
+  recording: Recording,
   { range, scene }: ViewState,
   { faultNotes }: SpaceTimeDiagram
 ): string =>
-  (isReadable
-    ? `Blue arrows ${range === undefined ? "delivered the value to a node that lacked it" : "carried values"}. ` +
-      "Red ones were dropped. Other messages are faint. Click one to read it."
-    : "A bar is a client's request until its reply. Arrows are messages among nodes and services; red ones were dropped. " +
-      "Click one to read it.") +
+  `${kindOf(recording).arrows(range !== undefined)} Click one to read it.` +
   (scene.segments.some(({ isFolded }) => isFolded)
     ? " A grey band is a gap that the time axis skips, with its length in italics."
     : "") +
-  (nodeCount > maxRows
-    ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes. ` +
-      `Those that ${isReadable ? "lack the value or got it first" : "are evidence of a failure"} have priority.`
+  (recording.nodeCount > maxRows
+    ? ` There is room for ${maxRows} of the ${number(recording.nodeCount)} nodes. ` +
+      `Those that ${kindOf(recording).priority} have priority.`
     : "") +
   faultNotes.map((note) => ` ${note}`).join("")
 
 /** The legend of the cluster diagram. */
-export const cluster = ({ faults, isReadable, values }: Recording, { dot }: ViewState, hasTools: boolean): string =>
+export const cluster = ({ faults, values }: Recording, { dot }: ViewState, hasTools: boolean): string =>
   [
-    ...(isReadable && dot in values
+    ...(dot in values
       ? [`Filled: ${values[dot]?.missing.length === 0 ? "knows" : "received"} value ${values[dot]?.text}.`]
       : []),
     ...(faults.some(({ nodes }) => nodes.length > 0) ? ["Dashed: affected by a fault."] : []),

@@ -4,6 +4,7 @@
 import { holdings, spread } from "../recording/Knowledge.ts"
 import { Fate, type Message, type Recording } from "../recording/Recording.ts"
 import { type Segment, toSegments } from "./Axis.ts"
+import { kindOf } from "./Dots.ts"
 
 /** A message in a scene. */
 export interface SceneMessage extends Message {
@@ -99,19 +100,20 @@ export const ofValue = (recording: Recording, value: number): Scene => {
   }
 }
 
-/** If a range has more messages than this, their arrows are drawn faint, so that they do not hide each other. */
-const maxArrows = 400
-
 /** The scene of all messages in a time range. */
 export const ofRange = (recording: Recording, from: number, to: number): Scene => {
   const during = recording.messages.flatMap((message, index) =>
     message.sent <= to && message.ended >= from ? [{ message, index }] : []
   )
   const unit = medianLatency(during.map(({ message }) => message))
-  // Without values to trace, all messages matter alike.
-  const standsOut = ({ carried }: Message) => (recording.isReadable ? carried.length > 0 : during.length <= maxArrows)
+  const { standsOut } = kindOf(recording)
   const all = during.map(({ message, index }) =>
-    toSceneMessage(message, index, isLost(message) ? "lost" : standsOut(message) ? "delivery" : "other", unit)
+    toSceneMessage(
+      message,
+      index,
+      isLost(message) ? "lost" : standsOut(message, during.length) ? "delivery" : "other",
+      unit
+    )
   )
   const times = all.flatMap(({ sent, until }) => [sent, until]).filter((at) => at >= from && at <= to)
   const events = sortedUnique([...times, ...faultEdges(recording, from, to)])

@@ -153,7 +153,7 @@ const requestBars = (
 /** Draws the selected value, request or time range. */
 export const draw = (recording: Recording, { dot, range, scene }: ViewState, width: number): SpaceTimeDiagram => {
   const { messages, segments } = scene
-  const isValue = range === undefined && recording.isReadable
+  const isValue = range === undefined && dot in recording.values
   const notes = isValue ? notesOn(recording, dot) : []
   const nodes = rowsOf(
     recording,

@@ -4,7 +4,8 @@
 import { type Lag, lags } from "../recording/Knowledge.ts"
 import type { Recording } from "../recording/Recording.ts"
 import { axis, ticksOf, positionOf, timeAt } from "./Axis.ts"
-import { type ViewState, type Dot, dots, lengthOf } from "./ViewState.ts"
+import { type Dot, kindOf, tones } from "./Dots.ts"
+import { type ViewState, lengthOf } from "./ViewState.ts"
 import * as Faults from "./Faults.ts"
 import * as Suspects from "./Suspects.ts"
 import { labelColumnWidth, nameLabel } from "./Names.ts"
@@ -16,16 +17,6 @@ const dotsTop = 22
 const dotsHeight = 64
 const row = 22
 const maxRows = 12
-
-/** The minimum range of the y axis. A healthy run would look slow if its slowest value were always at the top. */
-const minRangeUs = { values: 1_000_000, requests: 10_000 }
-
-/**
- * How a dot is coloured, in the order of drawing: a request or broadcast that did not succeed, which is often harmless;
- * anything normal; a value that never reached every node; a request that is evidence of a failure.
- */
-const tones = ["failed", "plain", "late", "suspect"] as const
-type Tone = (typeof tones)[number]
 
 /** The lag, in values, at which each shade of a bar starts. */
 const shades = [1, 2, 4, 8, 16]
@@ -89,29 +80,24 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
   const on = axis([{ from: 0, to: end, isFolded: false }], (right - left) / end, 0)
   const x = (time: number): number => left + positionOf(on, time)
 
-  const all = dots(recording)
+  const kind = kindOf(recording)
+  const all = kind.dots(recording)
   const longest = all.reduce(
-    (most, one) => (one === undefined || one.to === Infinity ? most : Math.max(most, one.to - one.from)),
-    recording.isReadable ? minRangeUs.values : minRangeUs.requests
+    (most, { from, to }) => (to === Infinity ? most : Math.max(most, to - from)),
+    kind.minRangeUs
   )
-  const isAnyLate = all.some((one) => one?.to === Infinity)
+  const isAnyLate = all.some(({ to }) => to === Infinity)
+  const [topLabel, topClass] = isAnyLate ? kind.unfinished(recording) : [duration(longest), "faint"]
   const ground = dotsTop + dotsHeight
   // Dots that never finished sit above all others.
   const ceiling = isAnyLate ? dotsTop + 16 : dotsTop
   const height = ({ from, to }: Dot): number =>
     to === Infinity ? dotsTop : ground - ((ground - ceiling) * (to - from)) / longest
-  const suspects = new Set(recording.suspects.map(({ operation }) => operation))
-  const toneOf = ({ to }: Dot, index: number): Tone => {
-    if (recording.isReadable) {
-      return to < Infinity ? "plain" : recording.values[index]?.deliveries.length === 0 ? "failed" : "late"
-    }
-    return suspects.has(index) ? "suspect" : recording.operations[index]?.reason === -1 ? "plain" : "failed"
-  }
-  const positions = all.map((one, index) => one && { x: x(one.from), y: height(one), tone: toneOf(one, index) })
-  const dotsOf = (tone: Tone): SVGElement => {
+  const positions = all.map((one) => ({ x: x(one.from), y: height(one), tone: one.tone }))
+  const dotsOf = (tone: Dot["tone"]): SVGElement => {
     // Dots on the same pixel are drawn once, which keeps the path of a long run short.
     const distinct = new Set(
-      positions.map((one) => (one?.tone === tone ? dot(Math.round(one.x), Math.round(one.y)) : ""))
+      positions.map((one) => (one.tone === tone ? dot(Math.round(one.x), Math.round(one.y)) : ""))
     )
     return svg("path", { class: `dots ${tone} ${all.length > 200 ? "many" : ""}`, d: [...distinct].join("") })
   }
@@ -168,9 +154,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
         .map(({ from, to }) => `M${x(from)} 4H${Math.max(x(from) + 1, x(to))}V${ground + 4}H${x(from)}Z`)
         .join("")
     }),
-    isAnyLate && recording.isReadable
-      ? label(recording.isAbortedEarly === true ? "not yet" : "never", left - 8, dotsTop + 4, "name alert")
-      : label(isAnyLate ? "no reply" : duration(longest), left - 8, dotsTop + 4, "name faint"),
+    label(topLabel, left - 8, dotsTop + 4, `name ${topClass}`),
     ...(finalReadsAt === undefined
       ? []
       : [
@@ -209,7 +193,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     faultNotes: bands.notes,
     bars: bars.length,
     lacking: lacking.length,
-    isAnyRed: positions.some((one) => one?.tone === "late"),
+    isAnyRed: positions.some((one) => one.tone === "late"),
     show: ({ dot: selected, moment: now, scene }) => {
       const at = positions[selected]
       selectedMark.setAttribute("cx", String(at?.x ?? -99))
@@ -222,7 +206,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     },
     timeAt: (position) => timeAt(on, position - left),
     dotAt: (px, py) => {
-      const distance = (one: (typeof positions)[number]): number =>
+      const distance = (one: (typeof positions)[number] | undefined): number =>
         one === undefined ? Infinity : Math.hypot(one.x - px, one.y - Math.min(py, ground))
       const nearest = positions.reduce(
         (best, one, index) => (distance(one) < distance(positions[best]) ? index : best),

@@ -3,9 +3,9 @@
  *
  * The state is a plain value, and each click or key is a function from one state to the next. Times in µs.
  */
-import { spread } from "../recording/Knowledge.ts"
 import type { Recording } from "../recording/Recording.ts"
 import { axis, positionOf, timeAt } from "./Axis.ts"
+import { dotCount, kindOf } from "./Dots.ts"
 import * as Scene from "./Scene.ts"
 
 /** The viewer's state. */
@@ -23,34 +23,11 @@ export interface ViewState {
   readonly message: number | undefined
 }
 
-/** A dot on the timeline: x is when a value or operation started, y how long it took. */
-export interface Dot {
-  readonly from: number
-  /** Infinite if the value never reached every node, or the operation timed out. */
-  readonly to: number
-}
-
-/** The dot at an index: a value, or an operation if values cannot be traced. */
-const dotAt = (recording: Recording, index: number): Dot | undefined => {
-  if (recording.isReadable) {
-    const value = recording.values[index]
-    return value && { from: value.sentAt, to: spread(recording, index)?.everywhere ?? Infinity }
-  }
-  const found = recording.operations[index]
-  return found && { from: found.from, to: found.isTimedOut ? Infinity : found.to }
-}
-
-/** The dots of a run. */
-export const dots = (recording: Recording): ReadonlyArray<Dot | undefined> =>
-  Array.from((recording.isReadable ? recording.values : recording.operations).keys(), (index) =>
-    dotAt(recording, index)
-  )
-
 /** The length of the timeline: at least a second, so that an empty run can be drawn too. */
 export const lengthOf = ({ end }: Recording): number => Math.max(1_000_000, end)
 
 const sceneOf = (recording: Recording, dot: number): Scene.Scene => {
-  if (recording.isReadable && dot in recording.values) return Scene.ofValue(recording, dot)
+  if (dot in recording.values) return Scene.ofValue(recording, dot)
   const { from, to } = recording.operations[dot] ?? { from: 0, to: lengthOf(recording) }
   // Add a margin, because the messages that a request causes may come before or after it.
   const around = Math.max(to - from, 100_000)
@@ -77,9 +54,10 @@ export const selectDot = (recording: Recording, state: Pick<ViewState, "speed">,
  */
 export const defaultDot = (recording: Recording): number => {
   if (recording.focus !== undefined) return recording.focus
-  const all = dots(recording)
-    .flatMap((dot, index) =>
-      dot === undefined || recording.values[index]?.deliveries.length === 0 ? [] : [{ index, took: dot.to - dot.from }]
+  const all = kindOf(recording)
+    .dots(recording)
+    .flatMap(({ from, to }, index) =>
+      recording.values[index]?.deliveries.length === 0 ? [] : [{ index, took: to - from }]
     )
     .toSorted((a, b) => (a.took === b.took ? a.index - b.index : b.took - a.took))
   const found = all[recording.faults.length > 0 || all[0]?.took === Infinity ? 0 : all.length >> 1]
@@ -89,7 +67,7 @@ export const defaultDot = (recording: Recording): number => {
 /** Selects the next (1) or previous (−1) dot. */
 export const stepDot = (recording: Recording, state: ViewState, by: 1 | -1): ViewState => {
   const dot = state.dot + by
-  return dotAt(recording, dot) === undefined ? state : selectDot(recording, state, dot)
+  return dot < 0 || dot >= dotCount(recording) ? state : selectDot(recording, state, dot)
 }
 
 /** Selects a time range. */

@@ -10,6 +10,7 @@ import { positionOf, timeAt } from "./Axis.ts"
 import * as Captions from "./Captions.ts"
 import * as ViewState from "./ViewState.ts"
 import * as Cluster from "./Cluster.ts"
+import { dotCount } from "./Dots.ts"
 import { layout } from "./Layout.ts"
 import * as Timeline from "./Timeline.ts"
 import { html } from "./Svg.ts"
@@ -125,8 +126,7 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
     state: ViewState.ViewState,
     drawn: Timeline.TimelineDiagram | undefined
   ): void => {
-    const hasTrace =
-      state.range !== undefined || state.dot in (recording.isReadable ? recording.values : recording.operations)
+    const hasTrace = state.range !== undefined || state.dot < dotCount(recording)
     trace.section.hidden = !hasTrace
     const timelineDiagram = drawn ?? Timeline.draw(recording, width)
     view = {
@@ -141,8 +141,8 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
     cluster.diagram.replaceChildren(view.cluster.diagram)
 
     timeline.caption.textContent = Captions.timeline(recording, timelineDiagram)
-    const isValue = state.range === undefined && recording.isReadable
-    trace.request.hidden = state.range !== undefined || recording.isReadable
+    const isValue = state.range === undefined && state.dot in recording.values
+    trace.request.hidden = state.range !== undefined || isValue
     trace.request.textContent = recording.operations[state.dot]?.content ?? ""
     trace.title.textContent = Captions.title(recording, state)
     trace.words.replaceChildren(...(isValue ? Sentences.render(formatTrace(recording, state.dot)) : []))
@@ -281,11 +281,10 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
   return {
     draw: (columns, dot) => {
       const recording = unpack(columns)
-      const dotCount = ViewState.dots(recording).length
-      timeline.diagram.setAttribute("aria-valuemax", String(dotCount - 1))
+      timeline.diagram.setAttribute("aria-valuemax", String(dotCount(recording) - 1))
       width = timeline.diagram.clientWidth
       defaultDot = ViewState.defaultDot(recording)
-      const wanted = typeof dot === "number" && dot < dotCount ? dot : defaultDot
+      const wanted = typeof dot === "number" && dot < dotCount(recording) ? dot : defaultDot
       const first = ViewState.selectDot(recording, { speed: Number(cluster.speed.value) }, wanted)
       // With tools, start at the beginning of the scene, where an action can still affect it.
       const begun =

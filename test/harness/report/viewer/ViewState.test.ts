@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
+import { kindOf } from "../../../../src/harness/report/viewer/Dots.ts"
 import * as ViewState from "../../../../src/harness/report/viewer/ViewState.ts"
 import { Fault } from "../../../../src/harness/history/History.ts"
 import { happened, message } from "../page/Runs.ts"
@@ -36,7 +37,7 @@ describe("the viewer's state", () => {
   it("a value that reached no node has a dot that can be selected, but is not selected at first", () => {
     const dropped = message(7000, ["c0", "n0"], "broadcast", 3, { _tag: "Dropped", at: 7000, why: "crash" })
     const run = record(happened({ transmissions: [...transmissions, dropped], faults }))
-    assert.deepStrictEqual(ViewState.dots(run)[3], { from: 7_000_000, to: Infinity })
+    assert.deepStrictEqual(kindOf(run).dots(run)[3], { from: 7_000_000, to: Infinity, tone: "failed" })
     assert.strictEqual(initial(run).dot, 1)
     assert.strictEqual(ViewState.stepDot(run, ViewState.selectDot(run, { speed: 1 }, 2), 1).dot, 3)
   })
@@ -45,7 +46,7 @@ describe("the viewer's state", () => {
     const waiting = message(100, ["c0", "n0"], "broadcast", 1, { _tag: "Delivered", at: 100, read: 5000 })
     const run = record(happened({ transmissions: [waiting, message(5000, ["n0", "n1"], "gossip", 1)] }))
     assert.deepStrictEqual(initial(run).scene.span, [100_000, 5_010_000])
-    assert.deepStrictEqual(ViewState.dots(run), [{ from: 100_000, to: 5_010_000 }])
+    assert.deepStrictEqual(kindOf(run).dots(run), [{ from: 100_000, to: 5_010_000, tone: "plain" }])
   })
 
   it("a step selects the next value, and the same one at either end", () => {
