@@ -1,4 +1,4 @@
-/** The transaction nodes that `simulate` runs: their traffic per request, and the data that they do not send each time. */
+/** The transaction nodes that `simulate` runs: they send a bounded part of their data, and stay correct. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as TestClock from "effect/testing/TestClock"

@@ -2,10 +2,10 @@
  * Totally available transactions on registers: every node commits locally, even during a partition.
  *
  * A transaction's writes become visible atomically. Each write is versioned with a Lamport timestamp: a number above
- * all that the node has seen, and the node's name. Five times a second, a node asks a random peer for the registers that
- * have changed there since it last asked, and keeps the newer version of each. So the nodes converge, and no transaction
- * reads a version newer than its own, which gives read committed. Lost updates remain possible: only coordination could
- * prevent them.
+ * all that the node has seen, and the node's name. Five times a second, a node asks a random peer for the registers
+ * that have changed there since it last asked, and keeps the newer version of each. So the nodes converge, and no
+ * transaction reads a version newer than its own, which gives read committed. Lost updates remain possible: only
+ * coordination could prevent them.
  *
  * Survives partitions (including one-way), loss, duplication, reordering, pauses and clock faults. A real crash, like
  * the fault `amnesia`, loses the writes that no peer had pulled yet. Nodes keep asking even when nothing has changed.
