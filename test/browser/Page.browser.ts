@@ -86,6 +86,8 @@ const drag = async (page: Page, selector: string, from: number, to: number) => {
   await page.mouse.up()
 }
 
+const manyFaults = "--node-count 25 --nemesis partition,one-way,pause,crash,clock,loss --nemesis-interval 2 --seed 4"
+
 const percent = (share: number) => `${(100 * share).toFixed(1)} %`
 
 browse("the page of a run", (it) => {
@@ -163,6 +165,54 @@ browse("the page of a run", (it) => {
       ] as const) {
         assert.isAbove(yield* pixelsOf(page, chart, colour), 200, `${colour} in ${chart}`)
       }
+    })
+  )
+
+  it.effect("each fault in the table can be expanded to all its nodes, and a ring to whom each node hears", () =>
+    Effect.gen(function* () {
+      const folder = yield* simulate(`${manyFaults} --time-limit 20`)
+      const { page } = yield* visit(`${folder}/index.html`)
+      yield* Effect.promise(() => page.locator("#more > summary").click())
+      const kinds = new Set<string>()
+      const rows = page.locator(`section:has(h2:text-is("Faults")) > .rows tr`).filter({ hasText: /\d more|ring of/ })
+      for (const row of yield* Effect.promise(() => rows.all())) {
+        const summary = yield* Effect.promise(() => row.locator("summary").innerText())
+        yield* Effect.promise(() => row.locator("summary").click())
+        const [kind = "", , , what = ""] = yield* Effect.promise(() => row.locator("td").allInnerTexts())
+        const leftOut = [...summary.matchAll(/and (\d+) more/g)].reduce((sum, [, count]) => sum + Number(count), 0)
+        const isRing = summary.startsWith("ring")
+        const named = what.slice(summary.length).match(isRing ? /n\d+ hears n\d/g : /n\d+/g)
+        assert.strictEqual(named?.length, isRing ? 25 : leftOut + (summary.match(/n\d+/g)?.length ?? 0), summary)
+        kinds.add(isRing ? "ring" : kind)
+      }
+      assert.includeMembers([...kinds], ["ring", "partition", "one-way", "pause", "clock"])
+    })
+  )
+
+  it.effect("on a phone, no table breaks a number across lines, and the page does not scroll sideways", () =>
+    Effect.gen(function* () {
+      const { page } = yield* visit(`${yield* simulate(manyFaults)}/index.html`, { width: 390 })
+      yield* Effect.promise(async () => {
+        const broken = await page.evaluate<Array<string>>(`{
+          for (const details of document.querySelectorAll("details")) details.open = true
+          const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+          const found = []
+          while (walker.nextNode()) {
+            const text = walker.currentNode
+            if (text.parentElement.closest(".rows td") === null) continue
+            for (const { 0: number, index } of text.data.matchAll(/\\d([\\d.,]*\\d)?(\\s(ms|%))?/g)) {
+              const range = new Range()
+              range.setStart(text, index)
+              range.setEnd(text, index + number.length)
+              const lineCount = new Set([...range.getClientRects()].map(({ top }) => top)).size
+              if (lineCount > 1) found.push(number + " in " + text.data)
+            }
+          }
+          found
+        }`)
+        assert.deepStrictEqual(broken, [])
+        assert.isAtMost(await page.evaluate<number>("document.documentElement.scrollWidth"), 390)
+      })
     })
   )
 

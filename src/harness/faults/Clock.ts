@@ -59,12 +59,13 @@ const impactOf = (nodes: ReadonlyArray<NodeId>): Impact.Impact => {
   return { ...rest, subject: rest.isPlural ? `the clocks of ${subject}` : `the clock of ${subject}` }
 }
 
+const formatErrors = (errors: Clock["errors"]): ReadonlyArray<string> =>
+  errors.map(([node, error]) => `${node} ${formatError(error)}`)
+
 export const descriptor = ({ errors }: Clock): Descriptor => ({
   name: "clock",
-  detail: abbreviate(
-    errors.map(([node, error]) => `${node} ${formatError(error)}`),
-    "; "
-  ),
+  detail: abbreviate(formatErrors(errors), "; "),
+  listNodes: () => formatErrors(errors),
   impact: impactOf(errors.map(([node]) => node)),
   nodes: errors.map(([node]) => node),
   invalidReason: errors.map(([, error]) => invalidReasonOf(error)).find((text) => text !== undefined),

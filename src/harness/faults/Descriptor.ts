@@ -13,6 +13,8 @@ export interface Descriptor {
   readonly name: string
   /** Its parameters, formatted for reports. */
   readonly detail: string
+  /** The lines that name all nodes, of which `detail` may leave out some. Default: one line with the `nodes`. */
+  readonly listNodes?: () => ReadonlyArray<string>
   /** A short summary for labels and headlines; undefined if it affects no node. */
   readonly impact: Impact | undefined
   /** The nodes that it names, which must all belong to the cluster. */
@@ -30,9 +32,14 @@ export interface Descriptor {
   readonly inflict: (injector: Injector) => Undo
 }
 
-/** Formats node names for a `detail`, in numeric order (n10 after n9). A long list is cut short. */
-export const formatNodes = (names: ReadonlyArray<NodeId>): string =>
-  abbreviate(names.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1)))
+/** Orders node names numerically: n10 comes after n9. */
+export const compareNodes = (a: NodeId, b: NodeId): number => a.length - b.length || (a < b ? -1 : 1)
+
+/** Formats node names for a `detail`. A long list is cut short. */
+export const formatNodes = (names: ReadonlyArray<NodeId>): string => abbreviate(names.toSorted(compareNodes))
+
+/** Formats node names, however many they are. */
+export const formatAllNodes = (names: ReadonlyArray<NodeId>): string => names.toSorted(compareNodes).join(", ")
 
 /** The decoded type of a schema. */
 export type TypeOf<Fault extends Schema.Top> = Fault["Type"]

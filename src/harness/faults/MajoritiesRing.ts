@@ -6,7 +6,7 @@ import { constTrue } from "effect/Function"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import type { Descriptor, TypeOf } from "./Descriptor.ts"
+import { compareNodes, type Descriptor, formatAllNodes, type TypeOf } from "./Descriptor.ts"
 import { randomInt } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import type { Cut } from "./Injector.ts"
@@ -105,6 +105,10 @@ const formatHeard = (heard: Heard): string => {
 export const descriptor = ({ heard }: MajoritiesRing): Descriptor => ({
   name: "partition",
   detail: `ring of majorities, ${formatHeard(heard)}`,
+  listNodes: () =>
+    heard
+      .toSorted(([a], [b]) => compareNodes(a, b))
+      .map(([node, others]) => `${node} hears ${formatAllNodes(others) || "nobody"}`),
   impact: { ...Impact.ofNetwork("every node", "cut off from some others"), isPlural: false },
   nodes: heard.flatMap(([node, others]) => [node, ...others]),
   inflict: ({ cut }) => cut(cutUnheard(heard))

@@ -3,7 +3,7 @@
  * arrive.
  */
 import * as Schema from "effect/Schema"
-import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
+import { type Descriptor, formatAllNodes, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { type Draw, sampleNodes } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 
@@ -16,6 +16,7 @@ export type OneWay = TypeOf<typeof OneWay>
 export const descriptor = ({ deaf, others }: OneWay): Descriptor => ({
   name: "one-way",
   detail: `nothing from ${formatNodes(others)} reaches ${formatNodes(deaf)}`,
+  listNodes: () => [`nothing from ${formatAllNodes(others)}`, `reaches ${formatAllNodes(deaf)}`],
   impact: Impact.ofNodes(deaf, "deaf to the others"),
   nodes: [...deaf, ...others],
   inflict: ({ cut }) => {

@@ -6,7 +6,7 @@
  */
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
+import { type Descriptor, formatAllNodes, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { randomInt, type Draw, shuffle, split } from "./Sampling.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"
 import * as Impact from "./Impact.ts"
@@ -39,6 +39,7 @@ const impactOf = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Impact.Impact |
 export const descriptor = ({ groups }: Partition): Descriptor => ({
   name: "partition",
   detail: groups.length === 1 ? "cuts nobody off" : groups.map(formatNodes).join(" | "),
+  listNodes: () => groups.map((group, index) => `group ${index + 1}: ${formatAllNodes(group)}`),
   impact: impactOf(groups),
   nodes: groups.flat(),
   invalidReason: findOverlap(groups),

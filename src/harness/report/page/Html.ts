@@ -77,17 +77,24 @@ ${programs.map((program) => `<script>${program}</script>`).join("\n")}
 </html>
 `
 
-/** The content of a table cell. A long list of names is abbreviated, and can be expanded. */
-export type Cell = string | number | ReadonlyArray<string>
+/** The content of a table cell. A `summary` can be expanded to its `text`, and so can a long list of names. */
+export type Cell = string | number | ReadonlyArray<string> | { readonly summary: string; readonly text: string }
 
-const maxCellChars = 4000
+/** A cell up to `unbroken` characters, such as "1,204.5 ms", stays on one line. `expanded` holds 10,000 names. */
+const maxCellChars = { unbroken: 12, text: 4000, expanded: 100_000 }
 
 const cell = (content: Cell): string => {
   if (typeof content === "number") return `<td class="number">${number(content)}</td>`
-  const text = escape(shorten(typeof content === "string" ? content : content.join(", "), maxCellChars))
-  return typeof content !== "string" && isAbbreviated(content)
-    ? `<td><details><summary>${escape(abbreviate(content, ", "))}</summary>${text}</details></td>`
-    : `<td>${text}</td>`
+  if (typeof content === "string") {
+    const className = content.length > maxCellChars.unbroken ? "long" : "short"
+    return `<td class="${className}">${escape(shorten(content, maxCellChars.text))}</td>`
+  }
+  if ("summary" in content) {
+    const text = sentence(shorten(content.text, maxCellChars.expanded))
+    return `<td class="long"><details><summary>${sentence(content.summary)}</summary>${text}</details></td>`
+  }
+  const text = content.join(", ")
+  return cell(isAbbreviated(content) ? { summary: abbreviate(content, ", "), text } : text)
 }
 
 /** How many rows of a table are visible at first, and how many the page contains. */

@@ -11,13 +11,16 @@ import * as Kinds from "../Kinds.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
 import { nameOf } from "../../checker/Finding.ts"
+import { formatAllNodes } from "../../faults/Descriptor.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
+import type { FaultPeriod } from "../../history/History.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { introduce } from "../recording/Headline.ts"
 import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
 import * as Findings from "./Findings.ts"
 import { logTail } from "../PlainText.ts"
-import { backlink, badge, document, escape, json, sentence, table, type Parent } from "./Html.ts"
+import { backlink, badge, type Cell, document, escape, json, type Parent, sentence, table } from "./Html.ts"
 import type { Charts, PageData } from "./PageData.ts"
 import { notChecked } from "../ProblemText.ts"
 import { formatFate } from "../ScenarioText.ts"
@@ -135,6 +138,12 @@ const logs = (data: PageData): string =>
         "None."
       )
 
+const faultRow = ({ fault, from, to }: FaultPeriod): ReadonlyArray<Cell> => {
+  const { detail, name, nodes, listNodes = () => [formatAllNodes(nodes)] } = descriptorOf(fault)
+  const what = Words.isAbbreviated([...new Set(nodes)]) ? { summary: detail, text: listNodes().join("\n") } : detail
+  return [name, seconds(from), seconds(to), what]
+}
+
 /** The charts and tables in the collapsed section. */
 const more = (data: PageData): string => {
   const { charts, types, verdict } = data
@@ -170,10 +179,7 @@ ${table(
 ${table(
   "Faults",
   ["fault", "from (s)", "to (s)", "what"],
-  [
-    ...charts.faults.map(({ detail, fault, from, to }) => [fault, seconds(from), seconds(to), detail]),
-    ...data.fates.map((fate) => ["one message", "—", "—", formatFate(fate)])
-  ],
+  [...data.faults.map(faultRow), ...data.fates.map((fate) => ["one message", "—", "—", formatFate(fate)])],
   "None."
 )}
 ${table(

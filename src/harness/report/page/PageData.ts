@@ -53,11 +53,9 @@ export interface Traffic {
   readonly dropped: ReadonlyArray<number>
 }
 
-/** One period of a fault, as a table row. Times in ms since the start. */
+/** One period of a fault in a chart. Times in ms since the start. */
 export interface FaultRow {
   readonly fault: string
-  /** What exactly the fault did. */
-  readonly detail: string
   readonly from: number
   readonly to: number
 }
@@ -109,6 +107,7 @@ export interface PageData {
   readonly scenario: Told
   /** The nodes, network, load and faults of the run, in one line. */
   readonly description: string
+  readonly faults: History["faults"]
   /** The scripted faults of single messages that took effect. */
   readonly fates: ReadonlyArray<MessageFate>
   readonly hasFinalRequests: boolean
@@ -192,10 +191,7 @@ const curves = (courses: Courses, history: History): Curves | undefined => {
 
 const faultRows = ({ faults }: History): ReadonlyArray<FaultRow> =>
   faults
-    .map(({ fault, from, to }) => {
-      const { detail, name } = descriptorOf(fault)
-      return { fault: name, detail, from, to }
-    })
+    .map(({ fault, from, to }) => ({ fault: descriptorOf(fault).name, from, to }))
     .toSorted((a, b) => a.from - b.from)
 
 const maxBuckets = 300
@@ -296,6 +292,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   const general = {
     scenario,
     description: describeScenario(scenario, history),
+    faults: history.faults.toSorted((a, b) => a.from - b.from),
     fates: appliedFates(scenario, history),
     hasFinalRequests: history.operations.some(({ final }) => final),
     command,

@@ -123,8 +123,8 @@ describe("the page data", () => {
       ]
     })
     assert.deepStrictEqual(faults, [
-      { fault: "partition", detail: "n0 | n1", from: 100, to: 700 },
-      { fault: "loss", detail: "30.0 % lost", from: 500, to: 600 }
+      { fault: "partition", from: 100, to: 700 },
+      { fault: "loss", from: 500, to: 600 }
     ])
   })
 })
