@@ -11,6 +11,8 @@ import { act, open, scriptOf, seekToEnd, settle } from "./Playground.ts"
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true })
 
+const secondsOf = async (page: Page) => Number.parseFloat(await page.locator(".now strong").innerText())
+
 const verbsOf = async (page: Page) => (await scriptOf(page)).map((line) => line.split(" ")[1])
 
 browse("the actions of the playground", (it) => {
@@ -46,6 +48,59 @@ browse("the actions of the playground", (it) => {
         await button(page, "Play").waitFor()
         assert.match((await scriptOf(page)).at(-1) ?? "", /^99\d\d cut-off n4$/)
         assert.isTrue(await button(page, "Heal it").isEnabled())
+      })
+    })
+  )
+
+  it.effect("after the last fault is healed at the last pause, playback goes on to the end", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open()
+      yield* Effect.promise(async () => {
+        await page.getByLabel("Speed").selectOption("4")
+        await act(page, "n3", "Cut it off")
+        await button(page, "Play").waitFor()
+        await act(page, "n3", "Heal it")
+        await button(page, "Play").waitFor()
+        assert.match((await scriptOf(page)).at(-1) ?? "", /^99\d\d heal n3$/)
+        assert.isAtLeast(await secondsOf(page), 10)
+      })
+    })
+  )
+
+  it.effect("a broadcast of a value that is known leaves the clock where it is, and says so", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open()
+      yield* Effect.promise(async () => {
+        await page.getByLabel("Speed").selectOption("4")
+        await act(page, "n3", "Pause it")
+        await button(page, "Play").waitFor()
+        const before = await secondsOf(page)
+        await page.getByLabel("Value", { exact: true }).fill("hello")
+        await act(page, "n1", "Broadcast")
+        assert.closeTo(await secondsOf(page), before, 0.011)
+        assert.isTrue(await button(page, "Play").isVisible())
+        assertMentions(await page.locator("#headline").innerText(), '"hello"', "already known")
+        await act(page, "n1", "Broadcast")
+        assert.notInclude(await page.locator("#headline").innerText(), "already known")
+      })
+    })
+  )
+
+  it.effect("a broadcast of an old value at a node that lacks it is played from that moment", () =>
+    Effect.gen(function* () {
+      const address = "#rate=0.001&fanout=1&meeting-ms=0&repair-interval-ms=0&do=300+broadcast+n0+7"
+      const { page } = yield* visit(`${yield* dist}/playground.html${address}`)
+      yield* Effect.promise(async () => {
+        await page.locator("#cluster svg").waitFor()
+        await page.keyboard.press("Shift+ArrowRight")
+        await seekToEnd(page)
+        const before = await secondsOf(page)
+        const lacking = (await page.locator("#cluster g:not(.knows)").first().textContent()) ?? ""
+        await page.getByLabel("Value", { exact: true }).fill("7")
+        await act(page, lacking, "Broadcast")
+        assert.isAtLeast(await secondsOf(page), before)
+        assert.notInclude(await page.locator("#headline").innerText(), "already known")
+        assert.strictEqual(await page.locator("#cluster .knows", { hasText: lacking }).count(), 1)
       })
     })
   )

@@ -57,8 +57,22 @@ browse("the scenes of the playground", (it) => {
         assert.isAbove(await coverage(), withThree)
         await choose(page, "K = 6")
         assertMentions(await headlineOf(page), "Every node")
+        await choose(page, "K = 2")
+        assert.strictEqual(await coverage(), withTwo)
       })
       assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
+  it.effect.each(["Plain fanout", "K = 3"])("after a click on the link %s, space and the arrow keys work", (name) =>
+    Effect.gen(function* () {
+      const { page } = yield* open({ reducedMotion: "reduce" })
+      yield* Effect.promise(() => choose(page, name))
+      for (const [key, selector] of Object.entries({ Space: ".now strong", ArrowRight: ".heading h2" })) {
+        const before = yield* textsOf(page, selector)
+        yield* Effect.promise(() => page.keyboard.press(key))
+        assert.notDeepEqual(yield* textsOf(page, selector), before, key)
+      }
     })
   )
 

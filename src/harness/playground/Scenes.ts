@@ -39,13 +39,14 @@ export const scenes: ReadonlyArray<Scene> = [
       "Each node forwards a new value to K = 2 random peers, and that is all: no meetings, no repair. " +
       "A node that nobody picks never gets the value, so the coverage stays below 100 %.",
     task: "Raise K. Can you rely on any K?",
-    variants: Object.fromEntries([3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),
+    variants: Object.fromEntries([2, 3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),
     sceneFlags: { network: "ideal", "meeting-ms": "0" },
     // Clients broadcast the values, so that the coverage is a mean over many, and the form can change K as well.
     // On Maelstrom's network, values would delay each other, and adding a crash would change these delays.
     flags: {
       "sync-time": "0",
       network: "ideal",
+      fanout: "2",
       "node-count": "25",
       latency: "100",
       "meeting-ms": "0",

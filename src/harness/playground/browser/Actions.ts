@@ -27,8 +27,8 @@ export interface Actions {
 const pauseMarginMs = 100
 
 /**
- * When playback pauses, if it has resumed at an action. After an action within the margin, it pauses again halfway to
- * the end, so that the user can still heal a node.
+ * When playback pauses. `resumedAtMs` is the time of an action after which a fault is left. If that is within the
+ * margin, playback pauses again halfway to the end, so that the user can still heal the node.
  */
 export const breakpointMs = (timeLimitMs: number, resumedAtMs = 0): number =>
   resumedAtMs < timeLimitMs - pauseMarginMs || resumedAtMs >= timeLimitMs
@@ -63,8 +63,8 @@ const nextTimeMs = ({ nowMs, script }: Situation): number => {
 }
 
 /**
- * Lets a button act once for each click or double click. The button then gives up the focus, so that the space key
- * toggles playback instead of pressing the button again.
+ * Lets a button or a link act once for each click or double click. It then gives up the focus, so that the space key
+ * and the arrow keys control the viewer.
  */
 export const onClick = (button: HTMLElement, act: (event: MouseEvent) => void): void =>
   button.addEventListener("click", (event) => {

@@ -7,7 +7,7 @@ import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
 import { commandOf, type Play, read, readSelection, write } from "../Address.ts"
 import type { RunData } from "../Engine.ts"
-import { faultyNode, insert, timeOf } from "../ScriptLines.ts"
+import { canHeal, faultyNode, insert, timeOf } from "../ScriptLines.ts"
 import * as Actions from "./Actions.ts"
 import { element } from "./Elements.ts"
 import * as Form from "./Form.ts"
@@ -125,12 +125,13 @@ const show = ({ dot, isFromUrl, play, resumeAtMs }: Pending, run: RunData): void
   node.replaceChildren(...names.map((name) => html("option", {}, name)))
   node.value = names.includes(chosen) ? chosen : (names[0] ?? "")
   shown = run
-  breakpointMs = Actions.breakpointMs(run.timeLimitMs, resumeAtMs)
+  const isFaultLeft = names.some((name) => canHeal(play.script, name, run.timeLimitMs))
+  breakpointMs = Actions.breakpointMs(run.timeLimitMs, isFaultLeft ? resumeAtMs : 0)
   container.hidden = false
   tools.element.inert = false
   viewer.draw(columns, resumeAtMs === undefined ? dot : "same")
-  if (resumeAtMs !== undefined) viewer.watch(run.clientStartUs + 1000 * resumeAtMs)
-  setHeadline(run.headline)
+  const known = resumeAtMs === undefined ? undefined : viewer.watch(run.clientStartUs + 1000 * resumeAtMs)
+  setHeadline(known === undefined ? run.headline : `The value ${known} is already known. ${run.headline}`)
 }
 
 const setPending = (next: Pending | undefined): void => {

@@ -2,6 +2,7 @@
  * The playground's links to its scenes, and to their variants such as "K = 3".
  */
 import { type Play, read, write } from "../Address.ts"
+import { onClick } from "./Actions.ts"
 
 /** Each link, with the run that it had at first. Only a variant has `changes` and `sceneFlags`: see `Scene`. */
 const links = [...document.querySelectorAll<HTMLAnchorElement>("#scenes a")].map((link) => ({
@@ -29,5 +30,5 @@ export const update = (play: Play): void => {
 
 /** Calls `restart` at a click on the link of the displayed run. The URL does not change then. */
 export const onRestart = (restart: () => void): void => {
-  for (const { link } of links) link.addEventListener("click", () => link.hash === location.hash && restart())
+  for (const { link } of links) onClick(link, () => link.hash === location.hash && restart())
 }

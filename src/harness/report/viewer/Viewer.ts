@@ -52,8 +52,11 @@ export interface Viewer {
   readonly selectRange: (range: ViewState.ViewState["range"]) => void
   /** The displayed time, in µs. */
   readonly moment: () => number
-  /** Starts playback at a time in µs, and selects the value that a client broadcast then, if any. */
-  readonly watch: (moment: number) => void
+  /**
+   * Starts playback at a time in µs, and selects the value that a client broadcast then, if any. If that broadcast only
+   * repeated a value, there is nothing to watch: the viewer stays at that time, and returns the value as JSON.
+   */
+  readonly watch: (moment: number) => string | undefined
 }
 
 /** How much of a message's text is shown. */
@@ -309,14 +312,20 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
       }),
     moment: () => view?.state.moment ?? 0,
     watch: (moment) => {
+      const { messages = [], nodeCount = 0, values = [] } = view?.recording ?? {}
+      const request = messages.findIndex(({ from, sent }) => sent === moment && from >= nodeCount)
+      const dot = messages[request]?.carried[0] ?? -1
+      const value = values[dot]
+      const isRepeated = value !== undefined && value.sentAt < moment && !value.deliveries.includes(request)
       change((recording, state) => {
-        const { messages, nodeCount } = recording
-        const dot = messages.find(({ from, sent }) => sent === moment && from >= nodeCount)?.carried[0]
-        return dot === undefined
-          ? ViewState.resume(recording, state, moment)
-          : ViewState.seek(ViewState.selectDot(recording, state, dot), moment)
+        const selected = value === undefined ? state : ViewState.selectDot(recording, state, dot)
+        const goTo =
+          value === undefined || isRepeated
+            ? ViewState.resume(recording, selected, moment)
+            : ViewState.seek(selected, moment)
+        return { ...goTo, isPlaying: !isRepeated && !reducedMotion.matches }
       })
-      if (!reducedMotion.matches) change((_, state) => ViewState.togglePlayback(state))
+      return isRepeated ? value.text : undefined
     }
   }
 }
