@@ -3,6 +3,7 @@
  */
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import type { Page } from "playwright-core"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, root, run } from "../process/Executable.ts"
@@ -131,6 +132,44 @@ browse("the page of a failed run", (it) => {
           await page.getByRole("slider", { name: "Moment" }).press("End")
           assert.strictEqual(await page.locator("#cluster .knows").count(), reloads ? 2 : 1)
         })
+      })
+  )
+
+  it.effect(
+    "a node that is killed twice, with no read between, has its values drawn as unknown from the first kill",
+    () =>
+      Effect.gen(function* () {
+        const cwd = yield* emptyFolder
+        const kill = { _tag: "Amnesia", nodes: ["n1"], disks: true }
+        const script = {
+          workload: "broadcast",
+          nodes: ["n0", "n1"],
+          time_limit: 1000,
+          requests: [{ id: 1, at: 10, node: "n0", client: 0, request: { type: "broadcast", message: 0 } }],
+          faults: [200, 600].map((from) => ({ from, to: from + 100, fault: kill }))
+        }
+        const fs = yield* FileSystem.FileSystem
+        yield* fs.writeFileString(`${cwd}/script.json`, JSON.stringify(script))
+        const bin = `${root}/test/browser/forwards-once.cjs`
+        yield* run("", {
+          args: ["test", "--bin", bin, "--script", "script.json", "--virtual-time", "--out", "run"],
+          cwd
+        })
+        const { page } = yield* visit(`${cwd}/run/index.html`)
+        yield* drawn(page)
+        yield* Effect.promise(() => page.getByRole("slider", { name: "Moment" }).press("Home"))
+        // The first time at which n1 is drawn in each way, in tenths of a second.
+        const states = new Map<string, number>()
+        const n1 = page.locator("#cluster g", { hasText: "n1" })
+        for (let event = 0; event < 10; event++) {
+          yield* Effect.promise(() => page.getByRole("button", { name: "Next event" }).click())
+          const state = (yield* Effect.promise(() => n1.getAttribute("class"))) ?? ""
+          const tenths = Math.floor(10 * Number.parseFloat((yield* textsOf(page, ".now strong")).join()))
+          if (tenths > 0 || state !== "") states.getOrInsert(state, tenths)
+        }
+        assert.deepStrictEqual(Object.fromEntries(states), { knows: 0, unknown: 2, "": 6 })
+        assert.isNotEmpty(yield* Effect.promise(() => page.locator("#trace .unknown").getAttribute("d")))
+        assert.include((yield* textsOf(page, "#viewer")).join(), "unknown")
       })
   )
 

@@ -7,6 +7,8 @@ import type { Recording } from "./Recording.ts"
 /** A time interval on one node. */
 export interface Span extends Trace.Interval {
   readonly node: number
+  /** From this time on, it is unknown whether the node still held the value. Default: it did until `to`. */
+  readonly unknownFrom?: number
 }
 
 /** The intervals during which nodes held a value. A node that lost its state may have several. */
@@ -17,11 +19,10 @@ export const holdings = ({ messages, values }: Recording, value: number): Readon
     ...losses.flatMap(({ node, shownAt }) => (shownAt === undefined ? [] : [{ node, from: shownAt }]))
   ]
     .toSorted((a, b) => a.from - b.from)
-    .map(({ from, node }) => ({
-      node,
-      from,
-      to: losses.find((loss) => loss.node === node && loss.at >= from)?.at ?? Infinity
-    }))
+    .map(({ from, node }) => {
+      const { at: to = Infinity, unknownFrom } = losses.find((loss) => loss.node === node && loss.at >= from) ?? {}
+      return { node, from, to, ...(unknownFrom !== undefined && { unknownFrom }) }
+    })
 }
 
 /** The intervals during which nodes lacked a value that some node had learned. */

@@ -24,11 +24,11 @@ const findAtNode = (node: number, events: ReadonlyArray<Event>): ReadonlyArray<r
   const heldSince = new Map<number, number>()
   /** The values that the node has lost, and has not received again. */
   const lacking = new Map<number, { node: number; at: number; shownAt?: number }>()
-  /** The values that the node held at its last stop, if no message or read has shown since whether it still does. */
-  const unconfirmed = new Set<number>()
+  /** The values that the node held at a stop, and that no message or read has shown since, with that stop's time. */
+  const unconfirmed = new Map<number, number>()
   let stoppedAt = Infinity
-  const lose = (value: number): void => {
-    const loss = { node, at: stoppedAt }
+  const lose = (value: number, unknownFrom = stoppedAt): void => {
+    const loss = { node, at: stoppedAt, ...(unknownFrom < stoppedAt && { unknownFrom }) }
     found.push([value, loss])
     lacking.set(value, loss)
     heldSince.delete(value)
@@ -45,11 +45,11 @@ const findAtNode = (node: number, events: ReadonlyArray<Event>): ReadonlyArray<r
       stoppedAt = event.at
       for (const [value, since] of heldSince) {
         if (since > event.wipedAfter) lose(value)
-        else unconfirmed.add(value)
+        else unconfirmed.getOrInsert(value, event.at)
       }
     } else if (event.invokedAt > stoppedAt && lacking.size + unconfirmed.size > 0) {
       const shown = event.shown()
-      for (const value of unconfirmed) if (!shown.has(value)) lose(value)
+      for (const [value, since] of unconfirmed) if (!shown.has(value)) lose(value, since)
       for (const value of shown) {
         const loss = lacking.get(value)
         if (loss !== undefined) loss.shownAt = event.at

@@ -45,6 +45,8 @@ export interface Operation {
 export interface Loss {
   readonly node: number
   readonly at: number
+  /** If the node was stopped several times with no read between: the first stop, which may have lost the value too. */
+  readonly unknownFrom?: number
   /** When a read showed the value again, although no message had delivered it again. Default: never. */
   readonly shownAt?: number
 }

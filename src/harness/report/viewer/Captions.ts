@@ -70,10 +70,16 @@ export const terms = (recording: Recording, index: number): string => {
   ].join(" ")
 }
 
+/** Explains the pale nodes and bars of a value, if it has any. */
+const pale = ({ values }: Recording, dot: number): ReadonlyArray<string> =>
+  values[dot]?.losses.some(({ unknownFrom }) => unknownFrom !== undefined) === true
+    ? ["Pale: it is unknown whether the node still had the value, because no read came between its restarts."]
+    : []
+
 /** The legend of the space-time diagram. */
 export const spaceTime = (
   recording: Recording,
-  { range, scene }: ViewState,
+  { dot, range, scene }: ViewState,
   { faultNotes }: SpaceTimeDiagram
 ): string =>
   `${kindOf(recording).arrows(range !== undefined)} Click one to read it.` +
@@ -84,18 +90,21 @@ export const spaceTime = (
     ? ` There is room for ${maxRows} of the ${number(recording.nodeCount)} nodes. ` +
       `Those that ${kindOf(recording).priority} have priority.`
     : "") +
-  faultNotes.map((note) => ` ${note}`).join("")
+  [...(range === undefined ? pale(recording, dot) : []), ...faultNotes].map((note) => ` ${note}`).join("")
 
 /** The legend of the cluster diagram. */
-export const cluster = ({ faults, values }: Recording, { dot }: ViewState, hasTools: boolean): string =>
-  [
+export const cluster = (recording: Recording, { dot }: ViewState, hasTools: boolean): string => {
+  const { faults, values } = recording
+  return [
     ...(dot in values
       ? [`Filled: ${values[dot]?.missing.length === 0 ? "knows" : "received"} value ${values[dot]?.text}.`]
       : []),
+    ...pale(recording, dot),
     ...(faults.some(({ nodes }) => nodes.length > 0) ? ["Dashed: affected by a fault."] : []),
     ...(hasTools ? ["Outer ring: the node that the buttons act on."] : []),
     "Small dots are messages in flight."
   ].join(" ")
+}
 
 /** How many nodes have the selected value at the displayed time; empty if no value is selected. */
 export const coverage = ({ nodeCount, values }: Recording, { dot }: ViewState, count: number): string =>

@@ -97,11 +97,14 @@ export const draw = (recording: Recording, state: ViewState, width: number): Clu
       ring.setAttribute("r", String(marked === undefined ? 0 : size + 4))
       ring.setAttribute("cx", String(marked?.x ?? 0))
       ring.setAttribute("cy", String(marked?.y ?? 0))
-      const knowing = new Set(held.flatMap(({ from, node, to }) => (from <= now && now < to ? [node] : [])))
+      const current = held.filter(({ from, to }) => from <= now && now < to)
+      const unknown = new Set(current.flatMap(({ node, unknownFrom = Infinity }) => (unknownFrom <= now ? [node] : [])))
+      const knowing = new Set(current.flatMap(({ node }) => (unknown.has(node) ? [] : [node])))
       const active = faults.filter(({ from, to }) => from <= now && now < to)
       const affected = new Set(active.flatMap((fault) => fault.nodes))
       for (const { circle, group, member } of nodes) {
         group.classList.toggle("knows", knowing.has(member))
+        group.classList.toggle("unknown", unknown.has(member))
         circle.classList.toggle("box", affected.has(member))
       }
       const inFlight = scene.messages.filter(({ sent, until }) => sent <= now && now <= until)

@@ -78,7 +78,7 @@ export const ofValue = (recording: Recording, value: number): Scene => {
   const times = sortedUnique([
     // Clients have no row, so sending is an event only if the request had to wait, as it does at a paused node.
     ...own.flatMap(({ from, sent, until }) => (from < nodeCount || until - sent > unit ? [sent, until] : [until])),
-    ...holdings(recording, value).flatMap(({ to }) => (to < Infinity ? [to] : []))
+    ...holdings(recording, value).flatMap(({ to, unknownFrom = to }) => (to < Infinity ? [unknownFrom, to] : []))
   ])
   const [first = 0, end = first] = [times[0], times.at(-1)]
 

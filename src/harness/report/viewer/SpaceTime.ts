@@ -191,10 +191,12 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
     arrows.filter(({ message }) => message.role === role && message.until <= before).map(({ line }) => line)
 
   const held = isValue ? holdings(recording, dot) : []
-  const known = held.flatMap(({ from, node, to }): ReadonlyArray<Line> => {
+  const rowLine = (node: number, from: number, to: number): ReadonlyArray<Line> => {
     const at = y(node)
     return at === undefined || from > last ? [] : [[x(from), at, x(Math.min(to, last)), at]]
-  })
+  }
+  const known = held.flatMap(({ from, node, to, unknownFrom = to }) => rowLine(node, from, unknownFrom))
+  const unknown = held.flatMap(({ node, to, unknownFrom = Infinity }) => rowLine(node, unknownFrom, to))
   const [first] = known
 
   const moment = svg("line", { class: "moment", y1: top - 2, y2: bottom + 2 })
@@ -228,6 +230,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
     lines("lost", linesOf("lost")),
     svg("path", { class: "lost", d: linesOf("lost", last).map(cross).join("") }),
     lines(`known ${size}`, known),
+    lines(`known unknown ${size}`, unknown),
     ...(first === undefined ? [] : [svg("circle", { class: "selected", cx: first[0], cy: first[1], r: 5.5 })]),
     lines("delivery", linesOf("delivery")),
     svg("path", { class: "delivery", d: linesOf("delivery", last).map(arrowhead).join("") }),

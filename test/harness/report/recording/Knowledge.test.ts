@@ -30,6 +30,29 @@ describe("what nodes know", () => {
     ])
   })
 
+  it.each([
+    {
+      when: "both kills lack it",
+      reads: [read([], 8000, { node: "n1" })],
+      end: { unknownFrom: 4_000_000, to: 6_000_000 }
+    },
+    { when: "the first kill lack it", reads: [read([], 5500, { node: "n1" })], end: { to: 4_000_000 } },
+    { when: "both kills show it", reads: [read([1], 8000, { node: "n1" })], end: { to: Infinity } },
+    {
+      when: "the first kill show it, and later ones do not",
+      reads: [read([1], 5500, { node: "n1" }), read([], 8000, { node: "n1" })],
+      end: { to: 6_000_000 }
+    }
+  ])("how long a node that is killed twice holds a value, if reads after $when", ({ end, reads }) => {
+    const kill = Fault.Amnesia({ nodes: ["n1"], disks: true })
+    const run = happened({
+      transmissions: [message(0, ["c0", "n0"], "broadcast", 1), message(2990, ["n0", "n1"], "gossip", 1)],
+      operations: reads,
+      faults: [4000, 6000].map((from) => ({ fault: kill, from, to: from + 1000 }))
+    })
+    assert.deepStrictEqual(holdings(record(run), 0)[1], { node: 1, from: 3_000_000, ...end })
+  })
+
   it("a paused node knows a value from when it resumes, in diagrams and in figures", () => {
     const run = happened({
       transmissions: [
