@@ -71,9 +71,8 @@ browse("the actions of the playground", (it) => {
     Effect.gen(function* () {
       const { page } = yield* open()
       yield* Effect.promise(async () => {
-        await page.getByLabel("Speed").selectOption("4")
-        await act(page, "n3", "Pause it")
-        await button(page, "Play").waitFor()
+        await page.keyboard.press("Shift+ArrowRight")
+        await seekToEnd(page)
         const before = await secondsOf(page)
         await page.getByLabel("Value", { exact: true }).fill("hello")
         await act(page, "n1", "Broadcast")
