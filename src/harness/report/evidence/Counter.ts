@@ -5,6 +5,7 @@
  */
 import { sumAll } from "effect/Number"
 import * as Predicate from "effect/Predicate"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number, plural } from "../../../node/text/Words.ts"
 import * as Sums from "../../checker/counter/Sums.ts"
 import { betweenServers, type Ending, type Operation } from "../../history/History.ts"
@@ -32,12 +33,23 @@ const noteStaleReads = (found: Case, read: Operation, value: number): void => {
   if (Sums.has(possible, value + lag) === true) Services.noteStaleReads(found, read, stale)
 }
 
-/** The additions that were open at a node while it made a write. */
-const additionsDuring = ({ run }: Case, { request }: Access): ReadonlyArray<Operation> =>
-  run.history.operations.filter(
-    ({ completed, f, invoked, node }) =>
-      f === "add" && node === request.src && invoked <= request.sent && request.sent <= completed
+/** For each access to a service, the additions that were open at its node. It sweeps the run once. */
+const findOpenAdditions = ({ run }: Case): ReadonlyMap<Access, ReadonlyArray<Operation>> => {
+  const upcoming = run.history.operations.filter(({ f }) => f === "add").toSorted((a, b) => a.invoked - b.invoked)
+  const accesses = [...run.accesses().values()].toSorted((a, b) => a.request.sent - b.request.sent)
+  const open = new Map<NodeId, Array<Operation>>()
+  let position = 0
+  return new Map(
+    accesses.map((access) => {
+      const { sent, src } = access.request
+      for (let next = upcoming[position]; next !== undefined && next.invoked <= sent; next = upcoming[++position])
+        open.getOrInsert(next.node, []).push(next)
+      const additions = open.get(src)?.filter(({ completed }) => sent <= completed) ?? []
+      open.set(src, [...additions])
+      return [access, additions]
+    })
   )
+}
 
 /** Whether a write stores the value of an earlier access plus an addition. A key without a value counts as 0. */
 const addsTo = (base: Access | undefined, addition: Operation, { value }: Access): boolean =>
@@ -48,14 +60,15 @@ const addsTo = (base: Access | undefined, addition: Operation, { value }: Access
  * result over a newer value. All later writes must be increments, because any other write may have repaired the loss.
  */
 const noteLostUpdate = (found: Case, finalRead: Operation, value: number): void => {
+  const open = findOpenAdditions(found)
   const isIncrement = (write: Access) =>
-    write.request.type === "cas" || additionsDuring(found, write).some((one) => addsTo(write.previous, one, write))
+    write.request.type === "cas" || open.get(write)?.some((one) => addsTo(write.previous, one, write))
   let last = Services.lastWriteSeen(found, finalRead, value)
   while (last !== undefined && isIncrement(last)) last = last.previous
   const [write, overwritten] = [last, last?.previous]
   if (write === undefined || overwritten === undefined) return
   const { location, request } = write
-  for (const addition of additionsDuring(found, write)) {
+  for (const addition of open.get(write) ?? []) {
     const read = Services.accessesDuring(found, addition).findLast(
       (one) =>
         !one.isWrite && one.location === location && one.reply.sent <= request.sent && addsTo(one, addition, write)
@@ -115,8 +128,6 @@ const noteLostAdditions = (found: Case, read: Operation, value: number): void =>
   )
 }
 
-const noCause = "no cause was found: no stale read, lost update or undelivered addition in the messages explains #1"
-
 /** Gathers the evidence for a final read that shows `value`, which is not a possible sum. */
 export const analyze = (found: Case, value: number): void => {
   const [read] = found.operations
@@ -125,5 +136,4 @@ export const analyze = (found: Case, value: number): void => {
   if (found.notes.length === 0) noteLostUpdate(found, read, value)
   noteLostAdditions(found, read, value)
   if (found.highlights.size === 0) Services.showLastWrites(found, read, value)
-  if (found.notes.length === 0 && found.run.history.transmissions.length > 0) found.notes.push(noCause)
 }

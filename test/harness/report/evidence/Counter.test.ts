@@ -84,7 +84,7 @@ it.each<{ what: string; script: Script; value?: number; rest?: Partial<History> 
 ])("no addition is cited if $what", ({ rest, script, value = 0 }) => {
   const { notes, requests } = evidenceFor(script, value, rest)
   assert.lengthOf(requests, 1)
-  assertEachMentions(notes, ...(rest?.transmissions === undefined ? [["no cause"]] : []))
+  assert.isEmpty(notes)
 })
 
 it.each([
@@ -95,7 +95,7 @@ it.each([
     .call("n0", "seq-kv", { type: "write", key: "sum", value: stored }, { type: "write_ok" }, 10)
     .call("n1", "seq-kv", { type: "read", key: "sum" }, readOk(stale), 901)
   const { notes, steps } = evidenceFor(script, stale)
-  assertEachMentions(notes, isCause ? ["#1", "seq-kv", "stale", "2", "n0", '"sum"', "5"] : ["no cause"])
+  assertEachMentions(notes, ...(isCause ? [["#1", "seq-kv", "stale", "2", "n0", '"sum"', "5"]] : []))
   assertMentions(steps.join("\n"), "seq-kv → n1", "stale", `${stored}`)
 })
 
@@ -108,7 +108,7 @@ it("a wrong sum in a service is shown with the last writes of its key, but no ad
     .call("n1", "lin-kv", { type: "read", key: "sum" }, readOk(3), 901)
   const { notes, requests, steps } = evidenceFor(script, 3)
   assert.lengthOf(requests, 1)
-  assertEachMentions(notes, ["no cause"])
+  assert.isEmpty(notes)
   assertMentions(steps.join("\n"), '"from": 0, "to": 5', '"from": 5, "to": 3', "#1")
 })
 
@@ -154,5 +154,39 @@ it("a lost update is named if the last read is also stale, and the latest sum is
 
 it("a lost update is not named if a later write has replaced the sum by one that does not build on it", () => {
   const { notes } = evidenceForStored(racing("n2").call("n0", "lin-kv", writeSum(7), writeOk, 50), 7)
-  assertEachMentions(notes, ["no cause"])
+  assert.isEmpty(notes)
+})
+
+it("a race after the acknowledgements is shown with its writes, and no note rules it out", () => {
+  const script = new Script()
+    .ask("n0", add(5), addOk, [8, 9])
+    .ask("n2", add(3), addOk, [8, 9])
+    .call("n0", "lin-kv", readSum, readOk(0), 10)
+    .call("n2", "lin-kv", readSum, readOk(0), 11)
+    .call("n0", "lin-kv", writeSum(5), writeOk, 13)
+    .call("n2", "lin-kv", writeSum(3), writeOk, 15)
+  const { notes, steps } = evidenceForStored(script, 3)
+  assert.isEmpty(notes)
+  assertMentions(steps.join("\n"), "n0 → lin-kv write", "n2 → lin-kv write")
+})
+
+it("the search for a lost update looks at each request a bounded number of times, however many writes follow", () => {
+  const visitsPerRequest = (count: number) => {
+    const script = racing("n2")
+    for (let index = 0; index < count; index++) {
+      const at = 30 + 4 * index
+      script.ask("n1", add(1), addOk, [at, at + 3]).call("n1", "lin-kv", writeSum(4 + index), writeOk, at)
+    }
+    const sum = 3 + count
+    script.call("n1", "lin-kv", readSum, readOk(sum), 901).ask("n1", { type: "read" }, readOk(sum), [900, 905])
+    const report = script.report(gCounter)
+    let visits = 0
+    const operations = report.history.operations.map(
+      (one) => new Proxy(one, { get: (target, name) => (visits++, Reflect.get(target, name)) })
+    )
+    const { notes } = evidenceOf({ ...report, history: { ...report.history, operations } }, "wrong-sum")
+    assertEachMentions(notes, ["n2", "compare-and-set"])
+    return visits / count
+  }
+  assert.isBelow(visitsPerRequest(200), 1.5 * visitsPerRequest(25))
 })
