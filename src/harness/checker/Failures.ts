@@ -152,15 +152,19 @@ export const noFinalRead = "no-final-read"
 /** The name of the findings for final reads that did not succeed. Their kinds add the cause. */
 export const finalReadFailed = "final-read-failed"
 
-/** Reports that the final reads of these nodes did not succeed, once for each reason. */
+/**
+ * Reports that the final reads of these nodes did not succeed. The first node of each reason comes first, and names the
+ * others. Those get findings too, because two reads that time out may have waited for different things.
+ */
 export const findFailedFinalReads = (
   nodes: ReadonlyArray<string>,
   operations: ReadonlyArray<Operation>
 ): ReadonlyArray<Finding.Finding> => {
   const finals = new Map(operations.flatMap((one) => (one.final && !isPending(one) ? [[one.node, one] as const] : [])))
   const groups = Object.values(Arr.groupBy(nodes, (node) => `reason ${finals.get(node)?.reason}`))
+  const others = groups.flatMap((same) => same.slice(1)).filter((node) => finals.has(node))
   return Finding.reportByKind(
-    groups.map((same) => ({ names: Words.shortList(same), read: finals.get(same[0]) })),
+    [...groups, ...others.map(Arr.of)].map((same) => ({ names: Words.shortList(same), read: finals.get(same[0]) })),
     ({ read }) => (read === undefined ? noFinalRead : `${finalReadFailed}: ${causeOf(read)}`),
     ({ names, read }) =>
       read === undefined

@@ -46,6 +46,20 @@ it("no broadcast value is reported as missing just because the final reads time 
   assertOnlySlow(Report.assessBroadcast(Scenario.defaults, broadcast, history))
 })
 
+it("each of the first final reads that time out has its own evidence, and all are counted and named", () => {
+  const script = new Script().ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [10, 11])
+  const all = ["n0", "n1", "n2", "n3", "n4"]
+  for (const node of all.slice(0, -1)) script.ask(node, { type: "read" }, undefined, [900, 5900])
+  script.send("n0", "n1", { type: "sync" }, 901).send("n1", "lin-kv", { type: "reed" }, 900)
+  const report = script.report(gSet, { nodes: all })
+  const failed = report.verdict.findings?.filter(({ kind }) => kind === "final-read-failed: timeout") ?? []
+  assert.deepStrictEqual(
+    failed.map(({ count, operations }) => `${operations[0]?.node} of ${count}`),
+    ["n0 of 4", "n1 of 4", "n2 of 4"]
+  )
+  assertMentions(textOf(report), "n0, n1, n2 and n3", "sync", "reed")
+})
+
 const addition = { type: "add", element: 7 }
 
 /** The final read of n0 times out, and that of n1 lacks a value. */
