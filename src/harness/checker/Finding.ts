@@ -4,7 +4,8 @@
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import type { Value } from "../../node/protocol/Value.ts"
+import { key, type Value } from "../../node/protocol/Value.ts"
+import { shortList } from "../../node/text/Words.ts"
 import type { Operation } from "../history/History.ts"
 
 /**
@@ -69,6 +70,13 @@ export interface Finding {
   readonly operations: ReadonlyArray<OperationRef>
   /** How many occurrences of this kind the run has. Only the first few are reported. */
   readonly count: number
+  /**
+   * A sentence that lists up to ten values of this kind, so that a pattern shows. Only the first finding of a kind has
+   * it, and only if some occurrences are not reported.
+   *
+   * @since 0.12.0
+   */
+  readonly summary?: string
   /** Whether it keeps the run from being valid and complete. Otherwise it is a warning. */
   readonly fails: boolean
   /** The value that it is about, such as the one that was lost. */
@@ -119,6 +127,19 @@ export const report = <A>(
     const refs = operations.slice(0, maxOperations).map(refOf)
     return { kind, text, operations: refs, count: all.length, fails: true, ...rest }
   })
+
+/** Like {@link report}, for wrong values. The summary lists the values, followed by `predicate`. */
+export const reportValues = <A extends { readonly value: Value }>(
+  kind: string,
+  predicate: string,
+  all: ReadonlyArray<A>,
+  describe: (one: A) => Occurrence
+): ReadonlyArray<Finding> => {
+  const summary = all.length > maxPerKind && {
+    summary: `${shortList(all.map(({ value }) => key(value)))} ${predicate}`
+  }
+  return report(kind, all, (one) => ({ ...describe(one), ...(one === all[0] && summary) }))
+}
 
 /** Like {@link report}, for occurrences of several kinds. */
 export const reportByKind = <A>(

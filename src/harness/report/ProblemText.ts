@@ -20,7 +20,8 @@ const maxEvidence = 3
 
 /**
  * The sentences that a report need not list, because it shows their findings elsewhere: as evidence, or as `isShown`
- * says. A finding's own text counts too, because a sentence of a user's checker becomes the text of its finding.
+ * says. A finding's own text counts too, because a sentence of a user's checker becomes the text of its finding. Its
+ * evidence does not show its summary.
  */
 const sentencesShown = (
   verdict: Judgement,
@@ -30,7 +31,8 @@ const sentencesShown = (
   const hasEvidence = ({ kind, text }: Finding) =>
     evidence.some(({ finding }) => finding.kind === kind && finding.text === shortenSentence(text))
   const findings = (verdict.findings ?? []).filter((finding) => isShown(finding) || hasEvidence(finding))
-  return new Set(findings.flatMap((finding) => [finding.text, Problems.format(verdict, finding)]))
+  const summaries = findings.filter(isShown).flatMap(({ summary }) => summary ?? [])
+  return new Set([...summaries, ...findings.flatMap((finding) => [finding.text, Problems.format(verdict, finding)])])
 }
 
 /** The problems that a report lists, each once. The reason for the verdict "unknown" follows the verdict instead. */

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import type { Finding } from "../../../src/harness/checker/Finding.ts"
 import { lagOf } from "../../../src/harness/checker/Lag.ts"
 import * as Problems from "../../../src/harness/checker/Problems.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const operations = [
   { client: "c1", node: "n0", f: "add", invoked: 5, completed: 6 },
@@ -31,8 +32,18 @@ it.each([
 
 it("a problem has the name of its anomaly, and says how many like it the run has", () => {
   const anomalies = [{ name: "G1a", text: "dirty", requests: [] }]
-  const findings = [finding("dirty", { kind: "G1a", count: 7 })]
+  const findings = [finding("dirty", { kind: "G1a", count: 7, operations: [] })]
   assert.deepStrictEqual(Problems.of({ anomalies, findings }), ["G1a: dirty (one of 7)"])
+})
+
+it.each([
+  ["these wrote key 1", ["these wrote key 1", "add at n0 (5 ms)", "read at c2 (1,200 ms)"]],
+  ['#2 found "#1", which the others rule out', ["read at c2 (1,200 ms) found", "add at n0 (5 ms)"]]
+])("the problem of an anomaly names each of its requests once: %s", (text, facts) => {
+  const anomalies = [{ name: "wrong", text, requests: [] }]
+  const [problem] = Problems.of({ anomalies, findings: [finding(text)] })
+  assertMentions(problem, ...facts)
+  assert.lengthOf(problem?.match(/ ms/g) ?? [], 2)
 })
 
 it("a warning is a problem only if no correct node causes it", () => {

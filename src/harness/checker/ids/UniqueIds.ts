@@ -58,22 +58,22 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
   )
   const repeated = Record.values(Arr.groupBy(generated, ({ id }) => key(id))).filter(({ length }) => length > 1)
   const duplicated = repeated.map((group): Duplicate => ({ id: group[0].id, nodes: group.map(({ node }) => node) }))
+  const occurrences = repeated.map((group) => ({ value: group[0].id, group }))
   const [first] = generated
   return Problems.derive({
     valid: duplicated.length > 0 ? false : generated.length === 0 ? "unknown" : true,
     ...(generated.length === 0 && { unknown_reason: "no id was generated, so there was nothing to check" }),
     complete: true,
-    findings: Finding.report("duplicate-id", repeated, (group) => {
-      const [{ id }] = group
+    findings: Finding.reportValues("duplicate-id", "are duplicate ids", occurrences, ({ group, value }) => {
       const pair = group.slice(0, 2)
       const by = Words.list([...new Set(pair.map(({ node }) => node))])
       const byAll = Words.shortList([...new Set(group.map(({ node }) => node))])
       const total = group.length > 2 ? `; it was generated ${Words.number(group.length)} times, by ${byAll}` : ""
       return {
         category: "safety",
-        text: `#1 and #2 got the same id from ${by}: ${key(id)}${total}`,
+        text: `#1 and #2 got the same id from ${by}: ${key(value)}${total}`,
         operations: pair.map(({ operation }) => operation),
-        value: id
+        value
       }
     }),
     figures: { ids: generated.length, duplicated: duplicated.length },

@@ -88,30 +88,35 @@ export const find = <Op extends Operation>(
   const finalReadOf = (value: Value, node: NodeId | undefined): Op | undefined =>
     operations.findLast((operation) => operation.final && operation.node === node && shows(operation, value) === false)
 
-  const duplicates = Finding.report("duplicated", duplicated, ({ read: earlierRead, value }) => {
-    // Prefer a final read, because only a final read makes the run incomplete.
-    const read = operations.find((one) => one.final && (countIn(one, value) ?? 0) > 1) ?? earlierRead
-    return narrate("safety", value, `is shown ${Words.times(countIn(read, value) ?? 0)}`, [
-      [additionOf(value), "added it"],
-      [read, "lists it more than once"]
-    ])
-  })
+  const duplicates = Finding.reportValues(
+    "duplicated",
+    "are shown more than once",
+    duplicated,
+    ({ read: earlierRead, value }) => {
+      // Prefer a final read, because only a final read makes the run incomplete.
+      const read = operations.find((one) => one.final && (countIn(one, value) ?? 0) > 1) ?? earlierRead
+      return narrate("safety", value, `is shown ${Words.times(countIn(read, value) ?? 0)}`, [
+        [additionOf(value), "added it"],
+        [read, "lists it more than once"]
+      ])
+    }
+  )
   return [
-    ...Finding.report("lost", lost, ({ missed, shown: lastShown, value }) =>
+    ...Finding.reportValues("lost", "are lost", lost, ({ missed, shown: lastShown, value }) =>
       narrate("convergence", value, "is lost", [
         [additionOf(value), "added it"],
         [readAt(lastShown, value, true), "was the last read to show it"],
         [readAt(missed, value, false), "misses it later"]
       ])
     ),
-    ...Finding.report("missing", missing, ({ nodes, value }) =>
+    ...Finding.reportValues("missing", "are missing in the end", missing, ({ nodes, value }) =>
       narrate("convergence", value, `is missing at ${Words.shortList(nodes)} in the end`, [
         [additionOf(value), "added it"],
         [finalReadOf(value, nodes[0]), "misses it"]
       ])
     ),
     ...(isFinalReadDuplicated ? duplicates : duplicates.map(Finding.asWarning)),
-    ...Finding.report("unexpected", unexpected, ({ shown: lastShown, value }) =>
+    ...Finding.reportValues("unexpected", "were never added", unexpected, ({ shown: lastShown, value }) =>
       narrate("safety", value, "was never added", [[readAt(lastShown, value, true), "shows it"]])
     ).map(Finding.asWarning)
   ]
