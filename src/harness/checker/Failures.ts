@@ -30,6 +30,10 @@ export const describe = (operation: Operation): string => {
   return `#1, ${f} to ${node} at ${ms(invoked)}, ${outcome[causeOf(operation)]}`
 }
 
+/** The clause that names the other nodes of which a finding holds too; empty if there are none. */
+export const asAt = (nodes: ReadonlyArray<string>): string =>
+  nodes.length === 0 ? "" : ` (as at ${Words.shortList(nodes)})`
+
 /** The operations that did not succeed. */
 export const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Operation> =>
   operations.filter(({ ending }) => ending !== "ok")
@@ -164,14 +168,14 @@ export const findFailedFinalReads = (
   const groups = Object.values(Arr.groupBy(nodes, (node) => `reason ${finals.get(node)?.reason}`))
   const others = groups.flatMap((same) => same.slice(1)).filter((node) => finals.has(node))
   return Finding.reportByKind(
-    [...groups, ...others.map(Arr.of)].map((same) => ({ names: Words.shortList(same), read: finals.get(same[0]) })),
+    [...groups, ...others.map(Arr.of)].map(([node, ...rest]) => ({ node, rest, read: finals.get(node) })),
     ({ read }) => (read === undefined ? noFinalRead : `${finalReadFailed}: ${causeOf(read)}`),
-    ({ names, read }) =>
+    ({ node, read, rest }) =>
       read === undefined
-        ? { text: `the last read of ${names} was never made` }
+        ? { text: `the last read of ${Words.shortList([node, ...rest])} was never made` }
         : {
             category: "liveness",
-            text: `the last read of ${names} did not succeed: ${describe(read)}`,
+            text: `the last read of ${node} did not succeed${asAt(rest)}: ${describe(read)}`,
             operations: [read]
           }
   )

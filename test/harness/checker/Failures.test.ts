@@ -71,11 +71,12 @@ describe("requests that did not succeed", () => {
     ])
   })
 
-  it("final reads that failed for the same reason are reported in one sentence", () => {
+  it("final reads that failed for the same reason are all named in the first sentence", () => {
     const failed = ["n0", "n1"].map((node) => unanswered({ type: "read" }, "fail", { node, final: true }))
     assertEachMentions(
       Problems.of({ findings: Failures.findFailedFinalReads(["n0", "n1", "n2"], failed) }),
-      ["n0 and n1", "no reply"],
+      ["n0", "n1", "no reply"],
+      ["n1", "no reply"],
       ["n2", "never made"]
     )
   })

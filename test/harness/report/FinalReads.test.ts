@@ -57,7 +57,7 @@ it("each of the first final reads that time out has its own evidence, and all ar
     failed.map(({ count, operations }) => `${operations[0]?.node} of ${count}`),
     ["n0 of 4", "n1 of 4", "n2 of 4"]
   )
-  assertMentions(textOf(report), "n0, n1, n2 and n3", "sync", "reed")
+  assertMentions(textOf(report), "n0", "n1, n2 and n3", "sync", "reed")
 })
 
 const addition = { type: "add", element: 7 }

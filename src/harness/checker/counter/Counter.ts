@@ -80,10 +80,9 @@ const findWrongSums = (
   return Finding.report("wrong-sum", Object.values(Arr.groupBy(ordered, ({ value }) => `sum ${value}`)), (same) => {
     const [{ name, operation, value }] = same
     const others = [...new Set(same.map((read) => read.node))].slice(1)
-    const likewise = others.length === 0 ? "" : ` (as at ${Words.shortList(others)})`
     return {
       category: mayLag(same[0]) ? "convergence" : "safety",
-      text: `#1, ${name}, shows ${Words.number(value)}${likewise}, but ${expected}`,
+      text: `#1, ${name}, shows ${Words.number(value)}${Failures.asAt(others)}, but ${expected}`,
       operations: [operation],
       value
     }
