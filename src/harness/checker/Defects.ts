@@ -12,7 +12,7 @@ export const formatLocation = ({ from, where }: Defect): string =>
 const firstLine = ({ text }: Defect): string => text.split("\n", 1)[0] ?? ""
 
 const formatDefect = (defect: Defect): string =>
-  `at ${defect.node} after ${number(defect.at)} ms, ${formatLocation(defect)}: ${firstLine(defect)}`
+  `the program has a defect at ${defect.node} after ${number(defect.at)} ms, ${formatLocation(defect)}: ${firstLine(defect)}`
 
 /** Reports the first defect of each kind. */
 export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding> => {
@@ -22,12 +22,16 @@ export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding
     (defect) => `defect: ${defect.where}: ${patternOf(firstLine(defect))}`,
     (defect) => ({
       category: "safety",
-      text: `the program has a defect ${formatDefect(defect)}`,
+      text: formatDefect(defect),
       event: { node: defect.node, at: defect.at }
     }),
     1
   )
 }
+
+/** The defect that a finding reports, if any. A node may have several at one instant, so the text must match too. */
+export const resolve = ({ defects }: History, { event, text }: Finding.Finding): Defect | undefined =>
+  defects.find((defect) => defect.at === event?.at && formatDefect(defect) === text)
 
 /** Whether a finding is a defect. */
 export const isDefect = (finding: Finding.Finding): boolean => Finding.nameOf(finding) === "defect"

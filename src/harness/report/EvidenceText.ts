@@ -3,8 +3,10 @@
  */
 import { number, plural } from "../../node/text/Words.ts"
 import { nameOf } from "../checker/Finding.ts"
+import type { Defect } from "../history/History.ts"
 import type { Evidence } from "./evidence/Evidence.ts"
 import type { EvidenceStep } from "./evidence/Steps.ts"
+import { shortenSentence } from "./PlainText.ts"
 import * as Terminal from "./Terminal.ts"
 
 /** The maximum width of the column `sender → receiver`. Longer names shift only the text of their own line. */
@@ -26,6 +28,12 @@ const formatSteps = (steps: ReadonlyArray<EvidenceStep>): ReadonlyArray<string> 
       : Terminal.entry(`${heading}${route.padEnd(routeWidth)} `, text)
   })
 }
+
+/** Formats the stack of a defect and the states of the nodes, as indented lines. */
+export const formatDetails = ({ stack, states = [] }: Defect): ReadonlyArray<string> =>
+  [...stack, ...(states.length === 0 ? [] : ["the nodes at that moment:", ...states.map((line) => `  ${line}`)])].map(
+    (line) => `    ${shortenSentence(line)}`
+  )
 
 const formatFinding = (evidence: Evidence, isFirstOfKind: boolean, isBrief: boolean): ReadonlyArray<string> => {
   const { finding, notes, omitted, requests, steps } = evidence

@@ -14,7 +14,6 @@ import { isAbortedByStorm } from "../checker/NodeFailures.ts"
 import * as ProblemText from "./ProblemText.ts"
 import * as ScenarioText from "./ScenarioText.ts"
 import { shortenSentence } from "./PlainText.ts"
-import { formatDetails } from "./DefectText.ts"
 import * as ErrorSummary from "./ErrorSummary.ts"
 import type { Evidence } from "./evidence/Evidence.ts"
 import * as EvidenceText from "./EvidenceText.ts"
@@ -119,7 +118,7 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
     .flatMap((defect) => [
       `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${formatLocation(defect)}`,
       ...shortenLines(defect.text.split("\n")).map((line) => `    ${shortenSentence(line)}`),
-      ...formatDetails(defect)
+      ...EvidenceText.formatDetails(defect)
     ])
   const hidden = verdict.defects.length - maxDefects
   return [

@@ -14,7 +14,6 @@ import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { betweenServers, type Failure as NodeFailure, type History } from "../history/History.ts"
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
-import { findDefect, formatDetails } from "../report/DefectText.ts"
 import * as ErrorSummary from "../report/ErrorSummary.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
@@ -159,7 +158,6 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
   // Different crashes have the same exit code, so only the logged exception tells them apart.
   const exception = exited === undefined ? undefined : history.crashes?.[exited]
   const error = finding.category === "availability" && failed === undefined ? finding.text : exception
-  const defect = findDefect(history.defects, finding)
   return {
     kind: finding.kind,
     category: finding.category,
@@ -167,7 +165,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
     exception: error && patternFor(history.nodes)(error),
     evidence: [
       ...EvidenceText.format(evidence, { isBrief: true }).slice(1),
-      ...(defect === undefined ? [] : formatDetails(defect)),
+      ...evidence.flatMap(({ defect }) => (defect === undefined ? [] : EvidenceText.formatDetails(defect))),
       ...EvidenceText.format(further, { isBrief: true }),
       ...ErrorSummary.summarize(history).flatMap((text) => ["", ...Terminal.paragraph(`errors: ${text}`)]),
       // Without `showsTimeouts`, because programs read these lines in the field `evidence` of `search --json`.

@@ -3,10 +3,12 @@
  * relevant, and says in a note what they show.
  */
 import * as Arr from "effect/Array"
+import * as Defects from "../../checker/Defects.ts"
 import * as Finding from "../../checker/Finding.ts"
 import * as Calls from "../../history/Calls.ts"
 import * as ErrorReplies from "../../history/ErrorReplies.ts"
-import type { FaultPeriod, History, Operation, Silence, Transmission } from "../../history/History.ts"
+import type { Defect, FaultPeriod, History, Operation, Silence, Transmission } from "../../history/History.ts"
+import { endedAt } from "../../history/Transmissions.ts"
 import { type Attribution, attribute } from "./Attribution.ts"
 import * as Stores from "./Stores.ts"
 
@@ -39,6 +41,7 @@ export const index = (history: History): Run => {
 export class Case {
   readonly run: Run
   readonly finding: Finding.Finding
+  readonly defect: Defect | undefined
   /** The finding's own operations, then those that analyses have cited. */
   readonly operations: Array<Operation>
   readonly messages = new Set<Transmission>()
@@ -55,6 +58,7 @@ export class Case {
   constructor(run: Run, finding: Finding.Finding) {
     this.run = run
     this.finding = finding
+    this.defect = Defects.resolve(run.history, finding)
     this.operations = finding.operations.flatMap((ref) => Finding.resolve(run.history.operations, ref) ?? [])
     const times = [...finding.operations.map(({ completed }) => completed), ...Arr.fromNullishOr(finding.event?.at)]
     this.provenAt = times.length === 0 ? Infinity : times.reduce((last, at) => Math.max(last, at))
@@ -80,6 +84,12 @@ export class Case {
   /** The first node whose output the network had begun to ignore by {@link provenAt}. */
   ignoredNode(): Silence | undefined {
     return this.run.history.silences?.find(({ at }) => at <= this.provenAt)
+  }
+
+  /** Whether a message arrived after the finding's defect, or was sent by the step that had the defect. */
+  followsDefect(message: Transmission): boolean {
+    const { at = Infinity, node } = this.defect ?? {}
+    return endedAt(message) > at || (message.sent === at && message.src === node)
   }
 
   /** Whether a message between servers answers another. */

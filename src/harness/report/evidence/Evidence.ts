@@ -10,7 +10,7 @@ import * as Anomaly from "../../checker/Anomaly.ts"
 import * as Finding from "../../checker/Finding.ts"
 import { isWrongValue } from "../../checker/set/SetFindings.ts"
 import * as StormWarning from "../../checker/storm/StormWarning.ts"
-import type { History, Operation } from "../../history/History.ts"
+import type { Defect, History, Operation } from "../../history/History.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
 import * as JsonBodies from "../../history/JsonBodies.ts"
@@ -28,6 +28,7 @@ import * as Steps from "./Steps.ts"
 /** The evidence for one finding. */
 export interface Evidence {
   readonly finding: Finding.Finding
+  readonly defect: Defect | undefined
   /** The finding's operations, then those that the notes cite: #1, #2 and so on. */
   readonly operations: ReadonlyArray<Operation>
   /** The operations, one line each. */
@@ -49,7 +50,9 @@ const showLastMessages = (found: Case, { at, node }: NonNullable<Finding.Finding
   const read = transmissions
     .filter((one) => one.dest === node && (readAt(one) ?? Infinity) <= at)
     .toSorted((a, b) => endedAt(a) - endedAt(b))
-  const written = transmissions.filter(({ by, sent, src }) => (by ?? src) === node && sent <= at)
+  const written = transmissions.filter(
+    (one) => (one.by ?? one.src) === node && one.sent <= at && !found.followsDefect(one)
+  )
   found.show([...read.slice(-maxLastMessages), ...written.slice(-maxLastMessages)])
 }
 
@@ -75,7 +78,7 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean, told: Set<
   const laterCrashes = isFirst && finding.fails ? Logs.noteCrashes(found) : []
   if (finding.fails) Network.noteIgnoredNode(found)
   analyze(found)
-  const { operations } = found
+  const { defect, operations } = found
   const notes = [...new Set(found.notes)].filter((note) => !told.has(note))
   for (const note of notes) told.add(note)
   const text = shortenSentence(finding.text)
@@ -84,6 +87,7 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean, told: Set<
     Excerpt.ofValue({ ...JsonBodies.fieldsOf(operation), type: undefined }, focus)
   return {
     finding: { ...finding, text },
+    defect,
     operations,
     requests: Anomaly.formatOperations(operations, formatContent, text).map(shortenSentence),
     notes: notes.map(shortenSentence),

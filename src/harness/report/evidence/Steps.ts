@@ -5,7 +5,7 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import { abbreviate } from "../../../node/text/Words.ts"
 import { causeOf } from "../../history/OperationCause.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
-import type { FaultPeriod, Transmission } from "../../history/History.ts"
+import type { Defect, FaultPeriod, Transmission } from "../../history/History.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
 import { endedAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
@@ -32,7 +32,7 @@ export interface MessageStep {
   readonly isHighlighted: boolean
 }
 
-/** The start or end of a fault of some nodes. */
+/** The start or end of a fault of some nodes, or a defect. */
 export interface FaultStep {
   readonly _tag: "Fault"
   readonly at: number
@@ -59,6 +59,13 @@ const faultSteps = (period: FaultPeriod): ReadonlyArray<FaultStep> => {
     ...(isPermanent === true ? [] : [{ _tag: "Fault", at: period.to, nodes, text: end } as const])
   ]
 }
+
+const defectStep = ({ at, node }: Defect): FaultStep => ({
+  _tag: "Fault",
+  at,
+  nodes: [node],
+  text: `defect at ${node}`
+})
 
 /** Messages are listed by time of arrival. If a message took at least this long, a remark says when it was sent. */
 const slowMs = 250
@@ -125,8 +132,12 @@ export const of = (found: Case, focus: Excerpt.Focus): { steps: ReadonlyArray<Ev
   const all = [...found.messages].toSorted(byArrival)
   // Without its error, a message would look as if its receiver had accepted it.
   const shown = new Set(select(found, all).flatMap((message) => [message].concat(found.errorOf(message) ?? [])))
-  const messages = [...shown].toSorted(byArrival).map((message) => messageStep(found, message, focus))
+  const messages = [...shown]
+    .filter((message) => !found.followsDefect(message))
+    .toSorted(byArrival)
+    .map((message) => messageStep(found, message, focus))
   // A fault comes before the messages of the same instant: those that a paused node reads when it resumes, for example.
   const steps = [...[...found.faults].flatMap(faultSteps), ...messages].toSorted((a, b) => a.at - b.at)
+  if (found.defect !== undefined) steps.push(defectStep(found.defect))
   return { steps, omitted: all.filter((message) => !shown.has(message)).length }
 }

@@ -3,7 +3,6 @@
  */
 import { number, plural } from "../../../node/text/Words.ts"
 import { nameOf } from "../../checker/Finding.ts"
-import { findDefect } from "../DefectText.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import { logTail, shortenSentence } from "../PlainText.ts"
 import { introduce } from "../recording/Headline.ts"
@@ -21,14 +20,12 @@ const quote = (title: string, lines: ReadonlyArray<string>): string =>
   lines.length === 0 ? "" : `<p>${escape(title)}</p><pre>${escape(lines.join("\n"))}</pre>`
 
 /** Quotes the node's own output for a finding: the stack and the states of a defect, or the end of its log. */
-const quoteNodeOutput = ({ verdict: { defects, logs = {} } }: PageData, { finding, operations }: Evidence): string => {
-  const { event } = finding
-  const defect = findDefect(defects, finding)
+const quoteNodeOutput = ({ verdict: { logs = {} } }: PageData, { defect, finding, operations }: Evidence): string => {
   if (defect !== undefined) {
     const { stack, states = [] } = defect
     return quote("Its stack:", stack.map(shortenSentence)) + quote("The nodes at that moment:", states)
   }
-  const node = event?.node ?? operations.find(({ ending }) => ending !== "ok")?.node
+  const node = finding.event?.node ?? operations.find(({ ending }) => ending !== "ok")?.node
   const [, lines = []] = Object.entries(logs).find(([name]) => name === node) ?? []
   return quote(`The last lines of ${node} on standard error:`, logTail(lines))
 }
