@@ -89,12 +89,12 @@ export const formatOperations = (
   all: ReadonlyArray<Operation>,
   contentOf: (operation: Operation) => string,
   sentence: string
-): ReadonlyArray<string> => [
-  ...all
-    .slice(0, maxOperations)
-    .map((request, index) => `#${index + 1} ${formatOperation(request, contentOf(request), sentence)}`),
-  ...(all.length > maxOperations ? [`and ${Words.number(all.length - maxOperations)} more`] : [])
-]
+): ReadonlyArray<string> =>
+  Words.firstLines(
+    all,
+    maxOperations,
+    (one, index) => `#${index + 1} ${formatOperation(one, contentOf(one), sentence)}`
+  )
 
 /** Reports the first anomalies of each name as findings of that kind. */
 export const toFindings = (

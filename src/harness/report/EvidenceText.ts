@@ -36,17 +36,20 @@ export const formatDetails = ({ stack, states = [] }: Defect): ReadonlyArray<str
   )
 
 const formatFinding = (evidence: Evidence, isFirstOfKind: boolean, isBrief: boolean): ReadonlyArray<string> => {
-  const { finding, notes, omitted, requests, steps } = evidence
+  const { finding, notes, omitted, requests, states, steps } = evidence
   const { count, fails, text } = finding
   const title = `${fails ? "" : "warning, "}${nameOf(finding)}${isFirstOfKind && count > 1 ? ` (first of ${number(count)})` : ""}`
   const heading = ["", ...Terminal.paragraph(`${title}: ${text}`)]
   const requestLines = requests.flatMap((request) => Terminal.paragraph(request, "  "))
   const noteLines = notes.flatMap((note) => Terminal.paragraph(`- ${note}`, "  "))
-  if (isBrief) return [...heading, ...noteLines, ...requestLines]
+  const stateLines = states.lines.flatMap((line) => Terminal.paragraph(line, "    "))
+  const nodeLines = stateLines.length === 0 ? [] : [`  the nodes at ${number(states.at)} ms:`, ...stateLines]
+  if (isBrief) return [...heading, ...noteLines, ...requestLines, ...nodeLines]
   return [
     ...heading,
     ...requestLines,
     ...noteLines,
+    ...nodeLines,
     ...(steps.length === 0 ? [] : ["  messages, by time of arrival:", ...formatSteps(steps)]),
     ...(omitted === 0 ? [] : [`  and ${plural(omitted, "related message", "related messages")}`])
   ]

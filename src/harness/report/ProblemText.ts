@@ -2,7 +2,7 @@
  * Formats what a checker found for the terminal: its problems, and the evidence for the first of them.
  */
 import * as Arr from "effect/Array"
-import { number, plural, shortList } from "../../node/text/Words.ts"
+import { firstLines, number, plural, shortList } from "../../node/text/Words.ts"
 import * as Problems from "../checker/Problems.ts"
 import type { Report } from "../checker/Report.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
@@ -46,13 +46,8 @@ export const select = (
 }
 
 /** Formats the first problems, and a count of the rest. A user's checker may report one for every request. */
-export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const hidden = problems.length - maxProblems
-  return [
-    ...problems.slice(0, maxProblems).flatMap((problem) => Terminal.entry("", shortenSentence(problem))),
-    ...(hidden > 0 ? [`and ${plural(hidden, "other problem", "other problems")}`] : [])
-  ]
-}
+export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> =>
+  firstLines(problems, maxProblems, (problem) => Terminal.entry("", shortenSentence(problem)))
 
 /** What a report says of the convergence of a run that was aborted early. */
 export const notChecked = "not checked: the run was aborted before its final reads completed"

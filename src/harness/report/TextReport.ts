@@ -163,15 +163,12 @@ const problems = (report: Report.Report, evidence: ReadonlyArray<Evidence>): Rea
 
 const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
   if (history.faults.length === 0) return []
-  const lines = history.faults
-    .toSorted((a, b) => a.from - b.from)
-    .slice(0, maxFaults)
-    .flatMap(({ fault, from, to }) => {
-      const { detail, name } = descriptorOf(fault)
-      return entry(`  ${seconds(from)}–${seconds(to)} s `, `${name}: ${detail}`)
-    })
-  const hidden = history.faults.length - maxFaults
-  return ["faults:", ...lines, ...(hidden > 0 ? [`  and ${number(hidden)} more`] : []), ""]
+  const periods = history.faults.toSorted((a, b) => a.from - b.from)
+  const format = ({ fault, from, to }: (typeof periods)[number]) => {
+    const { detail, name } = descriptorOf(fault)
+    return entry(`  ${seconds(from)}–${seconds(to)} s `, `${name}: ${detail}`)
+  }
+  return ["faults:", ...Words.firstLines(periods, maxFaults, format, "  "), ""]
 }
 
 /**

@@ -52,17 +52,13 @@ const formatEvents = ({
       return { at, time: "", text: formatFate(fate) }
     })
   ].toSorted((a, b) => a.at - b.at || 0)
-  const shown = events.slice(0, maxEvents)
-  const width = Math.max(0, ...shown.map(({ time }) => time.length))
-  return [
-    ...shown.flatMap(({ text, time }) =>
-      Terminal.entry(
-        `  ${time.padStart(width)}  `,
-        text.length > maxEventChars ? `${text.slice(0, maxEventChars)}…` : text
-      )
-    ),
-    ...(events.length > maxEvents ? [`  and ${number(events.length - maxEvents)} more`] : [])
-  ]
+  const width = Math.max(0, ...events.slice(0, maxEvents + 1).map(({ time }) => time.length))
+  const format = ({ text, time }: (typeof events)[number]) =>
+    Terminal.entry(
+      `  ${time.padStart(width)}  `,
+      text.length > maxEventChars ? `${text.slice(0, maxEventChars)}…` : text
+    )
+  return Words.firstLines(events, maxEvents, format, "  ")
 }
 
 /** A failing run: its size, and what happens in it. */

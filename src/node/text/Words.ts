@@ -42,6 +42,17 @@ export const size = (bytes: number | bigint): string =>
 export const list = (words: ReadonlyArray<string>, conjunction: "and" | "or" = "and"): string =>
   new Intl.ListFormat("en-GB", { type: conjunction === "and" ? "conjunction" : "disjunction" }).format(words)
 
+/** Formats the first `max` items as lines, and counts the rest. One further item is shown: its count is a line too. */
+export const firstLines = <A>(
+  items: ReadonlyArray<A>,
+  max: number,
+  format: (item: A, index: number) => string | ReadonlyArray<string>,
+  indent = ""
+): ReadonlyArray<string> =>
+  items.length <= max + 1
+    ? items.flatMap(format)
+    : [...items.slice(0, max).flatMap(format), `${indent}and ${number(items.length - max)} more`]
+
 /** How many entries of a long list are shown. */
 export const maxListed = 10
 

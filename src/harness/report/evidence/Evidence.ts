@@ -6,6 +6,7 @@
  * message or a fault that is merely close to the requests is shown among the steps, without a claim.
  */
 import * as Arr from "effect/Array"
+import { firstLines } from "../../../node/text/Words.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import * as Finding from "../../checker/Finding.ts"
 import { isWrongValue } from "../../checker/set/SetFindings.ts"
@@ -34,6 +35,8 @@ export interface Evidence {
   /** The operations, one line each. */
   readonly requests: ReadonlyArray<string>
   readonly notes: ReadonlyArray<string>
+  /** The nodes in the words of their `describe`, when the finding's requests had their replies. */
+  readonly states: { readonly at: number; readonly lines: ReadonlyArray<string> }
   /** The crashes that nodes logged after the finding, one sentence each. They are shown apart from it. */
   readonly laterCrashes: ReadonlyArray<string>
   readonly steps: ReadonlyArray<Steps.EvidenceStep>
@@ -54,6 +57,18 @@ const showLastMessages = (found: Case, { at, node }: NonNullable<Finding.Finding
     (one) => (one.by ?? one.src) === node && one.sent <= at && !found.followsDefect(one)
   )
   found.show([...read.slice(-maxLastMessages), ...written.slice(-maxLastMessages)])
+}
+
+const maxStates = 12
+
+/** The nodes of the requests come first. A request without a reply ends long after a wrong answer, so it sets no time. */
+const describeNodes = ({ finding, operations, provenAt, run: { history } }: Case): Evidence["states"] => {
+  const answered = operations.slice(0, finding.operations.length).filter(({ ending }) => ending === "ok")
+  const at = answered.length === 0 ? provenAt : Math.max(...answered.map(({ completed }) => completed))
+  const texts = new Map(history.descriptions?.filter((one) => one.at <= at).map(({ node, text }) => [node, text]))
+  const nodes = new Set(operations.length === 0 ? [] : [...operations.map(({ node }) => node), ...history.nodes])
+  const described = [...nodes].filter((node) => texts.has(node))
+  return { at, lines: firstLines(described, maxStates, (node) => shortenSentence(`${node}: ${texts.get(node)}`)) }
 }
 
 /** Runs the analyses that suit the kind of a finding. */
@@ -91,6 +106,7 @@ const gather = (run: Run, finding: Finding.Finding, isFirst: boolean, told: Set<
     operations,
     requests: Anomaly.formatOperations(operations, formatContent, text).map(shortenSentence),
     notes: notes.map(shortenSentence),
+    states: describeNodes(found),
     laterCrashes: laterCrashes.map(shortenSentence),
     ...Steps.of(found, focus)
   }

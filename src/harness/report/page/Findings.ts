@@ -31,10 +31,11 @@ const quoteNodeOutput = ({ verdict: { logs = {} } }: PageData, { defect, finding
 }
 
 const body = (data: PageData, evidence: Evidence): string => {
-  const { notes, omitted, requests, steps } = evidence
+  const { notes, omitted, requests, states, steps } = evidence
   return [
     list("requests", requests),
     list("notes", notes),
+    quote(`The nodes at ${number(states.at)} ms:`, states.lines),
     Sequence.render(steps, data.servers),
     omitted === 0 ? "" : `<p>and ${plural(omitted, "related message", "related messages")}</p>`,
     quoteNodeOutput(data, evidence)

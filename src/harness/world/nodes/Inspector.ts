@@ -9,7 +9,7 @@ import type { Inspection, Resolved } from "../../../node/runtime/contract/Regist
 import type { Slices } from "../../../node/runtime/contract/Slices.ts"
 import { stackOf, textOf } from "../../../node/runtime/diagnostics/Defect.ts"
 import { oneLine } from "../../../node/text/Untrusted.ts"
-import { plural } from "../../../node/text/Words.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Defect, Description } from "../../history/History.ts"
 import type { Time } from "../time/Time.ts"
 
@@ -87,10 +87,11 @@ export class Inspector {
   linesFor(node: NodeId, text: string): Pick<Defect, "states"> {
     if (this.#lines.size === 0) return {}
     const named = text.split(/[^\w-]+/).filter((word) => this.#lines.has(word))
-    const shown = new Set([...new Set([node, ...named, ...this.#nodes])].slice(0, maxDescribedNodes))
+    const count = this.#nodes.length === maxDescribedNodes + 1 ? Infinity : maxDescribedNodes
+    const shown = new Set([...new Set([node, ...named, ...this.#nodes])].slice(0, count))
     const lines = this.#nodes.flatMap((one) => (shown.has(one) ? [`${one}: ${this.#lines.get(one) ?? "(down)"}`] : []))
     const omitted = this.#nodes.length - shown.size
-    return { states: omitted === 0 ? lines : [...lines, `and ${plural(omitted, "more node", "more nodes")}`] }
+    return { states: omitted === 0 ? lines : [...lines, `and ${number(omitted)} more nodes`] }
   }
 
   #updateLine(node: NodeId): void {
