@@ -102,8 +102,8 @@ it("a message that the evidence of a counter lists is shown with the error that 
   const script = new Script().ask("n0", { type: "add", delta: 1 }, addOk, [10, 11])
   script.call("n1", "n0", { type: "fetch" }, error(22), 500)
   script.ask("n0", { type: "read" }, { type: "read_ok", value: 1 }, [900, 901])
-  // The evidence of a defect lists the last messages of its node before it. The error comes after the defect.
-  const defect = { node: "n1", at: 500, where: "counter", from: undefined, text: "oops", stack: [] }
-  const { steps } = evidenceOf(script.report(gCounter, { defects: [defect] }), "defect")
+  // The evidence of an exit lists the last messages of its node before it. The error comes after the exit.
+  const exit = { node: "n1", at: 500, text: "exited with code 1", cause: "exit", hasRun: true } as const
+  const { steps } = evidenceOf(script.report(gCounter, { failures: [exit] }), "node-failed")
   assertEachMentions(steps, ["n1 → n0", "fetch"], ["n0 → n1", "22", "no thanks"])
 })
