@@ -40,6 +40,10 @@ const maxStepsPerInstant = 20_000
 
 const waitAdvice = "let it wait for input or a timer, because time passes only while all nodes do"
 
+const launcherAdvice =
+  "start the node without a launcher that runs it as a child process: for tsx, give node the option " +
+  "--import /path/to/node_modules/tsx/dist/loader.mjs"
+
 /** Options for a stepper. */
 export interface Options {
   readonly process: SteppedProcess
@@ -120,10 +124,11 @@ export class Stepper {
       this.#state = "ended"
       return onExit(outcome)
     }
-    if (outcome._tag === "Refused") return this.#giveUp(outcome.reason, undefined)
+    if (outcome._tag === "Refused")
+      return this.#giveUp(outcome.reason, outcome.reason.includes("child process") ? launcherAdvice : undefined)
     if (outcome._tag === "Stalled") {
       const symptom = `it computed or blocked for more than ${number(stepTimeoutMs / 1000)} s of real time`
-      return this.#giveUp(`never waits: ${symptom}`, waitAdvice)
+      return this.#giveUp(`never waits: ${symptom}`, `${waitAdvice}; or ${launcherAdvice}`)
     }
     if (this.#unread.length > 0) return this.#scheduleStep(0)
 

@@ -57,6 +57,29 @@ describe("a run in lock-step", () => {
     })
   )
 
+  it.live("a node runs under Node's permission model, without leave to read its working directory", () =>
+    Effect.gen(function* () {
+      const args = ["--permission", `--allow-fs-read=${root}test`, `${nodeFolder}/waits.cjs`, "gzip"]
+      const history = yield* runEcho(process.execPath, { args, time_limit: 2000 })
+      assert.isEmpty(history.failures)
+      for (const { tookMs } of observations(history)) assert.deepStrictEqual(tookMs, { gzip: 0 })
+    })
+  )
+
+  it.live.each([
+    ["spawn", "child process"],
+    ["spawnSync", "blocked"]
+  ])(
+    "a launcher that starts the node by %s is unsupported, with advice to start the node itself",
+    ([how = "", word = ""]) =>
+      Effect.gen(function* () {
+        const args = [how, `${nodeFolder}/probe.cjs`]
+        const { unsupported } = yield* runEcho(`${nodeFolder}/launches.cjs`, { args, stepTimeoutMs: 4000 })
+        assertMentions(unsupported?.reason, word)
+        assertMentions(unsupported?.advice, "launcher", "--import")
+      })
+  )
+
   it.live("a program that exits without loading the virtual-time shim is reported as unsupported", () =>
     Effect.gen(function* () {
       const { unsupported } = yield* runEcho(process.execPath, { args: ["--no-such-option", "node.js"] })

@@ -14,7 +14,7 @@ import type { Worker } from "node:worker_threads"
 import type { Channel } from "./Channel.ts"
 
 // Keep the originals, because the shim or the program may replace these functions.
-const { access } = fs
+const { fstat } = fs
 const [realSetImmediate, realSetTimeout, realNowNs] = [setImmediate, setTimeout, process.hrtime.bigint]
 
 /**
@@ -79,7 +79,8 @@ export class AsyncIo {
     // An immediate runs after the microtasks of the current callback, and after the events that are ready.
     realSetImmediate(() => {
       const expected = this.#callbacks + 2
-      access(".", () =>
+      // The job uses a descriptor, because `--permission` may deny any path.
+      fstat(1, () =>
         realSetImmediate(() => {
           if (this.#callbacks !== expected) return retry()
           const awaited = this.#findAwaited()

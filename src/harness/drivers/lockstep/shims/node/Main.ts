@@ -27,4 +27,6 @@ if (seed !== undefined) {
   Timers.install(loop, channel)
   Stdio.install(loop, channel)
   syncBuiltinESMExports()
+  // A launcher neither reads nor sets a timer. It only waits for its child, which the first turn notices.
+  loop.wake()
 }
