@@ -30,7 +30,7 @@ export interface TimedRequest {
   readonly at: number
   readonly node: NodeId
   /** The body of the request, which must belong to the workload. */
-  readonly request: Tagged
+  readonly request: Tagged | WireBody
 }
 
 /**

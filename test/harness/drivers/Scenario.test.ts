@@ -1,8 +1,8 @@
 /**
  * The suggested topologies, compared with Maelstrom's.
  */
-import { assert, describe, it } from "@effect/vitest"
-import { neighbours, nodeIds, topologies } from "../../../src/harness/drivers/Scenario.ts"
+import { assert, describe, expectTypeOf, it } from "@effect/vitest"
+import { neighbours, nodeIds, topologies, type TimedRequest } from "../../../src/harness/drivers/Scenario.ts"
 
 describe("neighbours", () => {
   it("a grid of five is two rows of three and two", () => {
@@ -49,4 +49,14 @@ describe("neighbours", () => {
   it("in a total topology every node is a neighbour of every other", () => {
     for (const others of Object.values(neighbours("total", nodeIds(7)))) assert.lengthOf(others, 6)
   })
+})
+
+it("a scripted request may have the fields of its workload, as a literal or with an interface", () => {
+  interface Add {
+    readonly type: "add"
+    readonly delta: number
+  }
+  const literal = { at: 0, node: "n0", request: { type: "broadcast", message: 1 } } satisfies TimedRequest
+  expectTypeOf(literal).toExtend<TimedRequest>()
+  expectTypeOf<Add>().toExtend<TimedRequest["request"]>()
 })
