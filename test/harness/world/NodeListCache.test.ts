@@ -28,7 +28,8 @@ describe("NodeListCache", () => {
   it("an init with the shared list of nodes is read like any other, and all share the list", () => {
     const init = message(`{"type": "init", "node_id": "n1", "node_ids": ${list}, "msg_id": 1}`)
     assert.deepStrictEqual(init, { type: "init", node_id: "n1", node_ids: names })
-    assert.strictEqual(Reflect.get(init, "node_ids"), names)
+    const other = message(`{"type": "init", "node_id": "n2", "node_ids": ${list}, "msg_id": 1}`)
+    assert.strictEqual(Reflect.get(init, "node_ids"), Reflect.get(other, "node_ids"))
   })
 
   it.effect("the nodes of a simulated cluster share one node list", () => {

@@ -11,6 +11,7 @@ import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
+import { flow } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Queue from "effect/Queue"
 import * as Random from "effect/Random"
@@ -20,9 +21,11 @@ import * as Scheduler from "effect/Scheduler"
 import * as Stream from "effect/Stream"
 import { print } from "../../../node/protocol/JsonText.ts"
 import { type Envelope, envelope, type Outgoing, printer, type RawBody } from "../../../node/protocol/Wire.ts"
+import { ReaderFactory } from "../../../node/runtime/contract/ReaderFactory.ts"
 import * as Node from "../../../node/runtime/loop/Node.ts"
 import { Observer } from "../../../node/runtime/step/Observer.ts"
 import type { NodeError, Requirements } from "../Signatures.ts"
+import { freezeList } from "../../world/nodes/NodeListCache.ts"
 import { rethrowDefect } from "../../world/nodes/Teardown.ts"
 import * as Defects from "./Defects.ts"
 import * as Quiescence from "./Quiescence.ts"
@@ -149,6 +152,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(parts: Layer.Layer<A, E, R>) 
     Node.run(parts).pipe(
       Effect.provideService(Transport, transport),
       Effect.provideService(Observer, defects.observe),
+      Effect.updateService(ReaderFactory, (reader) => (cases) => flow(reader(cases), freezeList)),
       Effect.forkDetach,
       Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
     ),

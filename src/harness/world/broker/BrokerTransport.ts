@@ -55,9 +55,11 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     return direct.incoming
   })
   return Transport.of({
-    members: Stream.tap(presence.members, ({ link }) =>
-      link?.isDiscovered ? Effect.sync(() => setup.reach("discovered")) : Effect.void
-    ),
+    members: Stream.tap(presence.members, ({ link, nodes }) => {
+      // As the list of an `init`, so that a node that changes `env.nodes` throws.
+      Object.freeze(nodes)
+      return link?.isDiscovered ? Effect.sync(() => setup.reach("discovered")) : Effect.void
+    }),
     incoming: Stream.unwrap(join),
     send: acceptPrinted((messages) =>
       Effect.suspend(() => {
