@@ -9,6 +9,7 @@
  */
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
+import { NodeInspectSymbol } from "effect/Inspectable"
 import type * as Layer from "effect/Layer"
 import type { Report } from "../checker/Report.ts"
 import * as Scenario from "../drivers/Scenario.ts"
@@ -91,7 +92,25 @@ export class Counterexample extends Data.TaggedError("Counterexample")<{
   get run(): Report<Scenario.Scenario> {
     return this.#run
   }
+
+  /**
+   * Effect prints an error as an object, so `node --test` would quote each line of the script.
+   *
+   * @internal
+   */
+  override [NodeInspectSymbol](): string {
+    return this.stack ?? this.message
+  }
 }
+
+/**
+ * The error of a search in which no run could be judged, for example because the nodes refused every request. Its
+ * message says why the first run could not.
+ *
+ * @category errors
+ * @since 0.12.0
+ */
+export class Inconclusive extends Data.TaggedError("Inconclusive")<{ readonly message: string }> {}
 
 const simulateScript = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
   { parts, workload }: Subject<A, E, R, Op>,
@@ -120,6 +139,7 @@ const trialOf =
  * Searches for a run in which the nodes fail.
  *
  * - If all runs pass, it succeeds with a tally of the runs, requests and faults that it has tried.
+ * - If no run can be judged, or no request succeeds, it fails with {@link Inconclusive}.
  * - If a run fails, it shrinks that run, and fails with a {@link Counterexample} that has the shrunk run.
  * - If a run has a suspected failure that a lack of time may explain, and no replay confirms or rules out that failure,
  *   it also fails with a `Counterexample`. The message says that the failure is unconfirmed, and the run is not shrunk.
@@ -148,7 +168,7 @@ const trialOf =
  */
 export const search: <A, E, R, Op extends Operation>(
   options: Options<A, E, R, Op>
-) => Effect.Effect<Exploration.Tally, NodeError<E> | Counterexample | InvalidOptions, Requirements<R>> =
+) => Effect.Effect<Exploration.Tally, NodeError<E> | Counterexample | Inconclusive | InvalidOptions, Requirements<R>> =
   Effect.fnUntraced(function* <A, E, R, Op extends Operation>(options: Options<A, E, R, Op>) {
     const { fixed = {}, nemesis = [], runs = 100, seed = Scenario.defaults.seed, workload } = options
     if (!(Number.isInteger(runs) && runs > 0)) {
@@ -159,18 +179,19 @@ export const search: <A, E, R, Op extends Operation>(
       return yield* new InvalidOptions({ message })
     }
     const trial = trialOf(options)
+    const scriptOf = (index: number) => Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))
     const state = yield* Exploration.explore({
-      run: (index, monitor) =>
-        Lateness.runAndSettle(
-          trial,
-          Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)),
-          monitor
-        ),
+      run: (index, monitor) => Lateness.runAndSettle(trial, scriptOf(index), monitor),
       budget: { runs, timeMs: Infinity },
       concurrency: 1
     })
     const found = state.failures.find(({ failure }) => isConfirmed(failure)) ?? state.failures[0]
-    if (found === undefined) return Exploration.summarize(state, nemesis)
+    if (found === undefined) {
+      const { inconclusive, succeeded } = state.tally
+      if (succeeded > 0 && inconclusive < runs) return Exploration.summarize(state, nemesis)
+      const { verdict } = yield* simulateScript(options, { ...scriptOf(0), allow_inconclusive: false })
+      return yield* new Inconclusive({ message: SearchText.formatInconclusive(state, verdict.problems) })
+    }
     if (!isConfirmed(found.failure))
       return yield* failWith(options, `Run ${found.index + 1} ${unconfirmed}`, found.failure)
     const shrunk = yield* Shrinker.shrink({

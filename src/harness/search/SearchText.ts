@@ -125,3 +125,11 @@ export const formatTally = ({ caveats, tally }: State, nemesis: ReadonlyArray<st
     ...note(unfinished, "remained unfinished")
   ]
 }
+
+/** Says that a search has judged no run. `problems` are those of its first run. */
+export const formatInconclusive = (
+  { tally: { requests, succeeded } }: State,
+  problems: ReadonlyArray<string>
+): string =>
+  `No run could be judged: ${number(succeeded)} of ${plural(requests, "request", "requests")} succeeded. ` +
+  `If the runs are too short, raise their time_limit. The first run: ${problems[0] ?? "no request succeeded"}`

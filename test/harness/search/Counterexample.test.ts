@@ -1,6 +1,7 @@
 /**
  * What a `Counterexample` tells a person about a wrong answer.
  */
+import { inspect } from "node:util"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { failures } from "../../../src/harness/report/page/Findings.ts"
@@ -63,5 +64,12 @@ it.effect("counterexample, text report and page describe the nodes at the time o
       for (const line of ["n0: leader with 8", "n1: leader with 1", "n2: leader with 0"]) assertMentions(text, line)
       assert.notInclude(text, "leader with 9")
     }
+  })
+)
+
+it.effect("Node.js prints the message of a counterexample as text, so that its script can be pasted", () =>
+  Effect.gen(function* () {
+    const error = yield* replay()
+    assert.include(inspect(error), error.message)
   })
 )

@@ -3,8 +3,19 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Search from "../../../src/harness/search/Search.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+import { Cas, linKv, Read, Write } from "../../../src/harness/workload/LinKv.ts"
 import { uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
+import { RequestError } from "../../../src/node/runtime/contract/RequestError.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { correct, counterexampleOf, neverRetries } from "./Subjects.ts"
+
+const refusal = { sends: [], handle: () => Effect.fail(new RequestError({ code: 11, text: "no leader" })) } as const
+const refusing = Layer.mergeAll(
+  Handler.layer({ request: Read, ...refusal }),
+  Handler.layer({ request: Write, ...refusal }),
+  Handler.layer({ request: Cas, ...refusal })
+)
 
 describe("a search", () => {
   it.effect("a search whose shrinking budget is spent still has a failing script", () =>
@@ -21,6 +32,19 @@ describe("a search", () => {
       const { kind, script } = yield* counterexampleOf(Search.search({ parts: Layer.empty, workload: uniqueIds }))
       assert.include(kind, "never-succeeded")
       assert.isAbove(script.requests.length, 10)
+    })
+  )
+
+  it.effect.each([
+    { what: "the nodes refuse every request", parts: refusing, time_limit: 1000, why: ["0 of", "no leader"] },
+    { what: "the runs are too short for a request", parts: Layer.empty, time_limit: 0, why: ["0 of 0"] }
+  ])("a search fails as inconclusive, and says why, if $what", ({ parts, time_limit, why }) =>
+    Effect.gen(function* () {
+      const error = yield* Effect.flip(
+        Search.search({ parts, workload: linKv, fixed: { time_limit, rate: 5 }, runs: 3 })
+      )
+      assert.strictEqual(error._tag, "Inconclusive")
+      assertMentions(error.message, ...why)
     })
   )
 
