@@ -12,7 +12,8 @@ export const formatLocation = ({ from, where }: Defect): string =>
 const firstLine = ({ text }: Defect): string => text.split("\n", 1)[0] ?? ""
 
 const formatDefect = (defect: Defect): string =>
-  `the program has a defect at ${defect.node} after ${number(defect.at)} ms, ${formatLocation(defect)}: ${firstLine(defect)}`
+  `the program has a defect at ${defect.node} after ${number(defect.at)} ms, ` +
+  `${formatLocation(defect)}: ${firstLine(defect)}`
 
 /** Reports the first defect of each kind. */
 export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding> => {

@@ -61,7 +61,7 @@ const showLastMessages = (found: Case, { at, node }: NonNullable<Finding.Finding
 
 const maxStates = 12
 
-/** The nodes of the requests come first. A request without a reply ends long after a wrong answer, so it sets no time. */
+/** The cited nodes come first. A timeout may end long after the wrong answer, so only replies set the time. */
 const describeNodes = ({ finding, operations, provenAt, run: { history } }: Case): Evidence["states"] => {
   const answered = operations.slice(0, finding.operations.length).filter(({ ending }) => ending === "ok")
   const at = answered.length === 0 ? provenAt : Math.max(...answered.map(({ completed }) => completed))
