@@ -17,17 +17,21 @@ import * as Folder from "../output/Folder.ts"
 import * as Job from "./Job.ts"
 import type { Finished, Message, Progressed, Request, Tried } from "./Thread.ts"
 
-// Simulations allocate many short-lived objects. With a larger young generation, the GC copies fewer of them.
-const resourceLimits = { maxYoungGenerationSizeMb: 96 }
-
 /** Starts a worker from a bundle that lies beside this module's bundle. */
-const spawn = (bundle: string, workerData?: unknown): Effect.Effect<Worker, never, Scope.Scope> =>
+const spawn = (
+  bundle: string,
+  maxYoungGenerationSizeMb: number,
+  workerData?: unknown
+): Effect.Effect<Worker, never, Scope.Scope> =>
   Effect.acquireRelease(
-    Effect.sync(() => new Worker(`${__dirname}/${bundle}`, { resourceLimits, workerData })),
+    Effect.sync(
+      () => new Worker(`${__dirname}/${bundle}`, { resourceLimits: { maxYoungGenerationSizeMb }, workerData })
+    ),
     (worker) => Effect.promise(() => worker.terminate())
   )
 
-const thread = spawn("Thread.cjs")
+// Simulations allocate many short-lived objects. With a larger young generation, the GC copies fewer of them.
+const thread = spawn("Thread.cjs", 96)
 
 const describeCrash = (error: Error): string =>
   HeapLimit.isWorkerOutOfMemory(error) ? describeHeapShortage("the run") : error.message
@@ -37,7 +41,8 @@ const slicesOf = (options: Resolved): Stream.Stream<Slice, Job.NotFinished> =>
   Stream.callback<Slice, Job.NotFinished>((queue) => {
     const fail = (why: string) =>
       Queue.failCauseUnsafe(queue, Cause.fail(new Job.NotFinished({ message: `a run did not finish: ${why}` })))
-    return Effect.map(spawn("SpreadThread.cjs", options), (worker) =>
+    // Hardly an object outlives its event, so a larger young generation would only take more memory.
+    return Effect.map(spawn("SpreadThread.cjs", 12, options), (worker) =>
       worker
         .on("message", (slice: Slice) => Queue.offerUnsafe(queue, slice))
         .on("error", (error: Error) => fail(describeCrash(error)))

@@ -7,6 +7,7 @@
  */
 import type { WirePolicy } from "../../node/gossip/Forwarding.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
+import type { Decided } from "../../node/gossip/State.ts"
 import { normalizePeers } from "../../node/gossip/transitions/Policy.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Env } from "../../node/runtime/contract/Registry.ts"
@@ -29,6 +30,12 @@ export interface Slice {
   readonly progress: number
 }
 
+/** The services that the user has provided. */
+export interface Provided {
+  readonly peers?: Selection | undefined
+  readonly policy?: WirePolicy | undefined
+}
+
 /** The arrival time of a node that no message has been sent to, apart from lost messages. */
 const untouched = Infinity
 
@@ -42,7 +49,7 @@ const client = -1
 export class Cluster {
   readonly #options: Resolved
   readonly #nodes: Graph.Nodes
-  /** `env.nodes`. It is frozen, so that a policy that sorts it throws, and does not corrupt the run. */
+  /** `env.nodes`, frozen if the user's code gets it, so that a `sort` throws. V8 reads a frozen array more slowly. */
   readonly #members: ReadonlyArray<NodeId>
   readonly #policy: WirePolicy | undefined
   readonly #meanFanout: number
@@ -55,7 +62,7 @@ export class Cluster {
   #startMs = 0
   #messages = 0
 
-  /** For each node, the message that brings it the current value first: its time since `#startMs`, sender and hop. */
+  /** For each node, the message that brings it the current value first: its time since `_startMs`, sender and hop. */
   readonly #arrivalMs: Float64Array
   readonly #senders: Int32Array
   readonly #hops: Int32Array
@@ -67,22 +74,23 @@ export class Cluster {
   /** How many of the untouched nodes are dead. */
   #deadLeft = 0
 
-  constructor(options: Resolved, peers: Selection, policy: WirePolicy | undefined) {
+  constructor(options: Resolved, standard: Selection, { peers = standard, policy }: Provided) {
     const { fanout, node_count, seed } = options
     this.#options = options
     this.#nodes = Graph.nodesOf(options)
-    this.#members = Object.freeze(this.#nodes.names.slice())
+    const { names } = this.#nodes
+    this.#members = policy === undefined && peers === standard ? names : Object.freeze(names.slice())
     this.#policy = policy
     this.#random = new FastRng(seed, "spread")
     const topology = Graph.topologyOf(options, this.#nodes)
     this.#meanFanout = fanout ?? (topology !== undefined && peers.hosts === undefined ? node_count : defaultFanout)
-    this.#selections = this.#nodes.names.map((self) =>
+    this.#selections = names.map((self) =>
       topology === undefined ? peers : peers.withTopology(topology, this.#envOf(self, 0))
     )
     this.#arrivalMs = new Float64Array(node_count).fill(untouched)
     this.#senders = new Int32Array(node_count)
     this.#hops = new Int32Array(node_count)
-    this.#headers = policy === undefined ? [] : this.#nodes.names.map(() => undefined)
+    this.#headers = policy === undefined ? [] : names.map(() => undefined)
     this.#touched = new Int32Array(node_count)
   }
 
@@ -107,27 +115,36 @@ export class Cluster {
     this.#schedule(first, 0, client, 0)
   }
 
+  /** Delivers messages until none is queued or no event is left. Returns how many events are left. */
+  #deliverAll(maxEvents: number): number {
+    const { latency, latency_dist, loss, zone_latency = latency, zones = 1 } = this.#options
+    const { indexOf } = this.#nodes
+    const [queue, arrivalMs] = [this.#queue, this.#arrivalMs]
+    let eventsLeft = maxEvents
+    for (let nowMs = queue.nextTime; nowMs !== undefined && eventsLeft > 0; nowMs = queue.nextTime) {
+      const node = queue.pop() ?? 0
+      // If the times differ, a message that was sent later has overtaken this one.
+      if (arrivalMs[node] !== nowMs) continue
+      const peers = this.#choosePeers(node, nowMs)
+      this.#messages += peers.length
+      eventsLeft -= 1 + peers.length
+      for (let at = 0; at < peers.length; at++) {
+        const peer = indexOf(peers[at] ?? "")
+        const earliestMs = arrivalMs[peer] ?? dead
+        if (earliestMs <= nowMs || this.#happens(loss) || (earliestMs === untouched && !this.#drawAlive(peer))) continue
+        const meanMs = zones === 1 || node % zones === peer % zones ? latency : zone_latency
+        const dueMs = nowMs + Latency.draw(meanMs, latency_dist, this.#random)
+        if (dueMs < earliestMs) this.#schedule(peer, dueMs, node, (this.#hops[node] ?? 0) + 1)
+      }
+    }
+    return eventsLeft
+  }
+
   #schedule(node: number, atMs: number, sender: number, hop: number): void {
     this.#arrivalMs[node] = atMs
     this.#senders[node] = sender
     this.#hops[node] = hop
     this.#queue.push(atMs, node)
-  }
-
-  /** Delivers messages until none is queued or no event is left. Returns how many events are left. */
-  #deliverAll(maxEvents: number): number {
-    const queue = this.#queue
-    let eventsLeft = maxEvents
-    for (let atMs = queue.nextTime; atMs !== undefined && eventsLeft > 0; atMs = queue.nextTime) {
-      const node = queue.pop() ?? 0
-      // If the times differ, a message that was sent later has overtaken this one.
-      if (this.#arrivalMs[node] !== atMs) continue
-      const peers = this.#choosePeers(node, atMs)
-      for (const peer of peers) this.#send(node, this.#nodes.indexOf(peer), atMs)
-      this.#messages += peers.length
-      eventsLeft -= 1 + peers.length
-    }
-    return eventsLeft
   }
 
   /** Asks the policy, if there is one, and then the node's selection, as the node does. */
@@ -138,27 +155,20 @@ export class Cluster {
     const env = this.#envOf(names[node] ?? "", atMs)
     const whole = Math.floor(this.#meanFanout)
     const fanout = this.#happens(this.#meanFanout - whole) ? whole + 1 : whole
-    let peers: number | ReadonlyArray<NodeId> = fanout
-    if (this.#policy !== undefined) {
-      const header = from === client ? undefined : this.#headers[from]
-      const decision = this.#policy.forward({ value: this.#value, sender, header, fanout }, env)
-      this.#headers[node] = decision.header
-      peers = normalizePeers(decision.peers, sender, env)
-    }
+    const peers = this.#policy === undefined ? fanout : this.#ask(this.#policy, node, sender, fanout, env)
     if (typeof peers !== "number") return peers
-    const choice = peers === 0 ? undefined : this.#selections[node]?.take(peers, sender, env)
-    if (choice === undefined) return []
-    this.#selections[node] = choice[1]
+    const selection = this.#selections[node]
+    if (peers === 0 || selection === undefined) return []
+    const choice = selection.take(peers, sender, env)
+    if (choice[1] !== selection) this.#selections[node] = choice[1]
     return choice[0]
   }
 
-  #send(node: number, peer: number, sentMs: number): void {
-    const { latency, latency_dist, loss, zone_latency = latency, zones = 1 } = this.#options
-    const earliestMs = this.#arrivalMs[peer] ?? dead
-    if (earliestMs <= sentMs || this.#happens(loss) || (earliestMs === untouched && !this.#drawAlive(peer))) return
-    const meanMs = zones === 1 || node % zones === peer % zones ? latency : zone_latency
-    const atMs = sentMs + Latency.draw(meanMs, latency_dist, this.#random)
-    if (atMs < earliestMs) this.#schedule(peer, atMs, node, (this.#hops[node] ?? 0) + 1)
+  #ask(policy: WirePolicy, node: number, sender: NodeId | undefined, fanout: number, env: Env): Decided["peers"] {
+    const header = sender === undefined ? undefined : this.#headers[this.#senders[node] ?? 0]
+    const decision = policy.forward({ value: this.#value, sender, header, fanout }, env)
+    this.#headers[node] = decision.header
+    return normalizePeers(decision.peers, sender, env)
   }
 
   /** Draws whether an untouched node is alive. That is sampling without replacement, so the count of the dead is exact. */

@@ -2,7 +2,7 @@
  * The nodes of a run of `spread`, and the links between them.
  */
 import * as NodeIndex from "../../node/gossip/data/NodeIndex.ts"
-import * as Ring from "../../node/gossip/data/Ring.ts"
+import * as Sample from "../../node/gossip/data/Sample.ts"
 import type { Topology } from "../../node/gossip/Peers.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Topologies from "../world/network/Topology.ts"
@@ -23,6 +23,7 @@ const throwUnknown = (name: NodeId): never => {
 
 /** The nodes n0, n1, … A name has its index: a Map of a million names would take longer than a value does. */
 const numbered = (count: number): Nodes => {
+  // As in a real `init`, the parser interns the names, so that comparing two names compares only pointers.
   const names: ReadonlyArray<NodeId> = JSON.parse(JSON.stringify(NodeNames.numbered(count)))
   const indexOf = (name: NodeId): number => {
     let index = 0
@@ -46,7 +47,7 @@ const random = ({ degree, seed }: Resolved, { indexOf, names }: Nodes): Topology
   const lists = names.map((): Array<NodeId> => [])
   names.forEach((self, index) => {
     const own = lists[index] ?? []
-    for (const other of Ring.take(Ring.make(names, self), degree / 2, undefined, rng)[0]) {
+    for (const other of Sample.take(names, self, degree / 2, undefined, rng)) {
       if (own.includes(other)) continue
       own.push(other)
       lists[indexOf(other)]?.push(self)

@@ -14,8 +14,10 @@ const eventsPerSlice = 500_000
 /** Sends all values, with the `Peers` and the `Forwarding` that are provided, if any. Dies on a defect of either. */
 export const run = Effect.fnUntraced(function* (options: Resolved, onSlice: (slice: Slice) => Effect.Effect<void>) {
   const standard = yield* Effect.provide(Peers, options.topology === "total" ? Peers.layer : Peers.layerTopology)
-  const peers = Option.getOrElse(yield* Effect.serviceOption(Peers), () => standard)
-  const cluster = new Cluster(options, peers, Option.getOrUndefined(yield* Effect.serviceOption(Forwarding)))
+  const cluster = new Cluster(options, standard, {
+    peers: Option.getOrUndefined(yield* Effect.serviceOption(Peers)),
+    policy: Option.getOrUndefined(yield* Effect.serviceOption(Forwarding))
+  })
   while (true) {
     const slice = cluster.advance(eventsPerSlice)
     yield* onSlice(slice)

@@ -67,33 +67,29 @@ export class KeyedRng implements Random.Random {
  * time of `spread`. A {@link KeyedRng} repeats after 2³¹ draws.
  */
 export class FastRng implements Random.Random {
-  /** Three words and a counter. */
-  readonly #state: Int32Array
+  #a = 0
+  #b = 0
+  #c = 0
+  #counter = 0
 
   constructor(seed: string | number, part: string) {
-    const keyed = new KeyedRng(seed, part)
-    this.#state = Int32Array.from({ length: 4 }, (_, word) => keyed.seek(word, seed).nextIntUnsafe())
+    const wordOf = (name: string): number => absorb(absorb(0x811c9dc5, name), `${seed}/${part}`) | 0
+    this.#a = wordOf("a")
+    this.#b = wordOf("b")
+    this.#c = wordOf("c")
   }
 
+  /** It has 32 random bits, which is enough to choose among ten million nodes. */
   nextDoubleUnsafe(): number {
-    return this.#next() / 2 ** 32
+    const output = (this.#a + this.#b + this.#counter) | 0
+    this.#a = this.#b ^ (this.#b >>> 9)
+    this.#b = (this.#c + (this.#c << 3)) | 0
+    this.#c = (((this.#c << 21) | (this.#c >>> 11)) + output) | 0
+    this.#counter = (this.#counter + 1) | 0
+    return (output >>> 0) / 2 ** 32
   }
 
   nextIntUnsafe(): number {
-    return Math.trunc((2 * this.nextDoubleUnsafe() - 1) * Number.MAX_SAFE_INTEGER)
-  }
-
-  #next(): number {
-    const state = this.#state
-    const a = state[0] ?? 0,
-      b = state[1] ?? 0,
-      c = state[2] ?? 0,
-      counter = state[3] ?? 0
-    const output = (a + b + counter) | 0
-    state[0] = b ^ (b >>> 9)
-    state[1] = c + (c << 3)
-    state[2] = ((c << 21) | (c >>> 11)) + output
-    state[3] = counter + 1
-    return output >>> 0
+    return Math.floor(this.nextDoubleUnsafe() * 2 ** 21 - 2 ** 20) * 2 ** 32 + this.nextDoubleUnsafe() * 2 ** 32
   }
 }

@@ -15,6 +15,7 @@ import type { NodeId } from "../protocol/Message.ts"
 import * as Hosts from "./Hosts.ts"
 import * as NodeIndex from "./data/NodeIndex.ts"
 import * as Ring from "./data/Ring.ts"
+import * as Sample from "./data/Sample.ts"
 
 /**
  * Each node's neighbours, as in a `topology` message.
@@ -68,19 +69,30 @@ const membersAmong = (neighbours: ReadonlyArray<NodeId>, members: ReadonlyArray<
     .map((index) => members[index] ?? "")
 }
 
+/**
+ * The most peers that are shuffled into a ring. A lap around more peers would hardly ever end, and shuffling them would
+ * dominate the node's running time. So with more peers, each choice is an independent sample.
+ */
+const maxShuffledPeers = 1000
+
 /** Samples peers from a shuffled ring. A class, because a new instance is made for nearly every message sent. */
 class RingSelection implements Selection {
-  /**
-   * Undefined at first, because the selection is created before the node knows its peers. While it is undefined, `take`
-   * uses a ring of all nodes.
-   */
+  /** The nodes to choose from while there is no ring; undefined for all of `env.nodes`. */
+  readonly candidates: ReadonlyArray<NodeId> | undefined
+  /** Undefined until the first choice, and for good if there are too many peers. */
   readonly ring: Ring.Ring | undefined
   readonly followsTopology: boolean
   /** The topology's neighbours; undefined before there is a topology, or if it is ignored. */
   readonly neighbours: ReadonlyArray<NodeId> | undefined
   readonly hosts: Selection["hosts"]
 
-  constructor(ring: Ring.Ring | undefined, followsTopology: boolean, neighbours?: ReadonlyArray<NodeId>) {
+  constructor(
+    followsTopology: boolean,
+    neighbours?: ReadonlyArray<NodeId>,
+    candidates?: ReadonlyArray<NodeId>,
+    ring?: Ring.Ring
+  ) {
+    this.candidates = candidates
     this.ring = ring
     this.followsTopology = followsTopology
     this.neighbours = neighbours
@@ -89,21 +101,23 @@ class RingSelection implements Selection {
   }
 
   take(count: number, except: NodeId | undefined, env: Env) {
-    const ring = this.ring ?? Ring.make(env.nodes, env.self)
-    const [peers, next] = Ring.take(ring, count, except, env.random)
-    return [peers, next === ring ? this : new RingSelection(next, this.followsTopology, this.neighbours)] as const
+    const { candidates = env.nodes } = this
+    if (this.ring === undefined && candidates.length - 1 > maxShuffledPeers) {
+      return [Sample.take(candidates, env.self, count, except, env.random), this] as const
+    }
+    const [peers, ring] = Ring.take(this.ring ?? Ring.make(candidates, env.self), count, except, env.random)
+    return [peers, new RingSelection(this.followsTopology, this.neighbours, undefined, ring)] as const
   }
 
   withTopology(topology: Topology, env: Env): Selection {
     if (!this.followsTopology) return this
     const neighbours = Object.hasOwn(topology, env.self) ? topology[env.self] : undefined
-    return new RingSelection(undefined, true, neighbours ?? []).withMembers(env)
+    return new RingSelection(true, neighbours ?? []).withMembers(env)
   }
 
   withMembers(env: Env): Selection {
     const { followsTopology, neighbours } = this
-    const candidates = neighbours === undefined ? env.nodes : membersAmong(neighbours, env.nodes)
-    return new RingSelection(Ring.make(candidates, env.self), followsTopology, neighbours)
+    return new RingSelection(followsTopology, neighbours, neighbours && membersAmong(neighbours, env.nodes))
   }
 }
 
@@ -145,11 +159,11 @@ class RingSelection implements Selection {
  */
 export class Peers extends Context.Service<Peers, Selection>()("maelstrom-gossip/gossip/Peers") {
   /** Chooses at random among all nodes, and ignores the topology. */
-  static readonly layer = Layer.succeed(Peers, new RingSelection(undefined, false))
+  static readonly layer = Layer.succeed(Peers, new RingSelection(false))
 
   /**
    * Chooses at random among the node's neighbours in the topology, or among all nodes until a topology is known.
    * Neighbours that are not members of the cluster are ignored. A node with this layer takes no part in meetings.
    */
-  static readonly layerTopology = Layer.succeed(Peers, new RingSelection(undefined, true))
+  static readonly layerTopology = Layer.succeed(Peers, new RingSelection(true))
 }

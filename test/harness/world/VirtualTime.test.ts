@@ -104,8 +104,8 @@ describe("VirtualTime", () => {
   })
 })
 
-// Few distinct times, so that there are many ties.
-const Step = Schema.Option(Schema.Literals([0, 0.5, 1, 2.25, 3, 7]))
+// Few distinct times, so that there are many ties. Several of them share a slot.
+const Step = Schema.Option(Schema.Literals([0, 0.5, 1, 2.25, 3, 7, 1025, 2 ** 40, 1e300]))
 
 describe("EventQueue", () => {
   it("an EventQueue is empty at first", () => {

@@ -89,6 +89,18 @@ describe("Peers", () => {
     }).pipe(Effect.provide(Peers.layer))
   )
 
+  it.effect.each([
+    { peers: 1000, draws: 999 },
+    { peers: 1001, draws: 3 }
+  ])("the first choice of 3 among $peers peers draws $draws random numbers", ({ draws, peers }) =>
+    Effect.gen(function* () {
+      let count = 0
+      const random = { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => ++count / 1000 }
+      const [taken] = (yield* Peers).take(3, undefined, envOf("n1", names(peers + 1), random))
+      assert.deepStrictEqual([taken.length, count], [3, draws])
+    }).pipe(Effect.provide(Peers.layer))
+  )
+
   it.effect("a peer that is named twice counts once", () =>
     Effect.gen(function* () {
       const env = envOf("n1", ["n1", "n2", "n3", "n2"], yield* seeded(1))

@@ -2,22 +2,33 @@
  * The priority queue of scheduled events.
  */
 
-/** The events of one time, in the order of their insertion. Those before `head` have been removed. */
+/** Events of one time, in the order of their insertion. Those before `head` have been removed. */
 interface Bucket<Event> {
   readonly time: number
+  /** Orders the buckets of one time by their creation. */
+  readonly sequence: number
   readonly events: Array<Event>
   head: number
 }
 
+const isBefore = (a: Bucket<unknown>, b: Bucket<unknown>): boolean =>
+  a.time < b.time || (a.time === b.time && a.sequence < b.sequence)
+
+const slotCount = 1024
+
+const slotOf = (time: number): number => time & (slotCount - 1)
+
 /**
  * Orders events by time, and events of the same time by insertion.
  *
- * It is a binary heap of buckets, one for each distinct time. Latencies are whole ms, so the many pending events of a
- * large cluster share few times, and most operations touch no heap.
+ * It is a binary heap of buckets. Latencies are whole ms, so the many pending events of a large cluster share few
+ * times, and most operations touch no heap. A new event joins the newest bucket of its slot, as in a timing wheel, if
+ * that bucket has the same time.
  */
 export class EventQueue<Event> {
   readonly #heap: Array<Bucket<Event>> = []
-  readonly #buckets = new Map<number, Bucket<Event>>()
+  readonly #slots: Array<Bucket<Event> | undefined> = Array.from({ length: slotCount })
+  #bucketCount = 0
   #size = 0
 
   /** The number of pending events. */
@@ -32,9 +43,9 @@ export class EventQueue<Event> {
 
   /** Adds an event. */
   push(time: number, event: Event): void {
-    const bucket = this.#buckets.get(time)
-    if (bucket === undefined) this.#insert({ time, events: [event], head: 0 })
-    else bucket.events.push(event)
+    const bucket = this.#slots[slotOf(time)]
+    if (bucket !== undefined && bucket.time === time) bucket.events.push(event)
+    else this.#insert({ time, sequence: this.#bucketCount++, events: [event], head: 0 })
     this.#size++
   }
 
@@ -50,12 +61,12 @@ export class EventQueue<Event> {
 
   #insert(bucket: Bucket<Event>): void {
     const heap = this.#heap
-    this.#buckets.set(bucket.time, bucket)
+    this.#slots[slotOf(bucket.time)] = bucket
     let index = heap.length
     while (index > 0) {
       const parentIndex = (index - 1) >> 1
       const parent = heap[parentIndex]
-      if (parent === undefined || parent.time < bucket.time) break
+      if (parent === undefined || isBefore(parent, bucket)) break
       heap[index] = parent
       index = parentIndex
     }
@@ -64,16 +75,18 @@ export class EventQueue<Event> {
 
   #removeRoot(root: Bucket<Event>): void {
     const heap = this.#heap
-    this.#buckets.delete(root.time)
+    if (this.#slots[slotOf(root.time)] === root) this.#slots[slotOf(root.time)] = undefined
     const last = heap.pop()
     if (last === undefined || last === root) return
     let index = 0
     for (let left = 1; left < heap.length; left = 2 * index + 1) {
-      const childIndex = (heap[left + 1]?.time ?? Infinity) < (heap[left]?.time ?? Infinity) ? left + 1 : left
-      const child = heap[childIndex]
-      if (child === undefined || last.time < child.time) break
+      const leftChild = heap[left] ?? last
+      const rightChild = heap[left + 1]
+      const isRight = rightChild !== undefined && isBefore(rightChild, leftChild)
+      const child = isRight ? rightChild : leftChild
+      if (isBefore(last, child)) break
       heap[index] = child
-      index = childIndex
+      index = isRight ? left + 1 : left
     }
     heap[index] = last
   }

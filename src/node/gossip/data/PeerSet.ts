@@ -1,23 +1,33 @@
 /**
- * Collects distinct peers during one choice of peers.
+ * Collects distinct peers during one choice of peers. Most choices have two or three peers, but a flood has thousands.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** Up to this many peers, scanning the list is faster than building a Set. */
-const maxScanned = 16
+/** A mutable set of a fixed capacity. */
+export interface PeerSet {
+  /** The peers in the order of their insertion. It has holes until the set is full. */
+  readonly list: Array<NodeId>
+  readonly index: Set<NodeId> | undefined
+  size: number
+}
 
-/** A set in the order of insertion. Most choices have two or three peers, but a flood has thousands. */
-export class PeerSet {
-  readonly list: Array<NodeId> = []
-  #index: Set<NodeId> | undefined
+/** Up to this many peers, scanning the list is faster than building an index. */
+const maxScanned = 32
 
-  /** Adds a peer, and returns whether it is new. */
-  add(peer: NodeId): boolean {
-    const { list } = this
-    if (list.length < maxScanned) {
-      for (let at = 0; at < list.length; at++) if (list[at] === peer) return false
-    } else if ((this.#index ??= new Set(list)).add(peer).size === list.length) return false
-    list.push(peer)
-    return true
-  }
+/** An empty set. */
+export const make = (capacity: number): PeerSet => ({
+  // oxlint-disable-next-line unicorn/no-new-array -- the first `push` would allocate room for 17 peers
+  list: new Array(capacity),
+  index: capacity > maxScanned ? new Set() : undefined,
+  size: 0
+})
+
+/** Adds a peer, and returns whether it is new. */
+export const add = (set: PeerSet, peer: NodeId): boolean => {
+  const { index, list, size } = set
+  if (index === undefined) {
+    for (let at = 0; at < size; at++) if (list[at] === peer) return false
+  } else if (index.add(peer).size === size) return false
+  list[set.size++] = peer
+  return true
 }

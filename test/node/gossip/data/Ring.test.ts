@@ -4,6 +4,7 @@ import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import * as Ring from "../../../../src/node/gossip/data/Ring.ts"
+import * as Sample from "../../../../src/node/gossip/data/Sample.ts"
 import { names } from "../../runtime/Cluster.ts"
 import { chiSquare, quantile, seeded } from "../Seeded.ts"
 
@@ -55,7 +56,7 @@ const AnyCount = Schema.Union([
 
 describe("Ring", () => {
   it.prop(
-    "for any count and any draws from 0 to 1, the peers are distinct, and are neither the node itself nor the sender",
+    "for any count and any draws from 0 to 1, the peers of a ring or a sample are distinct, and are neither the node itself nor the sender",
     {
       size: Schema.Literals([1, 2, 3, 4, 7, 1002]),
       self: Count,
@@ -64,24 +65,22 @@ describe("Ring", () => {
     },
     ({ draws, self, size, takes }) => {
       const [nodes, random] = [names(size), cycling(draws)]
-      let ring = Ring.make(nodes, nodes[self % size])
+      const own = nodes[self % size] ?? ""
+      let ring = Ring.make(nodes, own)
       for (const { count, sender } of takes) {
         const except = nodes[sender % (size + 1)]
-        const eligible = new Set(nodes.filter((node) => node !== ring.self && node !== except))
+        const eligible = new Set(nodes.filter((node) => node !== own && node !== except))
         const [peers, next] = Ring.take(ring, Number(count), except, random)
-        assert.lengthOf(peers, Number(count) > 0 ? Math.min(Math.ceil(Number(count)), eligible.size) : 0)
-        assert.strictEqual(new Set(peers).size, peers.length)
-        assert.isTrue(peers.every((peer) => eligible.has(peer)))
+        for (const taken of [peers, Sample.take(nodes, own, Number(count), except, random)]) {
+          assert.lengthOf(taken, Number(count) > 0 ? Math.min(Math.ceil(Number(count)), eligible.size) : 0)
+          assert.strictEqual(new Set(taken).size, taken.length)
+          assert.isTrue([...taken].every((peer) => eligible.has(peer)))
+        }
         ring = next
       }
     },
     { arbitrary: { runs: 200, seed: 3 } }
   )
-
-  it("a large ring gives 100 peers although a Random keeps sampling the same 100, one of which is the sender", () => {
-    const random = cycling(Array.from({ length: 100 }, (_, index) => (index + 0.5) / 2000))
-    assert.lengthOf(Ring.take(Ring.make(names(2000)), 100, "n1", random)[0], 100)
-  })
 
   it.effect.prop(
     "a ring gives as many different peers as asked for, or all there are, and never the excluded one",
@@ -119,37 +118,6 @@ describe("Ring", () => {
     }),
     { arbitrary: { runs: 300, seed: 2 } }
   )
-
-  it.effect.each([1, 2, 100, 101, 2999, 5000])(
-    "a ring of 3,000 gives %s different peers or all others, and never the node itself",
-    (count) =>
-      Effect.gen(function* () {
-        const peers = names(3000)
-        const { all } = takeAll(Ring.make(peers, "n2"), yield* seeded(count), repeat(3, [count, "n1"] as const))
-        for (const taken of all) {
-          assert.strictEqual(new Set(taken).size, Math.min(count, 2998))
-          assert.notIncludeMembers([...taken], ["n1"])
-          assert.notIncludeMembers([...taken], ["n2"])
-        }
-      })
-  )
-
-  it.effect("a ring of 3,000 samples all parts of it equally often: χ² of 9,000 peers below its 99.9 % quantile", () =>
-    Effect.gen(function* () {
-      const peers = names(3000)
-      const { all } = takeAll(Ring.make(peers), yield* seeded(8), repeat(9000, [1, undefined] as const))
-      const parts = all.flat().map((peer) => `${Math.floor(peers.indexOf(peer) / 375)}`)
-      assert.isBelow(chiSquare(["0", "1", "2", "3", "4", "5", "6", "7"], parts), quantile[7])
-    })
-  )
-
-  it("a choice among more than 1,000 peers draws once for each peer, and leaves the ring as it is", () => {
-    let draws = 0
-    const random = { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => ++draws / 100 }
-    const ring = Ring.make(names(1002), "n1")
-    const [peers, next] = Ring.take(ring, 40, undefined, random)
-    assert.deepStrictEqual([new Set(peers).size, draws, next === ring], [40, 40, true])
-  })
 
   it.effect("a peer that is named twice is on the ring once", () =>
     Effect.gen(function* () {
@@ -256,4 +224,31 @@ describe("Ring", () => {
         })
     )
   }
+})
+
+describe("Sample", () => {
+  it("a sample has 100 peers although a Random keeps drawing the same 100, one of which is the sender", () => {
+    const random = cycling(Array.from({ length: 100 }, (_, index) => (index + 0.5) / 2000))
+    assert.strictEqual(new Set(Sample.take(names(2000), "n2000", 100, "n1", random)).size, 100)
+  })
+
+  it.effect.each([1, 2, 100, 101, 2999, 5000])(
+    "a sample of 3,000 nodes has %s different peers or all others, and never the node itself",
+    (count) =>
+      Effect.gen(function* () {
+        const taken = Sample.take([...names(3000), "n3"], "n2", count, "n1", yield* seeded(count))
+        assert.deepStrictEqual([taken.length, new Set(taken).size], repeat(2, Math.min(count, 2998)))
+        assert.notIncludeMembers([...taken], ["n1"])
+        assert.notIncludeMembers([...taken], ["n2"])
+      })
+  )
+
+  it.effect("a sample of 3,000 nodes has all parts equally often: χ² of 9,000 peers below its 99.9 % quantile", () =>
+    Effect.gen(function* () {
+      const [peers, random] = [names(3000), yield* seeded(8)]
+      const all = repeat(9000, 1).flatMap((count) => Sample.take(peers, "n0", count, undefined, random))
+      const parts = all.map((peer) => `${Math.floor(peers.indexOf(peer) / 375)}`)
+      assert.isBelow(chiSquare(["0", "1", "2", "3", "4", "5", "6", "7"], parts), quantile[7])
+    })
+  )
 })
