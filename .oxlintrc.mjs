@@ -4,7 +4,7 @@
 
 /**
  * The rooms that each room may import from. A room is a folder of one of the parts `node`, `service` and `harness`; `cli` and `build`
- * may import from all. docs/ARCHITECTURE.md says what each is for.
+ * may import from all. docs/internals/ARCHITECTURE.md says what each is for.
  *
  * @type {Readonly<Record<string, ReadonlyArray<string>>>}
  */

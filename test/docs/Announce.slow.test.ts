@@ -1,4 +1,4 @@
-/** The announcement with `fetch` in docs/HTTP.md, at a real node. */
+/** The announcement with `fetch` in docs/service/HTTP.md, at a real node. */
 import { writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -12,7 +12,8 @@ it.live("the manual's announcement with fetch survives garbage collection, and n
   live(
     Effect.gen(function* () {
       const [folder, { get, send, url }] = [yield* emptyFolder, yield* standalone()]
-      const [, snippet = ""] = /^## Announce$.*?^```js\n(.*?)^```$/ms.exec(yield* file(root, "docs/HTTP.md")) ?? []
+      const [, snippet = ""] =
+        /^## Announce$.*?^```js\n(.*?)^```$/ms.exec(yield* file(root, "docs/service/HTTP.md")) ?? []
       assert.include(snippet, "http://localhost:8080")
       writeFileSync(`${folder}/app.mjs`, `${collectOnInput}\n${snippet.replace("http://localhost:8080", url)}`)
       const app = yield* start({ folder, file: "app.mjs", env: { NODE_OPTIONS: "--expose-gc" } })

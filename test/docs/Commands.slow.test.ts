@@ -1,4 +1,4 @@
-/** The commands of docs/GLOMERS.md are accepted, and the sweeps over K print what the manual shows. */
+/** The commands of docs/tester/GLOMERS.md are accepted, and the sweeps over K print what the manual shows. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -9,7 +9,7 @@ describe("the page on Gossip Glomers", () => {
   it.live("each command on the Gossip Glomers page parses, and tries to start the node", () =>
     live(
       Effect.gen(function* () {
-        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/GLOMERS.md`))
+        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/tester/GLOMERS.md`))
         const commands = [...page.matchAll(/^maelstrom-gossip (?<args>test .*--bin \.\/node\.py.*)$/gm)]
         assert.isNotEmpty(commands)
         // Each run waits a moment for the failures of further nodes.
@@ -37,20 +37,22 @@ const tablesOf = (page: string) =>
     table
   }))
 
-it.live.each(["docs/SIMULATOR.md", "docs/SPREAD.md"])("the commands of %s print the tables that it shows", (name) =>
-  live(
-    Effect.gen(function* () {
-      const tables = tablesOf(yield* file(root, name))
-      assert.isNotEmpty(tables)
-      for (const { args, table } of tables) assert.include((yield* run(args)).stdout, table)
-    })
-  )
+it.live.each(["docs/gossip/SIMULATOR.md", "docs/gossip/SPREAD.md"])(
+  "the commands of %s print the tables that it shows",
+  (name) =>
+    live(
+      Effect.gen(function* () {
+        const tables = tablesOf(yield* file(root, name))
+        assert.isNotEmpty(tables)
+        for (const { args, table } of tables) assert.include((yield* run(args)).stdout, table)
+      })
+    )
 )
 
 it.live("the README shows the first table of SPREAD.md, and that page shows what its program prints", () =>
   live(
     Effect.gen(function* () {
-      const page = yield* file(root, "docs/SPREAD.md")
+      const page = yield* file(root, "docs/gossip/SPREAD.md")
       assert.deepStrictEqual(tablesOf(yield* file(root, "README.md")), tablesOf(page).slice(0, 1))
       yield* lib
       const { stdout } = yield* runFile("", { folder: `${root}/docs/examples`, file: "threshold.ts" })

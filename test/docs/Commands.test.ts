@@ -50,7 +50,7 @@ interface Locked {
 describe("the library manual", () => {
   it.live("the library manual installs the tested versions, and pins every package that peer-depends on effect", () =>
     Effect.gen(function* () {
-      const manual = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/LIBRARY.md`))
+      const manual = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/library/README.md`))
       const installed = [...manual.matchAll(/ (?<name>@?[\w/-]+)@(?<version>\d\S*)/g)].map(({ groups }) => groups)
       const packages: Readonly<Record<string, Locked>> = lock.packages
       for (const one of installed) {
@@ -65,7 +65,7 @@ describe("the library manual", () => {
 })
 
 describe("the documentation", () => {
-  it.live.each(["README.md", "docs/VERDICTS.md"])("%s shows what its commands print", (page) =>
+  it.live.each(["README.md", "docs/tester/VERDICTS.md"])("%s shows what its commands print", (page) =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem

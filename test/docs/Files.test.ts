@@ -18,7 +18,7 @@ describe("the page on verdicts", () => {
   it.live("the page on verdicts names all files that --out writes, and describes their fields", () =>
     live(
       Effect.gen(function* () {
-        const page = yield* (yield* FileSystem.FileSystem).readFileString(`${root}/docs/VERDICTS.md`)
+        const page = yield* (yield* FileSystem.FileSystem).readFileString(`${root}/docs/tester/VERDICTS.md`)
         const described = (name: string) => {
           const [, table = ""] = page.split(`| field of \`${name}\``)
           const [cells = ""] = table.split("\n\n")

@@ -19,7 +19,7 @@ const quotations = (text: string) =>
   }))
 
 describe("the documentation", () => {
-  it.effect.each(["README.md", "docs/ARCHITECTURE.md", "docs/SPREAD.md"])(
+  it.effect.each(["README.md", "docs/internals/ARCHITECTURE.md", "docs/gossip/SPREAD.md"])(
     "%s quotes code that matches its source file",
     (document) =>
       Effect.gen(function* () {

@@ -18,12 +18,12 @@ const captures = (file: string, pattern: RegExp) =>
 
 describe("the page on the architecture", () => {
   it("the architecture page lists every folder of the node, the service and the harness", () => {
-    assert.sameMembers(captures("docs/ARCHITECTURE.md", /\[`(src\/[\w/]+)`\]/g), folders)
+    assert.sameMembers(captures("docs/internals/ARCHITECTURE.md", /\[`(src\/[\w/]+)`\]/g), folders)
   })
 
   it("the architecture diagram shows all of these folders except src/build", () => {
     assert.sameMembers(
-      captures("docs/architecture.svg", /class="room"[^>]*>(\w+)</g),
+      captures("docs/pictures/architecture.svg", /class="room"[^>]*>(\w+)</g),
       folders.filter((folder) => folder !== "src/build").map((folder) => basename(folder))
     )
   })

@@ -44,7 +44,7 @@ const cellsOf = ({
 ]
 
 it("the table of node states in MAP.md matches Availability.decide", () => {
-  const section = Fs.readFileSync("docs/MAP.md", "utf8").split("## States of a node")[1]?.split("\n#")[0] ?? ""
+  const section = Fs.readFileSync("docs/service/MAP.md", "utf8").split("## States of a node")[1]?.split("\n#")[0] ?? ""
   const rows = (section.match(/^\|.*/gm) ?? []).slice(2).map((row) => row.split(/ *\| */).slice(1, -1))
   assert.deepStrictEqual(
     rows.map(([name]) => name),

@@ -1,5 +1,5 @@
 /**
- * The documentation's flag tables match the program's flag descriptions.
+ * The documentation's tables of flags and of import paths match the code.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -9,7 +9,7 @@ import { root } from "../process/Executable.ts"
 import * as Tables from "../tools/tables/Tables.ts"
 
 describe("the documentation", () => {
-  it.effect.each(Tables.documents)("%s has the table of flags that `npm run tables` writes", (document) =>
+  it.effect.each(Tables.documents)("%s has the tables that `npm run tables` writes", (document) =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const text = yield* fs.readFileString(`${root}/${document}`)

@@ -22,7 +22,7 @@ describe("the version", () => {
           const versions = [
             firstIn(stdout, /(\d+\.\d+\.\d+)/),
             firstIn(page("CHANGELOG.md"), /^## (\d.+)$/m),
-            firstIn(page("LIBRARY.md"), /maelstrom-gossip-([\d.]+)\.tgz/)
+            firstIn(page("library/README.md"), /maelstrom-gossip-([\d.]+)\.tgz/)
           ]
           assert.deepStrictEqual(versions, [manifest.version, manifest.version, manifest.version])
         })

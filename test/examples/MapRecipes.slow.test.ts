@@ -1,4 +1,4 @@
-/** The recipes of docs/MAP.md with many networks and many users. */
+/** The recipes of docs/service/MAP.md with many networks and many users. */
 import { BlockList, isIP } from "node:net"
 import { assert, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"

@@ -1,5 +1,5 @@
 /**
- * The recipes of docs/MAP.md in TypeScript.
+ * The recipes of docs/service/MAP.md in TypeScript.
  */
 import { randomUUID } from "node:crypto"
 import { once } from "node:events"

@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/BACKUP.md against a cluster of two.
+ * Runs the commands of docs/service/BACKUP.md against a cluster of two.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -19,7 +19,7 @@ describe("the manual of backups", () => {
           const fs = yield* FileSystem.FileSystem
           const [{ url }, cwd, port] = [yield* server(), yield* emptyFolder, yield* freePort]
           const data = `${cwd}/data`
-          const blocks = [...(yield* fs.readFileString("docs/BACKUP.md")).matchAll(/^```sh\n(.*?)^```$/gms)]
+          const blocks = [...(yield* fs.readFileString("docs/service/BACKUP.md")).matchAll(/^```sh\n(.*?)^```$/gms)]
           yield* fs.symlink(`${yield* dist}/maelstrom-gossip.cjs`, `${cwd}/maelstrom-gossip`)
           // The test itself stops and starts the service.
           yield* fs.writeFileString(`${cwd}/systemctl`, "#!/bin/sh\n", { mode: 0o755 })

@@ -28,11 +28,11 @@ it.live.each([
   )
 )
 
-it.live("the command of docs/PROMISES.md bundles its example, which then joins without node_modules", () =>
+it.live("the command of docs/service/PROMISES.md bundles its example, which then joins without node_modules", () =>
   live(
     Effect.gen(function* () {
       const [{ url }, folder] = [yield* server(), yield* emptyFolder, yield* lib]
-      const page = readFileSync(`${root}docs/PROMISES.md`, "utf8")
+      const page = readFileSync(`${root}docs/service/PROMISES.md`, "utf8")
       const findBlock = (start: string) => new RegExp(`^${start}.*?(?=^\`{3})`, "ms").exec(page)?.[0] ?? ""
       // The banner must not collide with the names that a program uses for the same purpose.
       writeFileSync(`${folder}/blocklist.ts`, `${banner.js}; require("node:os")\n${findBlock("// blocklist.ts")}`)

@@ -1,5 +1,5 @@
 /**
- * The entry point, variables and probes of the container in docs/OPERATIONS.md, without a container.
+ * The entry point, variables and probes of the container in docs/service/OPERATIONS.md, without a container.
  */
 import { spawn } from "node:child_process"
 import { networkInterfaces } from "node:os"
@@ -59,7 +59,7 @@ it.live(
   () =>
     live(
       Effect.gen(function* () {
-        const page = yield* file(root, "docs/OPERATIONS.md")
+        const page = yield* file(root, "docs/service/OPERATIONS.md")
         const [folder, nats] = [yield* files, yield* server("--user", "app", "--pass", "s3cr3t")]
         const [httpPort, metricsPort] = [yield* freePort, yield* freePort]
         // What Kubernetes would fill in, and what differs on this machine.

@@ -67,11 +67,11 @@ describe.concurrent("the metrics of a node", () => {
         const names = new Set(
           [...(yield* scrape(port)).matchAll(/^(?<name>\w+)\{.*\bnode="a"/gm)].map(({ groups }) => groups?.["name"])
         )
-        const dashboard = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/grafana.json"))
+        const dashboard = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/service/grafana.json"))
         const shown = dashboard.match(/\b(?:gossip|process)_\w+/g) ?? []
         assert.isAbove(shown.length, 10)
         for (const name of shown) assert.isTrue(names.has(name), name)
-        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/OPERATIONS.md"))
+        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/service/OPERATIONS.md"))
         for (const name of page.match(/\b(?:gossip|process)_\w+_(?:total|seconds|bytes|values|nodes)\b/g) ?? []) {
           assert.isTrue(names.has(name) || names.has(`${name}_bucket`), name)
         }

@@ -1,5 +1,5 @@
 /**
- * The certificates and permissions of docs/OPERATIONS.md, and narrower ones, with a real server.
+ * The certificates and permissions of docs/service/OPERATIONS.md, and narrower ones, with a real server.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -23,7 +23,7 @@ describe("the permissions in the manual", () => {
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
-        const page = yield* fs.readFileString("docs/OPERATIONS.md")
+        const page = yield* fs.readFileString("docs/service/OPERATIONS.md")
         const folder = yield* emptyFolder
         // In this test, all machines are localhost.
         const certificates = block(page, "openssl req").replace("DNS:$m", "DNS:localhost")

@@ -7,7 +7,8 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import manifest from "../../package.json" with { type: "json" }
 import { root } from "../process/Executable.ts"
-import { documentation, examples, publicModules, sources } from "./Reference.ts"
+import { documentation, examples, publicModules } from "./Reference.ts"
+import { sources } from "./Sources.ts"
 
 const read = (file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`${root}/${file}`))
 

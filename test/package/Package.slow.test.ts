@@ -11,6 +11,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Layer from "effect/Layer"
 import * as Path from "effect/Path"
 import * as ChildProcess from "effect/process/ChildProcess"
+import { findBroken, foldersOfUsers } from "../docs/Links.ts"
 import { decode, dist, emptyFolder, init, lib, request, root, text, writes } from "../process/Executable.ts"
 import { npx } from "../examples/Bundles.ts"
 import { freePort } from "../nats/Servers.ts"
@@ -115,12 +116,12 @@ class Project extends Context.Service<
       const topics = (yield* fs.readDirectory(path.join(root, "docs/library"))).map((name) => `docs/library/${name}`)
       const pages = yield* Effect.forEach(
         [
-          "docs/LIBRARY.md",
-          ...topics,
-          "docs/JOURNAL.md",
-          "docs/MAP.md",
-          "docs/OPERATIONS.md",
-          "docs/PROMISES.md",
+          // The first page has the tsconfig.json.
+          ...new Set(["docs/library/README.md", ...topics]),
+          "docs/service/JOURNAL.md",
+          "docs/service/MAP.md",
+          "docs/service/OPERATIONS.md",
+          "docs/service/PROMISES.md",
           "AGENTS.md"
         ],
         (page) => fs.readFileString(path.join(root, page))
@@ -166,8 +167,8 @@ const answers = `
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { TestNode } from "maelstrom-gossip"
-import { Counter } from "./counter.js"
-import { parts } from "./forget.js"
+import { Counter } from "./counter.ts"
+import { parts } from "./forget.ts"
 
 const init = { src: "c0", dest: "n1", body: { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] } }
 const ask = (id: number, type: string, fields: object) => ({ src: "c1", dest: "n1", body: { type, msg_id: id, ...fields } })
@@ -213,7 +214,7 @@ const rejected = `
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import { Component, Handler, Message, Node, Output } from "maelstrom-gossip"
-import { Counter } from "./counter.js"
+import { Counter } from "./counter.ts"
 // @ts-expect-error -- this module is internal
 import "maelstrom-gossip/node/Step"
 
@@ -274,6 +275,13 @@ const echo = request("c1", "n1", { type: "echo", msg_id: 2, echo: { a: [1] } })
 const project = Layer.provideMerge(Project.layer, NodeServices.layer)
 
 layer(project, { concurrent: true, excludeTestServices: true })("the package", (it) => {
+  it.effect("the links of the users' pages resolve in the package, which has no src and no tests", () =>
+    Effect.map(Project, ({ folder }) => {
+      const pages = foldersOfUsers.map((name) => `docs/${name}/*.md`)
+      assert.deepStrictEqual(findBroken(`${folder}/node_modules/maelstrom-gossip`, pages), [])
+    })
+  )
+
   it.effect("the package contains the build, the documentation and the licences, and nothing else", () =>
     Effect.gen(function* () {
       const { packed } = yield* Project
@@ -292,8 +300,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           "dist/LICENSES.txt",
           "dist/lib/index.js",
           "dist/lib/index.d.ts",
-          "docs/ALGORITHM.md",
-          "docs/reference/node/Rpc.md",
+          "docs/gossip/ALGORITHM.md",
+          "docs/reference/MODULES.md",
           "AGENTS.md",
           "package.json",
           "README.md",
@@ -303,7 +311,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       assert.isEmpty(
         packed.filter(
           (path) =>
-            !/^(dist\/.*\.(cjs|js|d\.ts)|dist\/cli\/shims\/python\/.*\.py|dist\/LICENSES\.txt|dist\/playground\.html|docs\/.*\.(md|svg|png)|docs\/grafana\.json|docs\/examples\/.*\.(ts|py)|package\.json|AGENTS\.md|README\.md|LICENSE)$/.test(
+            !/^(dist\/.*\.(cjs|js|d\.ts)|dist\/cli\/shims\/python\/.*\.py|dist\/LICENSES\.txt|dist\/playground\.html|docs\/.*\.(md|svg|png)|docs\/service\/grafana\.json|docs\/examples\/.*\.(ts|py)|package\.json|AGENTS\.md|README\.md|LICENSE)$/.test(
               path
             )
         )

@@ -3,15 +3,8 @@
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import manifest from "../../package.json" with { type: "json" }
 import { root } from "../process/Executable.ts"
-
-/** The file of each public module, without `src/` and `.ts`, by the path that users import, such as `node/Rpc`. */
-export const sources: ReadonlyMap<string, string> = new Map(
-  Object.entries(manifest.exports)
-    .filter(([path]) => path !== "." && path !== "./package.json")
-    .map(([path, file]) => [path.slice(2), file.replace(/^\.\/dist\/lib\/|\.js$/g, "")])
-)
+import { sources } from "./Sources.ts"
 
 /** The public modules, by their import paths. */
 export const publicModules: ReadonlyArray<string> = [...sources.keys()]

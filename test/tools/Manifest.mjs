@@ -1,5 +1,5 @@
 /**
- * Checks the manifest in docs/OPERATIONS.md against the schema of the Kubernetes API. Copy this file to a folder in
+ * Checks the manifest in docs/service/OPERATIONS.md against the schema of the Kubernetes API. Copy this file to a folder in
  * which `kubernetes-models` and `yaml` are installed; they are too large to be among the project's packages. Run it
  * from the root of the checkout.
  */
@@ -10,7 +10,8 @@ import { readFileSync } from "node:fs"
 const load = (name) => import(name)
 
 const [, text = ""] =
-  /^```yaml\n(.*?)^```/ms.exec(readFileSync("docs/OPERATIONS.md", "utf8")) ?? assert.fail("the page has no manifest")
+  /^```yaml\n(.*?)^```/ms.exec(readFileSync("docs/service/OPERATIONS.md", "utf8")) ??
+  assert.fail("the page has no manifest")
 for (const document of (await load("yaml")).parseAllDocuments(text)) {
   const { apiVersion, kind, ...fields } = document.toJS()
   // oxlint-disable-next-line no-await-in-loop -- the manifest has only a few documents

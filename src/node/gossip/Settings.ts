@@ -16,7 +16,7 @@ import * as Range from "../text/Range.ts"
 import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 
 /**
- * The names of the profiles: presets that trade message count against latency. docs/MEASUREMENTS.md has the figures for
+ * The names of the profiles: presets that trade message count against latency. docs/gossip/MEASUREMENTS.md has the figures for
  * each profile.
  *
  * @category constants

@@ -1,5 +1,5 @@
 /**
- * The state of the gossip protocol at one node: a component's slice of the node's state. docs/ALGORITHM.md explains the
+ * The state of the gossip protocol at one node: a component's slice of the node's state. docs/gossip/ALGORITHM.md explains the
  * terms, such as meeting, host, guest and list.
  *
  * Times come from two clocks. Meetings and digest comparisons use the meeting clock, on which all nodes roughly agree
@@ -512,7 +512,7 @@ export const recover = ({ options, settings, store }: State, selection: Selectio
   initial(store, settings, selection, options)
 
 /**
- * Checks two invariants of docs/ALGORITHM.md after a step, and returns one sentence for each violation:
+ * Checks two invariants of docs/gossip/ALGORITHM.md after a step, and returns one sentence for each violation:
  * - Invariant 2: every item is either listed or unlisted.
  * - Invariant 3: unlisted items are brought to a meeting.
  */

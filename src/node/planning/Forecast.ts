@@ -3,7 +3,7 @@
  * simulation.
  *
  * It holds for nodes that use meetings and no eager forwarding, under Maelstrom's clients, network and metrics. Its
- * figures are means over runs. docs/PLAN.md explains the formulas.
+ * figures are means over runs. docs/gossip/PLAN.md explains the formulas.
  */
 import * as Attendance from "./Attendance.ts"
 import * as Latency from "./Latency.ts"

@@ -1,5 +1,5 @@
 /**
- * The limits of the HTTP port, besides those of the map. docs/HTTP.md states them.
+ * The limits of the HTTP port, besides those of the map. docs/service/HTTP.md states them.
  */
 
 /** Sizes, counts and timeouts. */

@@ -1,6 +1,6 @@
 /**
  * A replicated map, whose keys can be overwritten, be removed and expire. Any node accepts writes at any time, without
- * a quorum. All nodes converge to the same keys and values once they can reach each other. docs/MAP.md describes the
+ * a quorum. All nodes converge to the same keys and values once they can reach each other. docs/service/MAP.md describes the
  * guarantees and their costs.
  *
  * @module

@@ -10,7 +10,7 @@ import { standalone } from "../../service/http/Sidecar.ts"
 import { ask, outputOf } from "./Ask.ts"
 
 const [, block = ""] =
-  /^#### Other formats$.*?^```sh\n(.*?)^```/ms.exec(readFileSync(`${root}/docs/COMMANDS.md`, "utf8")) ?? []
+  /^#### Other formats$.*?^```sh\n(.*?)^```/ms.exec(readFileSync(`${root}/docs/service/COMMANDS.md`, "utf8")) ?? []
 const recipes = new Map(block.split("\n\n").map((recipe) => [/^# ([\w-]+)/.exec(recipe)?.[1], recipe]))
 
 const base64 = (text: string) => Buffer.from(text).toString("base64")
@@ -113,7 +113,7 @@ const convert = Effect.fnUntraced(function* (url: string, flags: ReadonlyArray<s
   writeFileSync(`${cwd}/FILE`, sample)
   const { exitCode, stderr } = yield* ask(url, ["import", ...flags, `${cwd}/FILE`])
   assert.strictEqual(exitCode, 2)
-  const [, name] = /recipe "(.*)" in docs\/COMMANDS.md#other-formats$/m.exec(stderr) ?? assert.fail(stderr)
+  const [, name] = /recipe "(.*)" in docs\/service\/COMMANDS.md#other-formats$/m.exec(stderr) ?? assert.fail(stderr)
   const input = String(execFileSync("sh", ["-c", recipes.get(name) ?? assert.fail(name)], { cwd, stdio: "pipe" }))
   return { name, input }
 })

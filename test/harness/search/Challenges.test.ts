@@ -14,7 +14,7 @@ const normalize = (flags: ReadonlyArray<string>): string =>
     .join(" ")
 
 it("the Gossip Glomers challenges that a search knows have the same flags as in the manual", () => {
-  const page = readFileSync(new URL("../../../docs/GLOMERS.md", import.meta.url), "utf8")
+  const page = readFileSync(new URL("../../../docs/tester/GLOMERS.md", import.meta.url), "utf8")
   const commands = page.match(/(?<=^maelstrom-gossip test ).*--bin \.\/node\.py.*$/gm) ?? []
   assert.sameMembers(
     challenges.map(flagsOf).map(normalize),

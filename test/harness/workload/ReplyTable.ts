@@ -12,7 +12,7 @@ export interface Row {
   readonly request: { readonly type: string; readonly [name: string]: unknown }
   readonly accepted: readonly [string, ...ReadonlyArray<string>]
   readonly refused: ReadonlyArray<string>
-  /** Those that Maelstrom accepts, but that are refused here. docs/TEST.md lists them. */
+  /** Those that Maelstrom accepts, but that are refused here. docs/tester/TEST.md lists them. */
   readonly stricter?: ReadonlyArray<string>
 }
 

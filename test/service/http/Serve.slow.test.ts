@@ -46,7 +46,7 @@ describe.concurrent("serve --standalone", () => {
         const old = yield* standalone("--data", `${state}/gossip`, "--node", "old-machine")
         yield* old.put("a", "1")
         yield* old.kill
-        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/OPERATIONS.md"))
+        const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/service/OPERATIONS.md"))
         const [, command = ""] = /^ExecStart=.* (serve .*?) --http-port/m.exec(page) ?? assert.fail("there is no unit")
         const args = command.replace("%S", state).replace("%H", "new-machine").split(" ")
         const env = { NATS_URL: `nats://127.0.0.1:${(yield* takenPort).port}` }

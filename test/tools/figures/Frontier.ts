@@ -13,7 +13,7 @@ import * as Sample from "./Sample.ts"
 /** Messages per request, median and maximum stable latency in ms, a label, and the side on which to put it. */
 type Known = readonly [messages: number, median: number, slowest: number, name: string, side?: "left" | "right"]
 
-/** The same results as in `docs/MEASUREMENTS.md`, which credits their authors. */
+/** The same results as in `docs/gossip/MEASUREMENTS.md`, which credits their authors. */
 const published: ReadonlyArray<Known> = [
   [1.92, 764, 1087, "star, batches", "left"],
   [3.39, 738, 993, "tree, batches"],

@@ -14,18 +14,18 @@ import * as Laws from "./Laws.ts"
 import * as Partitions from "./Partitions.ts"
 import * as Profiles from "./Profiles.ts"
 
-const folder = "docs"
+const folder = "docs/pictures"
 
 /** Replaces these tables of a page. Its prose stays. */
 const update = Effect.fnUntraced(function* (page: string, tables: Readonly<Record<string, string>>) {
   const fs = yield* FileSystem.FileSystem
-  const path = `${folder}/${page}`
+  const path = `docs/${page}`
   yield* fs.writeFileString(path, Sections.update(yield* fs.readFileString(path), "npm run figures", tables))
 })
 
 const main = Effect.gen(function* () {
   const { rows, text: profiles } = yield* Profiles.standard
-  yield* update("MEASUREMENTS.md", {
+  yield* update("gossip/MEASUREMENTS.md", {
     profiles,
     sizes: yield* Profiles.bySize(rows),
     exponential: yield* Profiles.exponential,
@@ -36,7 +36,7 @@ const main = Effect.gen(function* () {
     formulas: yield* Laws.meetings(folder)
   })
   yield* Partitions.draw(folder)
-  yield* update("GLOMERS.md", { broadcasts: yield* Glomers.broadcastTable, others: yield* Glomers.otherTable })
+  yield* update("tester/GLOMERS.md", { broadcasts: yield* Glomers.broadcastTable, others: yield* Glomers.otherTable })
 })
 
 NodeRuntime.runMain(Effect.provide(main, NodeServices.layer))

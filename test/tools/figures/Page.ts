@@ -31,7 +31,7 @@ const main = Effect.gen(function* () {
     // Crop above the cluster view, so that the screenshot ends with the trace of one value, which explains the run.
     const { y: height = 0 } = (await page.locator("section:has(#cluster)").boundingBox()) ?? {}
     await page.screenshot({
-      path: "docs/page.png",
+      path: "docs/pictures/page.png",
       fullPage: true,
       clip: { x: 0, y: 0, width, height }
     })

@@ -1,5 +1,5 @@
 // @ts-nocheck -- typedoc is not installed, so its types are not available.
-/** The typedoc configuration that generates `docs/reference` from the doc comments of the public modules. */
+/** The typedoc configuration that generates a site in `api/` from the doc comments of the public modules. */
 import manifest from "../../../package.json" with { type: "json" }
 
 /** The public path of each module, by its file in `src`. If a file has two paths, the second is an alias. */
@@ -57,19 +57,14 @@ const parameterNames = (app) => {
 }
 
 export default {
-  plugin: ["typedoc-plugin-markdown", publicPaths, services, parameterNames],
+  plugin: [publicPaths, services, parameterNames],
   entryPoints: [...paths.keys()].map((module) => `../../../src/${module}.ts`),
   tsconfig: "../../../src/build/tsconfig.lib.json",
   // typedoc needs TypeScript 6, which lacks some types of ES2026. `npm run check` checks the types.
   skipErrorChecking: true,
-  out: "../../../docs/reference",
-  name: "Reference",
+  out: "../../../api",
+  name: "maelstrom-gossip",
   readme: "none",
-  outputFileStrategy: "modules",
-  hidePageHeader: true,
-  hideBreadcrumbs: true,
-  useCodeBlocks: true,
-  parametersFormat: "table",
   disableSources: true,
   excludeExternals: true,
   excludeTags: ["@since"],

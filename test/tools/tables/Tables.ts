@@ -1,8 +1,9 @@
 /**
- * The flag tables of the documentation, generated from the same descriptions as the flags themselves.
+ * The tables of flags and of import paths, generated from the descriptions of the flags and from the doc comments.
  *
  * Each lies between two markers, `<!-- name: npm run tables -->` and `<!-- /name -->`.
  */
+import { readFileSync } from "node:fs"
 import * as Record from "effect/Record"
 import * as Flags from "../../../src/cli/flags/Flags.ts"
 import * as NodeFlags from "../../../src/cli/flags/NodeFlags.ts"
@@ -14,6 +15,7 @@ import * as Spread from "../../../src/cli/commands/Spread.ts"
 import * as TestFlags from "../../../src/cli/flags/TestFlags.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Range from "../../../src/node/text/Range.ts"
+import { sources } from "../../package/Sources.ts"
 import * as Markdown from "./Markdown.ts"
 import * as Sections from "./Sections.ts"
 
@@ -55,7 +57,24 @@ const flagTable = (described: Readonly<Record<string, Flags.Doc>>): string =>
 const withVariable = (doc: Flags.Doc): Flags.Doc =>
   "variable" in doc ? { ...doc, description: `${doc.description} (${String(doc.variable)})` } : doc
 
+/** The first sentence of the comment that opens a module. */
+const summaryOf = (source: string): string => {
+  const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(readFileSync(`src/${source}.ts`, "utf8")) ?? []
+  const [paragraph = ""] = comment
+    .replaceAll(/^ *\* ?/gm, "")
+    .trim()
+    .split("\n\n")
+  const [sentence = ""] = paragraph.replaceAll("\n", " ").split(/(?<=\.) /)
+  return sentence.replaceAll(/\{@link (\w+)\}/g, "`$1`")
+}
+
+const modules = Markdown.table(
+  ["path", "what it is", "file"],
+  Array.from(sources, ([path, source]) => [Flags.code(path), summaryOf(source), Flags.code(`${source}.d.ts`)])
+)
+
 const tables = {
+  modules,
   node,
   simulate: flagTable(Simulate.described),
   spread: flagTable(Spread.described),
@@ -66,15 +85,7 @@ const tables = {
 }
 
 /** The documents that have such tables. */
-export const documents = [
-  "docs/SETTINGS.md",
-  "docs/SIMULATOR.md",
-  "docs/SPREAD.md",
-  "docs/TEST.md",
-  "docs/SEARCH.md",
-  "docs/PLAN.md",
-  "docs/OPERATIONS.md"
-]
+export const documents = ["docs/reference/FLAGS.md", "docs/reference/MODULES.md"]
 
 /** A document with its tables regenerated. */
 export const update = (document: string): string => Sections.update(document, "npm run tables", tables)

@@ -1,6 +1,6 @@
 /**
  * Names the format of an input that `import` has refused, from its beginning. The remedy is a flag, or a recipe in
- * docs/COMMANDS.md. Nothing is imported by these guesses, so a wrong one costs only a wrong hint.
+ * docs/service/COMMANDS.md. Nothing is imported by these guesses, so a wrong one costs only a wrong hint.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -51,9 +51,9 @@ type Recipe = readonly [format: string, name: string, findDropped?: FindDropped]
 const advise = ([format, name, findDropped]: Recipe, sample?: Sample): string => {
   const dropped = sample && findDropped?.(sample)
   return dropped === undefined
-    ? `it is ${format}; convert it with the recipe "${name}" in docs/COMMANDS.md#other-formats`
+    ? `it is ${format}; convert it with the recipe "${name}" in docs/service/COMMANDS.md#other-formats`
     : `it is ${format}, but also has plain addresses such as ${Columns.show(dropped)}, so no recipe in ` +
-        "docs/COMMANDS.md#other-formats fits; import those addresses separately, or adapt a recipe to keep them"
+        "docs/service/COMMANDS.md#other-formats fits; import those addresses separately, or adapt a recipe to keep them"
 }
 
 const accessRules: Recipe = ["a list of access rules, as of nginx or Apache", "access-rules", findEntry]

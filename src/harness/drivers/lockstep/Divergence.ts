@@ -64,5 +64,5 @@ export const explain = ({ first, second }: Divergence): ReadonlyArray<string> =>
   `  in the first, ${first}`,
   `  in the second, ${second}`,
   "Look for what stays real: memory addresses (a set of objects), the times and random names of files, generated keys, port numbers,",
-  "the use of CPU and memory, subprocesses, worker threads, vm contexts and native code. docs/VIRTUAL-TIME.md has the full list."
+  "the use of CPU and memory, subprocesses, worker threads, vm contexts and native code. docs/tester/VIRTUAL-TIME.md has the full list."
 ]

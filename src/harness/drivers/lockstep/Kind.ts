@@ -18,7 +18,7 @@ export const Kind = Data.taggedEnum<Kind>()
 /** How many bytes of a file `detect` needs. The build id that marks a Go binary is near the end of the first 4 KiB. */
 export const headBytes = 8192
 
-const lockstepAdvice = "speak the protocol of docs/LOCKSTEP.md and add --lockstep"
+const lockstepAdvice = "speak the protocol of docs/reference/LOCKSTEP.md and add --lockstep"
 
 const goAdvice = "build it with GOOS=js GOARCH=wasm go build -o node.wasm"
 

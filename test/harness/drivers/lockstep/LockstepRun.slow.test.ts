@@ -39,7 +39,7 @@ describe("a run in lock-step", () => {
       for (const [name, drawn] of Object.entries(first.random)) assert.notDeepEqual(drawn, other.random[name], name)
       for (const [name, year] of Object.entries(first.years)) assert.strictEqual(year, 2030, name)
       for (const [name, ms] of Object.entries<number>(first.sleptMs)) assert.closeTo(ms, 100, 1, name)
-      const manual = readFileSync(`${root}docs/VIRTUAL-TIME.md`, "utf8")
+      const manual = readFileSync(`${root}docs/tester/VIRTUAL-TIME.md`, "utf8")
       assert.isNotEmpty(first.others)
       assert.deepStrictEqual(
         first.others.filter((name: string) => !manual.includes(`${name}\``)),

@@ -1,5 +1,5 @@
 /**
- * Reads one line of a list. By default, the first field is the address, and the rest is a remark. docs/COMMANDS.md
+ * Reads one line of a list. By default, the first field is the address, and the rest is a remark. docs/service/COMMANDS.md
  * lists the forms that are read differently.
  */
 import { isIP } from "node:net"

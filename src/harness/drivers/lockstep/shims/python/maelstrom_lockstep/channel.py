@@ -1,4 +1,4 @@
-"""The process's side of the lock-step protocol, which docs/LOCKSTEP.md specifies."""
+"""The process's side of the lock-step protocol, which docs/reference/LOCKSTEP.md specifies."""
 
 from __future__ import annotations
 
