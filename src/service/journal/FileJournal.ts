@@ -2,7 +2,7 @@
  * The journal, a write-ahead log in a file: whatever a node has acknowledged or sent survives a crash of its process.
  *
  * Records are written by group commit: one write and one fsync for all pending records. So the busier a node is, the
- * less each value costs. docs/service/JOURNAL.md describes the file.
+ * less each value costs. docs/reference/JOURNAL-FORMAT.md describes the file.
  *
  * @module
  * @since 0.2.0

@@ -1,5 +1,5 @@
 /**
- * The journal's file format, version 1. docs/service/JOURNAL.md specifies it.
+ * The journal's file format, version 1. docs/reference/JOURNAL-FORMAT.md specifies it.
  *
  * The first line is the header. Every other line is a record (a checksum and a JSON object) or a sync marker (an empty
  * line), which says that everything before it has reached the disk.
