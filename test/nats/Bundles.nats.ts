@@ -28,7 +28,7 @@ it.live.each([
   )
 )
 
-it.live("the command of docs/service/PROMISES.md bundles its example, which then joins without node_modules", () =>
+it.live("the example of docs/service/PROMISES.md joins as a .ts file, and as a bundle without node_modules", () =>
   live(
     Effect.gen(function* () {
       const [{ url }, folder] = [yield* server(), yield* emptyFolder, yield* lib]
@@ -38,12 +38,16 @@ it.live("the command of docs/service/PROMISES.md bundles its example, which then
       writeFileSync(`${folder}/blocklist.ts`, `${banner.js}; require("node:os")\n${findBlock("// blocklist.ts")}`)
       mkdirSync(`${folder}/node_modules`)
       symlinkSync(root, `${folder}/node_modules/maelstrom-gossip`)
+      const assertJoins = Effect.fnUntraced(function* (file: string) {
+        const { stderr, stdout } = yield* run("", { folder, file, cwd: folder, env: { NATS_URL: url } })
+        assert.match(stdout, /^true .*app-/s, stderr)
+      })
+      yield* assertJoins("blocklist.ts")
       const command = npx + findBlock("npx esbuild")
       const shell = yield* ChildProcess.make("sh", ["-ec", command], { cwd: folder, stderr: "ignore" })
       assert.strictEqual(Number(yield* shell.exitCode), 0)
       rmSync(`${folder}/node_modules`, { recursive: true })
-      const { stderr, stdout } = yield* run("", { folder, file: "blocklist.mjs", cwd: folder, env: { NATS_URL: url } })
-      assert.match(stdout, /^true .*app-/s, stderr)
+      yield* assertJoins("blocklist.mjs")
     })
   )
 )
