@@ -16,8 +16,8 @@ import * as Range from "../text/Range.ts"
 import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 
 /**
- * The names of the profiles: presets that trade message count against latency. docs/gossip/MEASUREMENTS.md has the figures for
- * each profile.
+ * The names of the profiles: presets that trade message count against latency. docs/reference/MEASUREMENTS.md has
+ * the figures for each profile.
  *
  * @category constants
  * @since 0.1.0

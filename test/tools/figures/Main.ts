@@ -25,7 +25,7 @@ const update = Effect.fnUntraced(function* (page: string, tables: Readonly<Recor
 
 const main = Effect.gen(function* () {
   const { rows, text: profiles } = yield* Profiles.standard
-  yield* update("gossip/MEASUREMENTS.md", {
+  yield* update("reference/MEASUREMENTS.md", {
     profiles,
     sizes: yield* Profiles.bySize(rows),
     exponential: yield* Profiles.exponential,

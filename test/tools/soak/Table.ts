@@ -9,7 +9,7 @@ import * as Configs from "./Configs.ts"
 const command = "npm run soak"
 
 /** The document that has the table. */
-export const document = "docs/gossip/MEASUREMENTS.md"
+export const document = "docs/reference/MEASUREMENTS.md"
 
 /** The table in a document, with its marker comments. */
 const find = (text: string): string => Sections.find(text, command, "soak")
