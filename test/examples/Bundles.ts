@@ -1,5 +1,5 @@
 /**
- * The examples as executables, built with the exact commands from their README.
+ * The examples as an executable, built with the exact commands from their README.
  */
 import { assert } from "@effect/vitest"
 import * as Context from "effect/Context"
@@ -14,7 +14,7 @@ const readme = Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`
 /** A shell function that replaces `npx` with the local binary, which takes a fifth of the time. */
 export const npx = `npx() { "${root}/node_modules/.bin/$@"; }\n`
 
-/** A temporary folder with the bundles, removed when the scope closes. */
+/** A temporary folder with the bundle, removed when the scope closes. */
 export class Bundles extends Context.Service<Bundles, string>()("maelstrom-gossip/test/Bundles") {
   static readonly layer = Layer.effect(
     Bundles,

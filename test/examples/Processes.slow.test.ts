@@ -1,5 +1,5 @@
 /**
- * The examples as processes: bundled, and driven over standard input and output, or over TCP.
+ * The examples as processes: bundled and driven over standard input and output, or run directly over TCP.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as NodeSocket from "@effect/platform-node/NodeSocket"
@@ -12,7 +12,7 @@ import type * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Socket from "effect/socket/Socket"
 import { freePort } from "../nats/Servers.ts"
-import { decode, init, request, run, sample, start } from "../process/Executable.ts"
+import { decode, init, lib, request, root, run, sample, start } from "../process/Executable.ts"
 import { Bundles } from "./Bundles.ts"
 
 /** The replies of one node to these sequential requests. */
@@ -170,25 +170,24 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
       })
     )
 
-    it.effect(
-      "the bundled example tcp delivers a value to all nodes, including one that was killed and restarted",
-      () =>
-        Effect.gen(function* () {
-          const folder = yield* Bundles
-          const [one = 0, two = 0] = yield* Effect.replicateEffect(freePort, 2)
-          const addresses = [`n1=127.0.0.1:${one}`, `n2=127.0.0.1:${two}`]
-          const startNode = (name: string) => start({ folder, file: "tcp.cjs", args: [name, ...addresses] })
-          yield* startNode("n1")
-          const killed = yield* startNode("n2")
-          assert.deepInclude(yield* ask(one, "n1", { type: "broadcast", message: 1 }), { type: "broadcast_ok" })
-          yield* awaitValues(two, "n2", 1)
+    it.effect("the example tcp delivers a value to all nodes, including one that was killed and restarted", () =>
+      Effect.gen(function* () {
+        yield* lib
+        const folder = `${root}/docs/examples`
+        const [one = 0, two = 0] = yield* Effect.replicateEffect(freePort, 2)
+        const addresses = [`n1=127.0.0.1:${one}`, `n2=127.0.0.1:${two}`]
+        const startNode = (name: string) => start({ folder, file: "tcp.ts", args: [name, ...addresses] })
+        yield* startNode("n1")
+        const killed = yield* startNode("n2")
+        assert.deepInclude(yield* ask(one, "n1", { type: "broadcast", message: 1 }), { type: "broadcast_ok" })
+        yield* awaitValues(two, "n2", 1)
 
-          yield* killed.signal("SIGKILL")
-          yield* Effect.exit(killed.exitCode)
-          yield* ask(one, "n1", { type: "broadcast", message: 2 })
-          yield* startNode("n2")
-          yield* awaitValues(two, "n2", 2)
-        })
+        yield* killed.signal("SIGKILL")
+        yield* Effect.exit(killed.exitCode)
+        yield* ask(one, "n1", { type: "broadcast", message: 2 })
+        yield* startNode("n2")
+        yield* awaitValues(two, "n2", 2)
+      })
     )
   }
 )

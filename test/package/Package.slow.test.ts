@@ -166,9 +166,11 @@ it.each(${JSON.stringify(files)})("%s", (file) => import(\`./\${file}.ts\`))
 const answers = `
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { TestNode } from "maelstrom-gossip"
+import { TestCluster, TestNode } from "maelstrom-gossip"
 import { Counter } from "./counter.ts"
 import { parts } from "./forget.ts"
+import { Touch } from "./lock.ts"
+import * as Votes from "./votes.ts"
 
 const init = { src: "c0", dest: "n1", body: { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] } }
 const ask = (id: number, type: string, fields: object) => ({ src: "c1", dest: "n1", body: { type, msg_id: id, ...fields } })
@@ -206,6 +208,29 @@ it.effect("counter", () =>
       { type: "read_ok", value: 5, in_reply_to: 4, msg_id: 3 }
     ])
   }).pipe(Effect.provide(TestNode.TestNode.layer(Counter, { seed: 1 })))
+)
+
+it.effect(
+  "a lock around a call lets a backlog of 3,000 requests through",
+  () =>
+    Effect.gen(function* () {
+      const node = yield* TestNode.TestNode
+      const touch = (_: unknown, msg_id: number) => ({ src: "c1", dest: "n1", body: { type: "touch", msg_id } })
+      const sent = [...(yield* node.send(init, ...Array.from({ length: 3000 }, touch)))]
+      for (const call of sent) {
+        if (call.dest === "seq-kv") sent.push(...(yield* node.send(TestNode.replyTo(call, { type: "write_ok" }))))
+      }
+      assert.strictEqual(sent.filter(({ body }) => body["type"] === "touch_ok").length, 3000)
+    }).pipe(Effect.provide(TestNode.TestNode.layer(Touch, { seed: 1 }))),
+  { timeout: 60_000 }
+)
+
+it.effect.each(["constructor", "__proto__"])("a vote for %s counts like any other", (choice) =>
+  Effect.gen(function* () {
+    const { ask } = yield* TestCluster.TestCluster
+    yield* ask("n0", { type: "vote", choice })
+    assert.strictEqual(JSON.stringify((yield* ask("n0", { type: "votes" }))["votes"]), \`{"\${choice}":1}\`)
+  }).pipe(Effect.provide(TestCluster.TestCluster.layer(Votes.parts, { nodes: 1, seed: 1 })))
 )
 `
 
@@ -253,6 +278,12 @@ Component.layer({
   // @ts-expect-error -- the component does not declare that it sends this
   step: (state) => [state, [Output.of<{ readonly type: "pong" }>().send("n1", { type: "pong" })]]
 })
+
+// @ts-expect-error -- Node cannot strip an enum
+export enum Colour { Red }
+
+// @ts-expect-error -- Node would look for a value of this name
+import { Outgoing } from "maelstrom-gossip/protocol/Wire"
 
 // @ts-expect-error -- nobody provides the transport
 Effect.runPromise(Node.run(Counter))
@@ -387,8 +418,9 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         assert.sameMembers(
           [...names],
           [
-            "root-import.ts",
             "echo.ts",
+            "main.ts",
+            "echo.test.ts",
             "forget.ts",
             "counter.ts",
             "additions.ts",
@@ -415,7 +447,6 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "quotas.ts",
             "seen.ts",
             "lock.ts",
-            "lock.test.ts",
             "blocklist.ts",
             "two-nodes.ts",
             "shop.ts",
@@ -428,22 +459,46 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         yield* succeed(folder, ["node_modules/typescript/bin/tsc", "-p", ".", "--singleThreaded", ...strictest])
         // A skipped line is logged, and the log must not go to stdout.
         const input = `${init("n1")}\nno message\n${echo}\n`
-        const { stdout } = yield* succeed(folder, [process.execPath, "out/echo.js"], input)
+        const { stdout } = yield* succeed(folder, [process.execPath, "main.ts"], input)
         const messages = yield* Effect.forEach(stdout.split("\n").slice(1, -1), (line) => decode(line))
         assert.deepStrictEqual(
           messages.map(({ body }) => body),
           [{ type: "echo_ok", echo: { a: [1] }, in_reply_to: 2, msg_id: 1 }]
         )
-        const kept = yield* succeed(folder, [process.execPath, "out/kept.js"], `${init("n1")}\nno message\n`)
+        const kept = yield* succeed(folder, [process.execPath, "kept.ts"], `${init("n1")}\nno message\n`)
         assert.strictEqual((yield* decode(kept.stdout)).body.type, "init_ok")
         // Nor must a fatal error.
         yield* fs.writeFileString(`${folder}/data/n2`, "not a folder")
-        const failed = yield* run(folder, [process.execPath, "out/kept.js"], `${init("n2")}\n`)
+        const failed = yield* run(folder, [process.execPath, "kept.ts"], `${init("n2")}\n`)
         assert.include(failed.stderr, "data/n2")
         assert.strictEqual(failed.stdout, "")
-        const { stdout: report } = yield* succeed(folder, [process.execPath, "out/report.js"])
+        const { stdout: report } = yield* succeed(folder, [process.execPath, "report.ts"])
         assertReports(report, yield* fs.readFileString(`${folder}/run.html`))
       })
+  )
+
+  it.effect("the node on the library's first page answers as that page shows", () =>
+    Effect.gen(function* () {
+      const fs = yield* FileSystem.FileSystem
+      const { folder } = yield* Project
+      const page = yield* fs.readFileString(`${root}/docs/library/README.md`)
+      const [, command = "", output] = /^(node main\.ts .*?)```\n\n```text\n(.*?)```/ms.exec(page) ?? []
+      assert.strictEqual((yield* succeed(folder, ["sh", "-ec", command])).stdout, output)
+    })
+  )
+
+  it.effect("Node runs the programs of the guides directly", () =>
+    Effect.gen(function* () {
+      const { examples: names, folder } = yield* Project
+      // These are only type-checked. The guide's tsconfig.json refuses what Node cannot run.
+      const needNats = new Set(["blocklist.ts", "shop.ts", "two-nodes.ts"])
+      const programs = [...names, "examples/main.ts"].filter(
+        (name) => !name.endsWith(".test.ts") && !needNats.has(name)
+      )
+      // Another test reads the files that some programs write into the project.
+      const cwd = yield* emptyFolder
+      for (const name of programs) yield* succeed(cwd, [process.execPath, `${folder}/${name}`])
+    })
   )
 
   it.effect("the types of `join` compile in a project whose `lib` lacks Symbol.asyncDispose", () =>
@@ -501,7 +556,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     })
   )
 
-  it.effect("the commands of docs/examples/README.md build a simulation and an executable from the package", () =>
+  it.effect("the commands of docs/examples/README.md build an executable from the package", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const alone = yield* fs.makeTempDirectoryScoped()
@@ -509,8 +564,6 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       const guide = yield* fs.readFileString(`${folder}/examples/README.md`)
       const follow = (command: RegExp) =>
         succeed(`${folder}/examples`, ["sh", "-ec", npx + (command.exec(guide)?.[0] ?? "exit 1")])
-      const { stdout: report } = yield* follow(/^npx esbuild simulate\.ts .*$/m)
-      assertReports(report, yield* fs.readFileString(`${folder}/examples/run.html`))
       yield* follow(/^npx esbuild main\.ts .*$/m)
       yield* fs.rename(`${folder}/examples/node.cjs`, `${alone}/node.cjs`)
       const input = [
