@@ -12,7 +12,7 @@ describe.concurrent("a node in Python", () => {
   it.live("the Python example passes its documented command", () =>
     live(
       Effect.gen(function* () {
-        const page = yield* file(root, "docs/tester/GLOMERS.md")
+        const page = yield* file(root, "docs/tester/README.md")
         const command = new RegExp(`^maelstrom-gossip (test .*--bin ${example} .*)$`, "m").exec(page)?.[1] ?? ""
         const { exitCode, stdout } = yield* run("", { args: `${command} --time-limit 2`.split(" "), cwd: root })
         assert.match(stdout, /^verdict +valid, complete$/m)
