@@ -2,6 +2,7 @@
  * When a map with a link says that it is current, and that it finds its way back.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Availability from "../../../src/node/runtime/cluster/Availability.ts"
 import * as NodeState from "../../../src/node/runtime/step/State.ts"
 import { MapCluster, type Transit } from "./MapCluster.ts"
 import { assertStayCurrent, formed, putMany, stateAt } from "./FormedCluster.ts"
@@ -88,7 +89,8 @@ describe("the lease", () => {
   it("a node whose machine resumes from suspension is not up to date, even before its first step", () => {
     const cluster = formed("a", "b")
     const { nowMs } = cluster
-    const node = { ...NodeState.initial, time: nowMs, health: cluster.health("b") }
+    assert.strictEqual(cluster.health("b").readiness?.state, "current")
+    const node = { ...NodeState.initial, time: nowMs, availability: Availability.current, health: cluster.health("b") }
     assert.deepStrictEqual(
       [0, 20_000].map((sleptMs) => NodeState.readiness(node, nowMs, nowMs + sleptMs).state),
       ["current", "isolated"]

@@ -18,7 +18,7 @@ import type { Answer, Received } from "../../protocol/Wire.ts"
 import type { CallError } from "../contract/CallError.ts"
 import * as LogRateLimit from "../diagnostics/LogRateLimit.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
-import { type Health, readinessOf } from "../cluster/Link.ts"
+import type { Health } from "../cluster/Link.ts"
 import * as Readiness from "../cluster/Readiness.ts"
 import * as Slices from "../contract/Slices.ts"
 import type { Identity } from "../transport/Identity.ts"
@@ -195,12 +195,9 @@ export const availability = (
   nowMs: number = state.time,
   wallMs: number = 0
 ): Availability.Availability => {
-  const { health, identity } = state
-  if (health === undefined) return identity === undefined ? Availability.starting : Availability.current
-  // A state that a user's program has built may have `health` but no `availability`.
-  const last =
-    state.availability ??
-    Availability.decide({ ...Availability.current, assessed: readinessOf(health), hasBetterPeer: true })
+  const { availability: last, health, identity } = state
+  if (last === undefined || health === undefined)
+    return identity === undefined ? Availability.starting : Availability.current
   const hasExpired = nowMs >= (health.currentUntilMs ?? Infinity) || wallMs >= (health.currentUntilWallMs ?? Infinity)
   if (!hasExpired) return last
   return Availability.decide({ ...last, assessed: Readiness.worse(last.assessed, Readiness.unverified) })
