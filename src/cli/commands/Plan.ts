@@ -12,8 +12,9 @@ import * as Columns from "../../node/text/Columns.ts"
 import { mean } from "../../harness/checker/propagation/Spread.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
-import * as Plan from "../../node/planning/Plan.ts"
+import * as Plan from "../../harness/planning/Plan.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
+import { flagOf } from "../../node/text/FlagNames.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
@@ -74,7 +75,7 @@ export const described = {
 
 const flagsOf = (settings: Plan.Plan["settings"]): string =>
   Object.entries(settings)
-    .map(([name, value]) => `--${name.replaceAll("_", "-")} ${value}`)
+    .map(([name, value]) => `--${flagOf(name)} ${value}`)
     .join(" ")
 
 /** Messages per request, and stable latencies in ms. */

@@ -7,6 +7,7 @@ import * as Record from "effect/Record"
 import * as Flag from "effect/cli/Flag"
 import * as Settings from "../../node/gossip/Settings.ts"
 import { durabilities } from "../../service/journal/FileJournal.ts"
+import { flagOf } from "../../node/text/FlagNames.ts"
 import * as Range from "../../node/text/Range.ts"
 import { code, codes, describe, type Described, last, number, orVariable } from "./Flags.ts"
 import * as Node from "../node/Node.ts"
@@ -35,7 +36,7 @@ const choice = <const Names extends ReadonlyArray<string>>(
 
 /** The flag for one gossip setting. It parses to undefined if neither it nor its variable is given. */
 const setting = ({ meaning: description, range, values, variable }: Settings.Description, name: Settings.Name) => {
-  const flag = name.replaceAll("_", "-")
+  const flag = flagOf(name)
   const accepts = Range.describe(range)
   const defaultText = Range.format(values.default)
   return {

@@ -7,6 +7,7 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import type * as Param from "effect/cli/Param"
 import * as Variant from "../../harness/comparison/Variant.ts"
+import { flagOf } from "../../node/text/FlagNames.ts"
 import { quote } from "../../node/text/Shell.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as Process from "../Process.ts"
@@ -98,7 +99,7 @@ const whyInvalid = (name: string, { args, command, docs, vary: { written } }: Co
     return `--${name} is given too; leave out one of the two`
   const names = namesOf(docs)
   if (names.includes(name) || args.some((arg) => arg.includes(`{${name}}`))) return undefined
-  const dashed = name.replaceAll("_", "-")
+  const dashed = flagOf(name)
   if (names.includes(dashed)) return `write it as its flag, ${dashed}`
   const placeholder = command === "test" ? `, and no argument after -- has {${name}}` : ""
   return `${command} has no flag --${name}${placeholder} (see --help)`

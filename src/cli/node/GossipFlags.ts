@@ -11,11 +11,12 @@ import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Settings from "../../node/gossip/Settings.ts"
+import { flagOf } from "../../node/text/FlagNames.ts"
 import * as Environment from "../Environment.ts"
 import * as Node from "./Node.ts"
 
 const variablesByFlag: ReadonlyMap<string, string> = new Map([
-  ...Settings.names.map((name) => [`--${name.replaceAll("_", "-")}`, Settings.descriptions[name].variable] as const),
+  ...Settings.names.map((name) => [`--${flagOf(name)}`, Settings.descriptions[name].variable] as const),
   ["--profile", Settings.profileVariable],
   ["--peers", Node.peersVariable]
 ])

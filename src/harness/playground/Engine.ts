@@ -14,7 +14,7 @@ import { broadcast } from "../workload/Broadcast.ts"
 import type { Play } from "./Address.ts"
 import * as Flags from "./Flags.ts"
 import * as Limits from "./Limits.ts"
-import { applyScript } from "./Script.ts"
+import { applyScript } from "../drivers/ActionScript.ts"
 
 /** The result of a simulation, as the page needs it. */
 export interface RunData {

@@ -8,22 +8,13 @@ import * as Schema from "effect/Schema"
 import { type Options, peerChoices } from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
+import { flagOf, msPerUnit } from "../../node/text/FlagNames.ts"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 
 /** Flags by name, without the leading dashes. */
 export type Flags = Readonly<Record<string, string>>
-
-/** The flag name of a setting. */
-export const flagOf = (name: string): string => name.replaceAll("_", "-")
-
-/** Scenarios have their times in ms; these flags take seconds. */
-export const msPerUnit: Readonly<Record<string, number>> = {
-  time_limit: 1000,
-  nemesis_interval: 1000,
-  failure_timeout: 1000
-}
 
 const defaults: Readonly<Record<string, unknown>> = {
   ...Scenario.defaults,

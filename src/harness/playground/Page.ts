@@ -12,7 +12,7 @@ import * as Settings from "../../node/gossip/Settings.ts"
 import { document, escape } from "../report/page/Html.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import * as Address from "./Address.ts"
-import { flagOf, msPerUnit } from "./Flags.ts"
+import { flagOf, msPerUnit } from "../../node/text/FlagNames.ts"
 import { maxNodes } from "./Limits.ts"
 import { type Scene, scenes } from "./Scenes.ts"
 

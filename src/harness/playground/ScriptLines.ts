@@ -1,6 +1,6 @@
 /**
- * What the playground's page reads from the lines of a script, and changes in them. Script.ts validates the lines. The
- * browser's main script uses this module, so it imports nothing from Effect.
+ * What the playground's page reads from the lines of a script, and changes in them. ActionScript.ts validates the
+ * lines. The browser's main script uses this module, so it imports nothing from Effect.
  */
 import type { Play } from "./Address.ts"
 

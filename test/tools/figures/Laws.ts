@@ -3,7 +3,7 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import * as Forecast from "../../../src/node/planning/Forecast.ts"
+import * as Forecast from "../../../src/harness/planning/Forecast.ts"
 import { profiles } from "../../../src/node/gossip/Settings.ts"
 import * as Markdown from "../tables/Markdown.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"

@@ -6,7 +6,7 @@ import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import type { Play } from "../Address.ts"
 import { type RunData, simulate } from "../Engine.ts"
-import { InvalidLine } from "../Script.ts"
+import { InvalidLine } from "../../drivers/ActionScript.ts"
 
 /** A progress update, the finished run, or why it was refused. `reason` is `message` without the line of a script. */
 export type Reply =

@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { applyScript } from "../../../../src/harness/playground/Script.ts"
+import { applyScript } from "../../../../src/harness/drivers/ActionScript.ts"
 import { account } from "../../../../src/harness/report/TextReport.ts"
 import * as Report from "../../../../src/harness/checker/Report.ts"
 import { headline } from "../../../../src/harness/report/recording/Headline.ts"

@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { applyScript } from "../../../src/harness/playground/Script.ts"
+import { applyScript } from "../../../src/harness/drivers/ActionScript.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
 import { assertMentions } from "../../Mentions.ts"

@@ -8,7 +8,7 @@
  */
 import type { Cluster } from "./Attendance.ts"
 import * as Forecast from "./Forecast.ts"
-import * as Settings from "../gossip/Settings.ts"
+import * as Settings from "../../node/gossip/Settings.ts"
 
 /** The limits that a plan must meet. Times in ms. */
 export interface Limits {

@@ -7,14 +7,14 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Forecast from "../../../src/node/planning/Forecast.ts"
-import type { Kind } from "../../../src/node/planning/Latency.ts"
-import * as Waits from "../../../src/node/planning/Waits.ts"
+import * as Forecast from "../../../src/harness/planning/Forecast.ts"
+import type { Kind } from "../../../src/harness/planning/Latency.ts"
+import * as Waits from "../../../src/harness/planning/Waits.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Scatter from "../../../src/harness/world/network/Scatter.ts"
 import * as Sample from "../../tools/figures/Sample.ts"
-import { standard } from "../../harness/drivers/simulation/Standard.ts"
+import { standard } from "../drivers/simulation/Standard.ts"
 
 /** A cluster, its settings, and for how many seconds and with how many seeds it is simulated. */
 interface Case {

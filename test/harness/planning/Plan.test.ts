@@ -2,9 +2,9 @@
  * The guarantees of a plan. The accuracy of forecasts is tested separately.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Cluster } from "../../../src/node/planning/Attendance.ts"
-import * as Forecast from "../../../src/node/planning/Forecast.ts"
-import * as Plan from "../../../src/node/planning/Plan.ts"
+import type { Cluster } from "../../../src/harness/planning/Attendance.ts"
+import * as Forecast from "../../../src/harness/planning/Forecast.ts"
+import * as Plan from "../../../src/harness/planning/Plan.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 
 const cluster: Cluster = { node_count: 25, rate: 100, latency: 100, latency_dist: "constant", time_limit: 20_000 }

@@ -8,7 +8,7 @@ import * as Record from "effect/Record"
 import * as Result from "effect/Result"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import * as Scenario from "../drivers/Scenario.ts"
+import * as Scenario from "./Scenario.ts"
 import { list, number } from "../../node/text/Words.ts"
 import { Fault } from "../history/History.ts"
 

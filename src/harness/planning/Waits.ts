@@ -7,7 +7,7 @@
  * their mean. It is the stationary distribution of a Markov chain whose transition is `Wait.adapt`.
  */
 import * as Latency from "./Latency.ts"
-import * as Wait from "../gossip/data/Wait.ts"
+import * as Wait from "../../node/gossip/data/Wait.ts"
 
 /** The maximum lateness of a node's timer. It was measured under Maelstrom, and is the simulator's default. */
 export const timerLatenessMs = 1.2

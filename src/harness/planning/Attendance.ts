@@ -7,8 +7,8 @@
  * Every forecast is derived from this model.
  */
 import * as Latency from "./Latency.ts"
-import type { SettingsShape } from "../gossip/Settings.ts"
-import * as Wait from "../gossip/data/Wait.ts"
+import type { SettingsShape } from "../../node/gossip/Settings.ts"
+import * as Wait from "../../node/gossip/data/Wait.ts"
 import * as Waits from "./Waits.ts"
 
 /** A cluster and its clients, as Maelstrom runs them. The fields are those of a scenario. Times in ms. */
