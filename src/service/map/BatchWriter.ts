@@ -21,17 +21,10 @@ export const BatchWriter = Context.Reference<BatchWriter>("maelstrom-gossip/map/
   defaultValue: () => () => Effect.die(new Error("this node has no map"))
 })
 
-/** The map's registered component. `ask` is a method, so that it may take a request that is not on the wire. */
-interface Handle {
-  ask(request: { readonly type: string }): Effect.Effect<WireBody | undefined>
-}
-
 const decodeReply = Schema.decodeUnknownSync(PutAllOk)
 
-/** Makes the writer of a node. */
+/** Makes the writer of a node from the `ask` of the map's component. */
 export const make =
-  (handle: Handle): BatchWriter =>
-  (puts) => {
-    const request: PutAll = { type: "map_put_all", puts }
-    return Effect.map(handle.ask(request), (reply) => decodeReply(reply).refusals)
-  }
+  (ask: (request: PutAll) => Effect.Effect<WireBody | undefined>): BatchWriter =>
+  (puts) =>
+    Effect.map(ask({ type: "map_put_all", puts }), (reply) => decodeReply(reply).refusals)

@@ -161,7 +161,7 @@ export const component = (
   settings: SettingsShape,
   selection: Selection,
   options: Gossip.Options = Gossip.defaultOptions
-): Component.Component<State, Request, Sent> => {
+): Component.Component<State, Request, Sent, never, PutAll> => {
   const holding = (table: Table, from = bound(settings)): State =>
     initial(Gossip.initial(table, from, selection, options))
   return {

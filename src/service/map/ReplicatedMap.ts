@@ -375,7 +375,7 @@ const make = Effect.gen(function* () {
     watch: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => changesIn(advance, prefix)),
     mirror: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => eventsIn(advance, prefix))
   })
-  return Context.add(Context.make(ReplicatedMap, map), BatchWriter.BatchWriter, BatchWriter.make({ ask }))
+  return Context.add(Context.make(ReplicatedMap, map), BatchWriter.BatchWriter, BatchWriter.make(ask))
 })
 
 /**

@@ -4,6 +4,7 @@
  * survives a concurrent remove.
  */
 import * as Arr from "effect/Array"
+import * as Result from "effect/Result"
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
@@ -47,19 +48,25 @@ interface Replaced {
 }
 
 /** The versions of a key that the node holds, and those that the client has named. */
-const findReplaced = (table: Table, key: string, named: ReadonlyArray<string>): Replaced | Admission.Refusal => {
+const findReplaced = (
+  table: Table,
+  key: string,
+  named: ReadonlyArray<string>
+): Result.Result<Replaced, Admission.Refusal> => {
   const held = heldVersions(table, key)
   const dots: Array<Version.Dot> = [...held]
   let unknownCount = 0
   for (const text of named) {
     const parsed = Version.parse(text, key)
-    if (parsed === undefined)
-      return Admission.refusal("invalid", `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`)
+    if (parsed === undefined) {
+      const reason = `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`
+      return Result.fail(Admission.refusal("invalid", reason))
+    }
     dots.push(...parsed)
     unknownCount += parsed.filter((dot) => table.dots.find(dot) === undefined).length
   }
   const freedBytes = held.reduce((sum, version) => sum + heapBytesOf(version), 0)
-  return { dots, hasUnknown: unknownCount > 0, addedBytes: rangeBytes.heap * unknownCount - freedBytes }
+  return Result.succeed({ dots, hasUnknown: unknownCount > 0, addedBytes: rangeBytes.heap * unknownCount - freedBytes })
 }
 
 const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone"> =>
@@ -92,14 +99,16 @@ const putAll = (
   state: State,
   puts: ReadonlyArray<Omit<typeof Put.Type, "type">>,
   env: Env
-): readonly [Step, ReadonlyArray<Version.Dot | Admission.Refusal>] => {
+): readonly [Step, ReadonlyArray<Result.Result<Version.Dot, Admission.Refusal>>] => {
   const table = tableOf(state)
   const deltas: Array<Deltas.Delta> = []
   let [nextDot, admittedBytes, hasRemovedUnknown] = [state.nextDot, 0, false]
   const results = puts.map(({ key, replaces = [], ttl_ms, value }) => {
     const packed = Packed.pack(value)
-    const replaced = checkValueSize(state, key, packed) ?? findReplaced(table, key, replaces)
-    if ("kind" in replaced) return replaced
+    const tooLarge = checkValueSize(state, key, packed)
+    const found = tooLarge === undefined ? findReplaced(table, key, replaces) : Result.fail(tooLarge)
+    if (Result.isFailure(found)) return Result.fail(found.failure)
+    const replaced = found.success
     const dot = takeDot(state, nextDot, replaced.dots, env)
     const delta: Deltas.Delta = {
       put: [dot.writer, dot.seq, nextStamp(state, key), key],
@@ -110,12 +119,12 @@ const putAll = (
     }
     const addedBytes = heapBytesOf({ key, packed }) + replaced.addedBytes
     const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), addedBytes, admittedBytes)
-    if (refusal !== undefined) return refusal
+    if (refusal !== undefined) return Result.fail(refusal)
     deltas.push(delta)
     nextDot = { writer: dot.writer, seq: dot.seq + 1 }
     admittedBytes += addedBytes
     hasRemovedUnknown ||= replaced.hasUnknown
-    return dot
+    return Result.succeed(dot)
   })
   return [commit(deltas.length === 0 ? state : update(state, { nextDot }), deltas, hasRemovedUnknown, env), results]
 }
@@ -124,15 +133,15 @@ const putAll = (
 export const onPut = (state: State, put: typeof Put.Type, env: Env): Step => {
   const [step, results] = putAll(state, [put], env)
   const result = Arr.getUnsafe(results, 0)
-  if ("kind" in result) return refuse(state, result)
-  const version = Version.format({ writer: result.writer, seq: result.seq, key: put.key })
+  if (Result.isFailure(result)) return refuse(state, result.failure)
+  const version = Version.format({ writer: result.success.writer, seq: result.success.seq, key: put.key })
   return withOutputs(step, [reply({ type: "map_put_ok", version })])
 }
 
 /** `map_put_all`. */
 export const onPutAll = (state: State, { puts }: PutAll, env: Env): Step => {
   const [step, results] = putAll(state, puts, env)
-  const refusals = results.map((result) => ("kind" in result ? result : undefined))
+  const refusals = results.map((result) => (Result.isFailure(result) ? result.failure : undefined))
   const notes = refusals.flatMap((refusal) => (refusal === undefined ? [] : Admission.notesOn("map", refusal)))
   return withOutputs(step, [reply({ type: "map_put_all_ok", refusals }), ...notes])
 }
@@ -142,8 +151,9 @@ export const onPutAll = (state: State, { puts }: PutAll, env: Env): Step => {
  * removal is refused, because the key may be about to arrive.
  */
 export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Type, env: Env): Step => {
-  const replaced = findReplaced(tableOf(state), key, replaces)
-  if ("kind" in replaced) return refuse(state, replaced)
+  const found = findReplaced(tableOf(state), key, replaces)
+  if (Result.isFailure(found)) return refuse(state, found.failure)
+  const replaced = found.success
   if (replaced.dots.length === 0 && !state.gossip.initialSync.isDone)
     return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   const delta = removalOf(replaced.dots)

@@ -85,16 +85,16 @@ export class ScriptedMap {
     })
   }
 
-  step(input: Input<Request>, at = 0): ReadonlyArray<Message> {
+  step(input: Input<Request | PutAll>, at = 0): ReadonlyArray<Message> {
     return this.#apply((state, env) => this.component.step(state, input, env), at)
   }
 
-  receive(from: string, message: Request): ReadonlyArray<Message> {
+  receive(from: string, message: Request | PutAll): ReadonlyArray<Message> {
     return this.step({ _tag: "Received", from, to: "n1", id: 1, isReply: false, message })
   }
 
   /** A client's request, and the first reply of that step. */
-  ask(message: Request): Message {
+  ask(message: Request | PutAll): Message {
     return this.receive("client", message).find(({ to }) => to === "client") ?? assert.fail("there is no reply")
   }
 
@@ -108,8 +108,7 @@ export class ScriptedMap {
 
   /** A batch, as the HTTP server hands it over. Returns the kind of each put's refusal, or null if it was stored. */
   putAll(puts: PutAll["puts"]): ReadonlyArray<string | null> {
-    const request: { readonly type: string } = { type: "map_put_all", puts } as PutAll
-    const refusals: ReadonlyArray<{ kind: string } | null> = this.ask(request as Request)["refusals"]
+    const refusals: ReadonlyArray<{ kind: string } | null> = this.ask({ type: "map_put_all", puts })["refusals"]
     return refusals.map((refusal) => refusal?.kind ?? null)
   }
 

@@ -119,12 +119,19 @@ type Callback<Args extends ReadonlyArray<unknown>, Result> = NoInfer<{ of(...arg
 
 /**
  * A component. `Request`, `Body` and `Reply` are unions of messages tagged by `type`: what it handles, what it sends,
- * and what others reply to its calls.
+ * and what others reply to its calls. `Local` is the union of further requests that only `tell` and `ask` of
+ * {@link register} can make. They have no schema in `requests`, so no client or peer can send them.
  *
  * @category models
  * @since 0.1.0
  */
-export interface Component<State, Request extends Tagged, Body extends Tagged, Reply extends Tagged = never> {
+export interface Component<
+  State,
+  Request extends Tagged,
+  Body extends Tagged,
+  Reply extends Tagged = never,
+  Local extends Tagged = never
+> {
   /** Names the component's slice of the node's state; unique among the components of a node. */
   readonly name: string
   /** The messages that it handles: `Message.union(…)`. */
@@ -165,7 +172,7 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
     state: State,
     // `Body` and `Reply` are inferred from the schemas. An `Input` annotation that omits them must not narrow them to
     // `never`.
-    input: Input<Request, NoInfer<Body>, NoInfer<Reply>>,
+    input: Input<Request | NoInfer<Local>, NoInfer<Body>, NoInfer<Reply>>,
     env: Env
   ) => Step<State, Body, NoInfer<Reply>>
   /**
@@ -464,8 +471,12 @@ export const register = Effect.fnUntraced(function* <
   State,
   Request extends Tagged,
   Body extends Tagged,
-  Reply extends Tagged = never
->(component: Component<State, Request, Body, Reply>, { override = false }: { readonly override?: boolean } = {}) {
+  Reply extends Tagged = never,
+  Local extends Tagged = never
+>(
+  component: Component<State, Request, Body, Reply, Local>,
+  { override = false }: { readonly override?: boolean } = {}
+) {
   const ref = yield* NodeState
   const self = yield* Self
   const journal = yield* Placement.bindLate(Journal)
@@ -518,7 +529,7 @@ export const register = Effect.fnUntraced(function* <
       return next
     })
   )
-  const ask = (request: Request): Effect.Effect<WireBody | undefined> =>
+  const ask = (request: Request | Local): Effect.Effect<WireBody | undefined> =>
     Effect.withFiber((fiber) => {
       const what = `${name}, ${request.type}`
       let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
@@ -546,6 +557,6 @@ export const register = Effect.fnUntraced(function* <
       )
       return Effect.flatMap(handled, () => answer)
     })
-  const tell = (request: Request): Effect.Effect<void> => Effect.asVoid(ask(request))
+  const tell = (request: Request | Local): Effect.Effect<void> => Effect.asVoid(ask(request))
   return { state, changes, tell, ask }
 })

@@ -3,6 +3,7 @@
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Compiled from "../../../node/protocol/Compiled.ts"
 import * as Issue from "../../../node/protocol/Issue.ts"
@@ -52,13 +53,15 @@ const listRefused = (texts: ReadonlyArray<string>): Response => {
 }
 
 /** The put for an entry, or the reason why it is not written. */
-const putOf = ({ key, node, ttl_ms, value }: Entry): typeof Put.Type | Problems.Problem => {
-  if (node !== undefined) return announced
-  if (ttl_ms === 0) return expired
+const putOf = ({ key, node, ttl_ms, value }: Entry): Result.Result<typeof Put.Type, Problems.Problem> => {
+  if (node !== undefined) return Result.fail(announced)
+  if (ttl_ms === 0) return Result.fail(expired)
   const put = decodePut(
     ttl_ms === undefined ? { type: "map_put", key, value } : { type: "map_put", key, value, ttl_ms }
   )
-  return put instanceof Compiled.DecodeFailure ? Problems.ofRefusal("invalid", Issue.format(put.issue)) : put
+  return put instanceof Compiled.DecodeFailure
+    ? Result.fail(Problems.ofRefusal("invalid", Issue.format(put.issue)))
+    : Result.succeed(put)
 }
 
 /**
@@ -67,9 +70,9 @@ const putOf = ({ key, node, ttl_ms, value }: Entry): typeof Put.Type | Problems.
  */
 const writeChunk = Effect.fnUntraced(function* (write: BatchWriter, entries: ReadonlyArray<Entry>) {
   const checked = entries.map(putOf)
-  const refusals = (yield* write(checked.filter((one) => "key" in one))).values()
+  const refusals = (yield* write(Arr.getSuccesses(checked))).values()
   const problems = checked.map((one) => {
-    if (!("key" in one)) return one
+    if (Result.isFailure(one)) return one.failure
     const refusal = refusals.next().value
     return refusal && Problems.ofRefusal(refusal.kind, refusal.text)
   })
