@@ -8,6 +8,7 @@ import { isComposite, key as canonical, type Value } from "../../../node/protoco
 import { findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"
+import { VersionIndex } from "./VersionIndex.ts"
 
 type List = ReadonlyArray<Value>
 
@@ -142,13 +143,6 @@ const findUnexpectedElement = (key: Value, { list, transaction }: Read, writes: 
   return [{ name: "unexpected-element", text, requests: [transaction] }]
 }
 
-/** A version of a list, identified by its last element. */
-interface MutableVersion extends Version {
-  writer: number | undefined
-  readonly readers: Array<number>
-  readonly overwriters: Array<number>
-}
-
 /** Appends a vertex to an ascending list, unless it is already the last. */
 const pushUnique = (vertices: Array<number>, vertex: number): void => {
   if (vertices.at(-1) !== vertex) vertices.push(vertex)
@@ -158,16 +152,8 @@ const pushUnique = (vertices: Array<number>, vertex: number): void => {
 const buildVersions = (
   included: ReadonlyArray<Transaction>,
   orders: ReadonlyMap<string, List>
-): ReadonlyArray<MutableVersion> => {
-  const versions = new Map<string, MutableVersion>()
-  const getVersion = (key: Value, value: Value): MutableVersion => {
-    const name = `${canonical(key)} ${canonical(value)}`
-    const found = versions.get(name)
-    if (found !== undefined) return found
-    const created: MutableVersion = { key, value, writer: undefined, readers: [], overwriters: [] }
-    versions.set(name, created)
-    return created
-  }
+): ReadonlyArray<Version> => {
+  const versions = new VersionIndex()
   const before = new Map<string, { readonly element: Value }>()
   for (const [name, order] of orders) {
     for (const [index, element] of order.entries()) {
@@ -177,18 +163,18 @@ const buildVersions = (
   for (const [vertex, transaction] of included.entries()) {
     for (const [f, key, value] of steps(transaction)) {
       if (f === "r") {
-        if (transaction.ending === "ok") pushUnique(getVersion(key, elements(value).at(-1) ?? null).readers, vertex)
+        if (transaction.ending === "ok") pushUnique(versions.get(key, elements(value).at(-1) ?? null).readers, vertex)
         continue
       }
       const name = canonical(key)
       const previous = before.get(`${name} ${canonical(value)}`) ?? {
         element: orders.get(name)?.at(-1) ?? null
       }
-      getVersion(key, value).writer = vertex
-      pushUnique(getVersion(key, previous.element).overwriters, vertex)
+      versions.get(key, value).writer = vertex
+      pushUnique(versions.get(key, previous.element).overwriters, vertex)
     }
   }
-  return [...versions.values()]
+  return versions.all()
 }
 
 /** Removes duplicates from a list, keeping the first occurrence. */

@@ -9,6 +9,7 @@ import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import { accesses, findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"
+import { VersionIndex } from "./VersionIndex.ts"
 
 /**
  * Finds reads that contradict their own transaction (`internal`), or see a value that was never written, aborted (G1a)
@@ -54,22 +55,16 @@ const findReadAnomalies = (transaction: Transaction, writes: WriteIndex): Readon
   return anomalies
 }
 
-/** A version of a key while it is being built. */
-interface MutableVersion extends Version {
-  writer: number | undefined
-  readonly readers: Array<number>
-  readonly overwriters: Array<number>
-  /** The version that the writer had read. */
-  previous: MutableVersion | undefined
-}
-
 /** Finds a cycle in the version order, or returns none. Each version has at most one predecessor. */
-const findVersionCycle = (versions: Iterable<MutableVersion>): ReadonlyArray<MutableVersion> => {
-  const checked = new Set<MutableVersion>()
+const findVersionCycle = (
+  versions: ReadonlyArray<Version>,
+  predecessors: ReadonlyMap<Version, Version>
+): ReadonlyArray<Version> => {
+  const checked = new Set<Version>()
   for (const start of versions) {
-    const path: Array<MutableVersion> = []
-    let version: MutableVersion | undefined = start
-    for (; version !== undefined && !checked.has(version); version = version.previous) {
+    const path: Array<Version> = []
+    let version: Version | undefined = start
+    for (; version !== undefined && !checked.has(version); version = predecessors.get(version)) {
       checked.add(version)
       path.push(version)
     }
@@ -83,30 +78,25 @@ const findVersionCycle = (versions: Iterable<MutableVersion>): ReadonlyArray<Mut
 export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
   const writes = new WriteIndex(transactions)
   const included = transactions.filter(({ ending }) => ending === "ok")
-  const versions = new Map<string, MutableVersion>()
-  const getVersion = (key: Value, value: Value): MutableVersion => {
-    const name = `${canonical(key)} ${canonical(value)}`
-    const found = versions.get(name)
-    if (found !== undefined) return found
-    const created: MutableVersion = { key, value, writer: undefined, readers: [], overwriters: [], previous: undefined }
-    versions.set(name, created)
-    return created
-  }
+  const index = new VersionIndex()
+  // For each version, the version that its writer had read.
+  const predecessors = new Map<Version, Version>()
   for (const [vertex, transaction] of included.entries()) {
     for (const { key, read, written } of accesses(transaction)) {
-      const seen = read === undefined ? undefined : getVersion(key, read)
+      const seen = read === undefined ? undefined : index.get(key, read)
       seen?.readers.push(vertex)
       if (written === undefined) continue
-      const version = getVersion(key, written)
+      const version = index.get(key, written)
       version.writer = vertex
       // Writing null leaves the key as if it were missing.
-      if (written !== null) getVersion(key, null).overwriters.push(vertex)
+      if (written !== null) index.get(key, null).overwriters.push(vertex)
       if (seen === undefined || seen.value === null) continue
       seen.overwriters.push(vertex)
-      version.previous = seen
+      predecessors.set(version, seen)
     }
   }
-  const cycle = findVersionCycle(versions.values())
+  const versions = index.all()
+  const cycle = findVersionCycle(versions, predecessors)
   const [first] = cycle
   const cyclic: ReadonlyArray<Anomaly> =
     first === undefined
@@ -122,9 +112,9 @@ export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
     included,
     versions:
       first === undefined
-        ? [...versions.values()]
-        : [...versions.values()].map((version) => (version.value === null ? version : { ...version, overwriters: [] })),
-    futureReaders: [...versions.values()].flatMap(({ readers, writer }) =>
+        ? versions
+        : versions.map((version) => (version.value === null ? version : { ...version, overwriters: [] })),
+    futureReaders: versions.flatMap(({ readers, writer }) =>
       writer !== undefined && readers.includes(writer) ? [writer] : []
     ),
     anomalies: [
