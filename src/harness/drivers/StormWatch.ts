@@ -111,14 +111,13 @@ const countCopy = ({ cascade: { tallies }, cause, hop, message }: Caused): Tally
   const { hash, isCopy } = digest(message)
   if (cause === undefined || hash === undefined || !isCopy) return undefined
   const key = `${digest(cause).hash} ${hash}`
-  const tally = tallies.get(key) ?? {
+  const tally = tallies.getOrInsertComputed(key, () => ({
     copies: new Copies(message),
     cause,
     firstHop: hop,
     isSentAgain: false,
     recent: []
-  }
-  tallies.set(key, tally)
+  }))
   tally.copies.add(message)
   tally.isSentAgain ||= hop !== tally.firstHop
   tally.recent.push(message)

@@ -116,11 +116,7 @@ export const overlapping = <A>(baseline: A, apply: (value: A) => void): ((value:
 /** Calls `make` at most once per node, and caches the result. */
 const memoizePerNode = <A>(make: (node: NodeId) => A) => {
   const cache = new Map<NodeId, A>()
-  return (node: NodeId): A => {
-    const entry = cache.get(node) ?? make(node)
-    cache.set(node, entry)
-    return entry
-  }
+  return (node: NodeId): A => cache.getOrInsertComputed(node, make)
 }
 
 /** Makes an injector that mutates these network conditions and controls these nodes and their broker. */

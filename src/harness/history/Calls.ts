@@ -93,11 +93,8 @@ export const find = ({
     },
     (message) => {
       const key = keyOf(message.src, message.dest, ids.get(message))
-      if (isService.has(message.dest)) {
-        const queue = queues.get(key) ?? { all: [], answered: 0 }
-        queues.set(key, queue)
-        queue.all.push(message)
-      } else if (ids.has(message)) latest.set(key, message)
+      if (isService.has(message.dest)) queues.getOrInsert(key, { all: [], answered: 0 }).all.push(message)
+      else if (ids.has(message)) latest.set(key, message)
     }
   )
   return { idOf: (message) => ids.get(message), requestOf: (message) => requests.get(message) }

@@ -30,7 +30,7 @@ const pairById = ({ nodes, transmissions }: Traffic, { idOf, requestOf }: Calls)
       const request = requestOf(reply)
       if (request === undefined) return
       const copy = unanswered.get(keyOf(request))?.pop() ?? request
-      if (reply.type === "error" && !errors.has(copy)) errors.set(copy, reply)
+      if (reply.type === "error") errors.getOrInsert(copy, reply)
     },
     (message) => unanswered.get(keyOf(message))?.push(message)
   )

@@ -256,9 +256,8 @@ export const makeTextCheck = (): CheckText => {
   const kinds = new Map<string, string>()
   return (kind, text) => {
     if (kind === "keyword" && microOperations.has(text)) return undefined
-    const first = kinds.get(text)
-    if (first === undefined) kinds.set(text, kind)
-    return first === undefined || first === kind
+    const first = kinds.getOrInsert(text, kind)
+    return first === kind
       ? undefined
       : `${excerpt(text)} is a ${kind} here and a ${first} earlier, which judge cannot tell apart; rename one`
   }

@@ -37,7 +37,7 @@ export const add = (caveats: Caveats, index: number, outcome: Outcome): Caveats 
   const { failure, ineffectiveFaults = [], nodeCount, overload, requestCount } = outcome
   if (failure !== undefined) return caveats
   const [warnings, faults] = [new Map(caveats.warnings), new Map(caveats.faults)]
-  for (const [kind, lines] of outcome.warnings ?? []) if (!warnings.has(kind)) warnings.set(kind, { index, lines })
+  for (const [kind, lines] of outcome.warnings ?? []) warnings.getOrInsert(kind, { index, lines })
   for (const kind of new Set(outcome.faults)) {
     const before = faults.get(kind) ?? { runs: 0 }
     const found = ineffectiveFaults.find(({ fault }) => fault === kind)

@@ -19,17 +19,14 @@ const seriesOf = (route: Route | undefined) => {
       attributes,
       boundaries
     }),
-    counterOf: (status: number): Metric.Counter<number> => {
-      const known = counters.get(status)
-      if (known !== undefined) return known
-      const counter = Metric.counter("gossip_http_requests", {
-        description: "HTTP requests that were answered",
-        attributes: { ...attributes, status: String(status) },
-        incremental: true
-      })
-      counters.set(status, counter)
-      return counter
-    }
+    counterOf: (status: number): Metric.Counter<number> =>
+      counters.getOrInsertComputed(status, () =>
+        Metric.counter("gossip_http_requests", {
+          description: "HTTP requests that were answered",
+          attributes: { ...attributes, status: String(status) },
+          incremental: true
+        })
+      )
   }
 }
 

@@ -211,11 +211,8 @@ export const answerDue = (state: State, nowMs: number, isTick = true): Step => {
   const [idle, woken] = IdlePolls.wake(state.idlePolls, log, wakesAll ? Infinity : nowMs)
   // Polls with the same position and prefix share one reply body, so that it is serialized only once.
   const shared = new Map<string, Polled>()
-  const pollOnce = ({ next, prefix }: IdlePolls.LongPoll): Polled => {
-    const polled = shared.get(`${next} ${prefix}`) ?? poll(state, next, prefix)
-    shared.set(`${next} ${prefix}`, polled)
-    return polled
-  }
+  const pollOnce = ({ next, prefix }: IdlePolls.LongPoll): Polled =>
+    shared.getOrInsertComputed(`${next} ${prefix}`, () => poll(state, next, prefix))
   const polls = [...state.pendingPolls, ...woken]
   const [waiting, outputs] = LongPolls.answerWithinBudget(polls, nowMs, (watcher, hasRoom) => {
     const { body, bytes, hasChanges, next } = hasRoom ? pollOnce(watcher) : noChanges(state, watcher.next)

@@ -84,7 +84,7 @@ export const formatMessage = ({ msg }: Message): string => `message ${canonical(
 
 /** Records a message's offset. Logs start at 0, and Jepsen ignores negative offsets. */
 const recordOffset = ({ offsets }: Message, offset: number, by: Send | Poll): void => {
-  if (offset >= 0 && !offsets.has(offset)) offsets.set(offset, by)
+  if (offset >= 0) offsets.getOrInsert(offset, by)
 }
 
 /** Sorts the messages of a log by offset, and sets their `first` and `last` indices. */
@@ -108,11 +108,14 @@ export const inferLog = (key: string, requests: ReadonlyArray<LogOperation>): Lo
   const messages = new Map<number | string, Message>()
   const messageOf = (msg: Value): Message => {
     const name = Predicate.isNumber(msg) ? msg : canonical(msg)
-    const found = messages.get(name)
-    if (found !== undefined) return found
-    const message: Message = { msg, sends: [], offsets: new Map(), poll: undefined, first: -1, last: -1 }
-    messages.set(name, message)
-    return message
+    return messages.getOrInsertComputed(name, () => ({
+      msg,
+      sends: [],
+      offsets: new Map(),
+      poll: undefined,
+      first: -1,
+      last: -1
+    }))
   }
   const observations = requests.map((by): Observation => {
     if (by.f === "send") {

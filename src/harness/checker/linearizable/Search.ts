@@ -94,9 +94,7 @@ const makeSuccessors = (pending: Iterable<Pending>): ((state: State) => Readonly
     if (isRead(step)) continue
     // An optional step must not substitute for a definite one that ends later.
     const kind = `${from} ${to} ${!step.isDefinite && step.end < Infinity}`
-    const same = kinds.get(kind)
-    if (same === undefined) kinds.set(kind, [entry])
-    else same.push(entry)
+    kinds.getOrInsert(kind, []).push(entry)
   }
   return ({ bits, value }) =>
     Array.from(kinds.values(), (same): ReadonlyArray<State> => {

@@ -134,7 +134,7 @@ export const firstReplacements = (history: KeyHistory, seenUntil: SeenUntil): Re
   const take = makeTaker(history, seenUntil)
   const replacements = new Map<Put, Write>()
   for (const write of history.updates.filter(isWrite)) {
-    for (const put of take(write)) if (!replacements.has(put)) replacements.set(put, write)
+    for (const put of take(write)) replacements.getOrInsert(put, write)
   }
   return replacements
 }

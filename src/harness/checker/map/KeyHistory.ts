@@ -188,7 +188,7 @@ class Splitter {
   }
 
   #draftOf(key: string): Draft {
-    const draft = this.drafts.get(key) ?? {
+    return this.drafts.getOrInsertComputed(key, () => ({
       key,
       updates: [],
       observations: [],
@@ -196,9 +196,7 @@ class Splitter {
       versions: new Map(),
       byVersion: new Map(),
       byValue: new Map()
-    }
-    this.drafts.set(key, draft)
-    return draft
+    }))
   }
 
   #noteVersion({ byVersion, versions }: Draft, source: Source, version: string): void {

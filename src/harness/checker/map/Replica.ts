@@ -115,7 +115,7 @@ export class Replica {
 
   #markGone(put: Put, operation: MapOperation): void {
     this.#held.delete(put)
-    if (!this.#removed.has(put)) this.#removed.set(put, operation)
+    this.#removed.getOrInsert(put, operation)
   }
 
   #report(name: string, put: Put, what: string, evidence: ReadonlyArray<MapOperation>): void {

@@ -38,10 +38,10 @@ export const make = (disturbances: Disturbances) => {
   const allowedMs = boundMs + 4 * disturbances.delayMs
   const excusesByLink = new Map<string, Periods>()
   const hasHeard = ({ completed, invoked, node }: Observation["read"], peer: NodeId): boolean => {
-    const periods =
-      excusesByLink.get(`${peer} ${node}`) ??
-      new Periods(disturbances.faults.filter(({ fault }) => excuses(fault, peer, node)))
-    excusesByLink.set(`${peer} ${node}`, periods)
+    const periods = excusesByLink.getOrInsertComputed(
+      `${peer} ${node}`,
+      () => new Periods(disturbances.faults.filter(({ fault }) => excuses(fault, peer, node)))
+    )
     return !periods.overlaps(invoked - allowedMs, completed)
   }
   /** Whether a read lacks `put`: it shows no value, or an earlier put that `put` replaced at the same node. */

@@ -118,11 +118,8 @@ const findRefused = (history: History): ReadonlySet<Transmission> => {
   if (errors.length === 0) return new Set()
   const { requestOf } = Calls.find(history)
   const keptValues = new Map<NodeId, ReadonlySet<string>>()
-  const hasKept = (node: NodeId, value: Value): boolean => {
-    const kept = keptValues.get(node) ?? findKeptValues(history, node)
-    keptValues.set(node, kept)
-    return kept.has(key(value))
-  }
+  const hasKept = (node: NodeId, value: Value): boolean =>
+    keptValues.getOrInsertComputed(node, () => findKeptValues(history, node)).has(key(value))
   return new Set(
     errors.flatMap((error) => {
       const request = requestOf(error)
@@ -192,11 +189,7 @@ export const fromCarriages = (messages: ReadonlyArray<Carriage>): Courses => {
   const byValue = new Map<string, { readonly value: Value; readonly carriers: Array<ReturnType<typeof arrivalOf>> }>()
   for (const message of messages) {
     const arrival = arrivalOf(message)
-    for (const { id, value } of message.values) {
-      const found = byValue.get(id)
-      if (found === undefined) byValue.set(id, { value, carriers: [arrival] })
-      else found.carriers.push(arrival)
-    }
+    for (const { id, value } of message.values) byValue.getOrInsert(id, { value, carriers: [] }).carriers.push(arrival)
   }
   return {
     byKey: new Map([...byValue].map(([id, { carriers, value }]) => [id, courseOf(value, carriers)])),

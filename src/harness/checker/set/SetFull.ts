@@ -155,15 +155,9 @@ const scanHistory = <Op extends Operation>(
   { added: addedBy, shown: shownBy }: SetOperations<Op>
 ): Scan<Op> => {
   const elements = new Map<number | string, Element>()
-  const elementOf = (value: Value, isAdded: boolean): Element => {
-    const id = mapKey(value)
-    const previousInvoked = elements.get(id)
-    if (previousInvoked !== undefined) return previousInvoked
-    const nothing = { acknowledged: false, known: Infinity, shown: -Infinity, missed: -Infinity, lastList: -1 }
-    const element: Element = { value, isAdded, ...nothing }
-    elements.set(id, element)
-    return element
-  }
+  const nothing = { acknowledged: false, known: Infinity, shown: -Infinity, missed: -Infinity, lastList: -1 }
+  const elementOf = (value: Value, isAdded: boolean): Element =>
+    elements.getOrInsertComputed(mapKey(value), () => ({ value, isAdded, ...nothing }))
 
   let attempts = 0
   for (const operation of operations) {
@@ -189,9 +183,7 @@ const scanHistory = <Op extends Operation>(
     const shown = "source" in values ? values : { source: operation, length: values.length, get: refetch(operation) }
     const { completed, final, invoked, node } = operation
     const read = { operation, node, invoked, completed, shown }
-    const same = lists.get(shown.source)
-    if (same === undefined) lists.set(shown.source, [read])
-    else same.push(read)
+    lists.getOrInsert(shown.source, []).push(read)
     if (final) finals.set(node, read)
   }
   // A long run has many reads, and each may list every value. So only one list is held at a time, and reads that show
@@ -212,7 +204,7 @@ const scanHistory = <Op extends Operation>(
       const { known = Infinity, shown = -Infinity } = bounds[index] ?? {}
       for (const element of listed.slice(from, length)) {
         if (element.lastList === listIndex) {
-          if (!duplicated.has(element)) duplicated.set(element, operation)
+          duplicated.getOrInsert(element, operation)
           continue
         }
         element.missed = Math.max(

@@ -18,9 +18,7 @@ export interface Access {
 export const accesses = (transaction: Transaction): ReadonlyArray<Access> => {
   const byKey = new Map<string, Access>()
   for (const [f, key, value] of steps(transaction)) {
-    const name = canonical(key)
-    const access: Access = byKey.get(name) ?? { key, read: undefined, written: undefined }
-    byKey.set(name, access)
+    const access = byKey.getOrInsert(canonical(key), { key, read: undefined, written: undefined })
     if (f !== "r") access.written = value
     else if (access.written === undefined && access.read === undefined) access.read = value
   }
@@ -83,9 +81,7 @@ export const findLostUpdates = (transactions: ReadonlyArray<Transaction>): Reado
     for (const { key, read, written } of accesses(transaction)) {
       if (read === undefined || written === undefined) continue
       const name = `key ${canonical(key)}, where each had read ${canonical(read)}`
-      const same = updates.get(name)
-      if (same === undefined) updates.set(name, [transaction])
-      else same.push(transaction)
+      updates.getOrInsert(name, []).push(transaction)
     }
   }
   return [...updates].flatMap(([where, requests]) =>

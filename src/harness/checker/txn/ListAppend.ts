@@ -46,12 +46,11 @@ const findReadAnomalies = (transaction: Transaction, writes: WriteIndex): Readon
   const all = steps(transaction)
   for (const [index, [f, key, value]] of all.entries()) {
     const name = canonical(key)
-    const view = lists.get(name)
     if (f !== "r") {
-      if (view === undefined) lists.set(name, { read: undefined, appended: [value] })
-      else view.appended.push(value)
+      lists.getOrInsert(name, { read: undefined, appended: [] }).appended.push(value)
       continue
     }
+    const view = lists.get(name)
     const shown = `#1 read ${canonical(value)} of key ${name}`
     if (isConsistent && view !== undefined && !isConsistentWith(view, value)) {
       isConsistent = false
@@ -96,12 +95,9 @@ const nonEmptyReads = (transactions: ReadonlyArray<Transaction>): Iterable<Reads
       const list = elements(value)
       if (f !== "r" || list.length === 0) continue
       const read = { transaction, list }
-      const reads = byKey.get(canonical(key))
-      if (reads === undefined) byKey.set(canonical(key), { key, longest: read, all: [read] })
-      else {
-        reads.all.push(read)
-        if (list.length > reads.longest.list.length) reads.longest = read
-      }
+      const reads = byKey.getOrInsert(canonical(key), { key, longest: read, all: [] })
+      reads.all.push(read)
+      if (list.length > reads.longest.list.length) reads.longest = read
     }
   }
   return byKey.values()

@@ -211,9 +211,7 @@ export const attribute = (
       const operation = (sender === undefined ? fromClient(message) : fromServer(message, sender))?.operation
       if (operation === undefined) return
       owners.set(message, operation)
-      const same = messages.get(operation)
-      if (same === undefined) messages.set(operation, [message])
-      else same.push(message)
+      messages.getOrInsert(operation, []).push(message)
     },
     (message, at) => {
       const [loop, handle] = [loops.get(message.dest), handlers.get(message)]

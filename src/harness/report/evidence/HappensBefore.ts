@@ -37,8 +37,7 @@ export const findUnreachable = (
 
   const visit = (operation: Operation) => {
     if (sources.has(operation.node)) reachable.add(operation)
-    else if (!unreachable.has(operation))
-      unreachable.set(operation, { operation, amnesia: amnesias.get(operation.node) })
+    else unreachable.getOrInsert(operation, { operation, amnesia: amnesias.get(operation.node) })
   }
   const wipe = (period: FaultPeriod) => {
     if (period.fault._tag !== "Amnesia" || period.fault.disks === true) return

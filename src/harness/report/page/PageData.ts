@@ -209,8 +209,7 @@ const traffic = (history: History): Traffic => {
     if (!isBetweenServers(transmission)) continue
     const { fate, sent, type } = transmission
     const index = Math.floor(sent / bucket)
-    const ofType = byType.get(type) ?? empty()
-    byType.set(type, ofType)
+    const ofType = byType.getOrInsertComputed(type, empty)
     ofType[index] = (ofType[index] ?? 0) + 1
     if (fate._tag === "Dropped") dropped[index] = (dropped[index] ?? 0) + 1
   }
@@ -230,8 +229,12 @@ const typeCounts = (history: History): ReadonlyArray<TypeCount> => {
   const found = new Map<string, { type: string; betweenNodes: number; withClients: number; dropped: number }>()
   for (const transmission of history.transmissions) {
     const { fate, type } = transmission
-    const count = found.get(type) ?? { type: MessageType.describe(type), betweenNodes: 0, withClients: 0, dropped: 0 }
-    found.set(type, count)
+    const count = found.getOrInsertComputed(type, () => ({
+      type: MessageType.describe(type),
+      betweenNodes: 0,
+      withClients: 0,
+      dropped: 0
+    }))
     if (isBetweenServers(transmission)) count.betweenNodes++
     else count.withClients++
     if (fate._tag === "Dropped") count.dropped++

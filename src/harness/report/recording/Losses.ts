@@ -35,7 +35,7 @@ const findAtNode = (node: number, events: ReadonlyArray<Event>): ReadonlyArray<r
     unconfirmed.delete(value)
   }
   const hold = (value: number, at: number): void => {
-    if (!heldSince.has(value)) heldSince.set(value, at)
+    heldSince.getOrInsert(value, at)
     lacking.delete(value)
     unconfirmed.delete(value)
   }

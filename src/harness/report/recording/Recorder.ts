@@ -30,12 +30,9 @@ const stringTable = (known: ReadonlyArray<string> = []) => {
   const texts = [...known]
   const indices = new Map(known.map((text, index) => [text, index]))
   const intern = (text: string): number => {
-    const found = indices.get(text) ?? texts.length
-    if (found === texts.length) {
-      indices.set(text, found)
-      texts.push(text)
-    }
-    return found
+    const index = indices.getOrInsert(text, texts.length)
+    if (index === texts.length) texts.push(text)
+    return index
   }
   return { texts, intern }
 }

@@ -59,10 +59,13 @@ export class Inspector {
     let hasChanged = false
     for (const { inspection, name } of parts) {
       if (inspection === undefined) continue
-      const tracked = this.#components.get(name) ?? { states: new Map(), lines: new Map(), violated: new Set() }
+      const tracked = this.#components.getOrInsertComputed(name, () => ({
+        states: new Map(),
+        lines: new Map(),
+        violated: new Set()
+      }))
       const state = inspection.stateIn(slices)
       if (tracked.states.has(node) && Object.is(tracked.states.get(node), state)) continue
-      this.#components.set(name, tracked)
       tracked.states.set(node, state)
       defects.push(
         ...checkCluster(name, inspection, tracked, this.#nodes),

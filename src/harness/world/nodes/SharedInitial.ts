@@ -44,14 +44,11 @@ interface Snapshot {
 /** All clusters share the snapshots, because a mutation also outlasts its test, or its trial of a search. */
 const snapshots = new WeakMap<object, Snapshot>()
 
-const snapshotOf = (object: object, start: symbol): Snapshot => {
-  const known = snapshots.get(object)
-  if (known !== undefined) return known
-  const list = listerOf(object)
-  const snapshot = { start, list, members: list() }
-  snapshots.set(object, snapshot)
-  return snapshot
-}
+const snapshotOf = (object: object, start: symbol): Snapshot =>
+  snapshots.getOrInsertComputed(object, () => {
+    const list = listerOf(object)
+    return { start, list, members: list() }
+  })
 
 const hasChanged = ({ list, members }: Snapshot): boolean => {
   const now = list()

@@ -89,11 +89,9 @@ const groupKeyOf = ({ header, peers, sender }: Decided): string =>
 export const takeBatches = (state: State, env: Env): readonly [State, ReadonlyArray<Unforwarded>] => {
   const groups = new Map<string, { readonly first: Decided; readonly items: Array<Item>; untilMs: number }>()
   for (const one of state.decided) {
-    const groupKey = groupKeyOf(one)
-    const group = groups.get(groupKey) ?? { first: one, items: [], untilMs: -Infinity }
+    const group = groups.getOrInsert(groupKeyOf(one), { first: one, items: [], untilMs: -Infinity })
     group.items.push(one.item)
     group.untilMs = Math.max(group.untilMs, one.untilMs)
-    groups.set(groupKey, group)
   }
   let { selection } = state
   const batches = Array.from(groups.values(), ({ first: { header, peers, sender }, items, untilMs }): Unforwarded => {

@@ -77,7 +77,7 @@ const skipNode = ({ errors, nodes }: Session, node: string, error: Nodes.Failure
     if (error._tag === "NatsError") return warnOfUnanswered(nodes.delete(node) ? [node] : [])
     // A node without a map has no versions.
     if (error._tag === "NotSupported") nodes.delete(node)
-    else if (!errors.has(node)) errors.set(node, error)
+    else errors.getOrInsert(node, error)
     return Effect.void
   })
 

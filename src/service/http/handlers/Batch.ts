@@ -40,8 +40,7 @@ const respond = (refusals: ReadonlyArray<Problems.Problem | undefined>): Respons
   const texts = refusals.map((refusal) => {
     if (refusal === undefined) return ""
     const text = JSON.stringify({ status: refusal.status, detail: refusal.detail ?? "" }).slice(1)
-    if (!shared.has(text)) shared.set(text, text)
-    return shared.get(text) ?? text
+    return shared.getOrInsert(text, text)
   })
   return listRefused(texts)
 }
