@@ -12,11 +12,16 @@ import * as Settings from "./Settings.ts"
 import type { Options } from "./State.ts"
 
 /**
- * Two parts of V8's heap limit are not available for values: the young generation, and the memory that a node needs
- * however few values it has, mostly for the requests in flight. With a reserve of 32 MB, `npm run bench -- limits` runs
- * a full node out of heap.
+ * V8's heap limit includes the young generation, which cannot keep values. Unless an option sizes a generation, the
+ * young one takes about a tenth of the limit, and at most 96 MB. So this reserve covers it up to a limit of 512 MB. In
+ * a larger heap, the rest is small compared with the quarter that stays free.
  */
-const youngGenerationBytes = 48 * mebibyte
+const youngReserveBytes = 48 * mebibyte
+
+/**
+ * The memory that a node needs however few values it has, mostly for the requests in flight. With 32 MB,
+ * `npm run bench -- limits` runs a full node out of heap.
+ */
 const baselineBytes = 96 * mebibyte
 
 /**
@@ -26,7 +31,7 @@ const baselineBytes = 96 * mebibyte
  */
 const defaultMaxHeapBytes = (): number => {
   const { oldBytes, totalBytes } = currentHeapLimit()
-  const heapBytes = Math.min(totalBytes - youngGenerationBytes, oldBytes)
+  const heapBytes = Math.min(totalBytes - youngReserveBytes, oldBytes)
   return Math.max(2, Math.floor((heapBytes - baselineBytes) / 4 / mebibyte)) * mebibyte
 }
 

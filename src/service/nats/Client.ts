@@ -59,8 +59,8 @@ const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Opt
   noEcho: true,
   noAsyncTraces: true,
   timeout: handshakeTimeoutMs,
-  // If a name has several addresses, the client reports the error of the last one that it tried. For localhost, that
-  // should be the error of 127.0.0.1, not of ::1.
+  // If all addresses of a name refuse the connection, the client reports the error of the last one that it tried. For
+  // localhost, that should be the error of 127.0.0.1, not of ::1.
   noRandomize: endpoint.tlsNames[0] === "localhost",
   // The client's own reconnect loop stalls when the wall clock goes back, and cannot use a different login for each
   // server.

@@ -1,12 +1,12 @@
 /**
  * Opens the TCP sockets of connections that begin with the TLS handshake (`--tlsfirst`).
  *
- * The NATS client must not open such a socket itself, because it would break two rules:
+ * The NATS client can open such a socket itself, and also tries each IP address of a host name. This module adds:
  *
- * - The socket must be connected before TLS wraps it. If it is still connecting, and Node then moves on to another
- *   address of the host name, the process dies of a segmentation fault.
- * - The socket must be dialled by IP address. Given a host name, Node stays with the first address that accepts the
- *   connection, even if that address then hangs up. And Node gives up on a healthy first address after 500 ms.
+ * - A ranking of the addresses' errors. The client reports the first error that is not a refused connection, so a
+ *   hang-up at one address would hide a wrong password at the next.
+ * - A longer DNS lookup. The client gives the lookup only the timeout of a handshake, which is over before the resolver
+ *   asks its second name server.
  *
  * Once the socket is connected, the handshake must begin quickly. A NATS server with `handshake_first: auto` waits only
  * 50 ms for it, and then greets in plain text.

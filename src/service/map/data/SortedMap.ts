@@ -21,7 +21,7 @@ export interface SortedMap<K, V> {
   clone(): this
 }
 
-/** A sorted set: a sorted map of which only the keys matter. A tree allocates no arrays for `undefined` values. */
+/** A sorted set: a sorted map of which only the keys matter. `set` allocates no arrays for `undefined` values. */
 export type SortedSet<K> = SortedMap<K, undefined>
 
 /** The default export of a CommonJS module. Node nests it one level deeper than bundlers do. */
@@ -37,7 +37,10 @@ const maxNodeSize = 32
 export const make = <K, V = undefined>(compare: (a: K, b: K) => number): SortedMap<K, V> =>
   new BTree<K, V>(undefined, compare, maxNodeSize)
 
-/** Builds a map in linear time. The keys must be strictly ascending, and each has the value at the same index. */
+/**
+ * Builds a map in linear time. The keys must be strictly ascending, and each has the value at the same index. Unlike
+ * `set`, `bulkLoad` gives each leaf an array of values, even if all are `undefined`.
+ */
 export const fromSorted = <K, V>(keys: Array<K>, values: Array<V>, compare: (a: K, b: K) => number): SortedMap<K, V> =>
   bulkLoad(keys, values, maxNodeSize, compare)
 
