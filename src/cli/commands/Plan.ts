@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect"
 import * as Runtime from "effect/Runtime"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as Columns from "../../node/text/Columns.ts"
 import { mean } from "../../harness/checker/propagation/Spread.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
@@ -89,7 +90,7 @@ const measure = Effect.fnUntraced(function* (scenario: Scenario.Scenario, settin
     Effect.gen(function* () {
       const run = { ...scenario, seed: each }
       const { verdict } = yield* Simulation.simulate({ scenario: run, parts: Node.parts(node) })
-      if (verdict.valid === true && verdict.complete) return verdict
+      if (isPassed(verdict)) return verdict
       const command = Simulate.reproCommand(run, node, "broadcast", yield* nodeDefaults)
       const message = `a run is not valid and complete; this repeats it:\n  ${command}`
       yield* Console.error(message)

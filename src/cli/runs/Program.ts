@@ -6,6 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import { constVoid } from "effect/Function"
 import * as Path from "effect/Path"
 import * as Struct from "effect/Struct"
+import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as Report from "../../harness/checker/Report.ts"
 import type * as Driver from "../../harness/drivers/Driver.ts"
 import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
@@ -125,7 +126,7 @@ const assessWith = <Op extends Operation, Assessed extends Report.Report<Driver.
   assess: (history: History<Op>) => Assessed
 ): Assessed => {
   const report = assess(history)
-  const hasPassed = report.verdict.valid === true && report.verdict.complete
+  const hasPassed = isPassed(report.verdict)
   const storm = launch !== undefined || hasPassed ? undefined : RealTimeStorm.find(history)
   return storm === undefined ? report : assess({ ...Struct.omit(history, ["overload"]), storm })
 }

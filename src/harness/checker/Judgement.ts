@@ -73,3 +73,7 @@ export interface Checker<Op extends Operation, Judged extends Judgement> extends
   readonly asksLast?: boolean
   readonly check: (history: History<Op>) => Judged
 }
+
+/** Whether a run is valid and complete. */
+export const isPassed = ({ complete, valid }: Pick<Judgement, "complete" | "valid">): boolean =>
+  valid === true && complete

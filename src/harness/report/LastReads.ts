@@ -1,6 +1,7 @@
 /**
  * What the last reads of a broadcast run lack.
  */
+import { isPassed } from "../checker/Judgement.ts"
 import { key } from "../../node/protocol/Value.ts"
 import { lastReads } from "../checker/propagation/LastReads.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
@@ -26,7 +27,7 @@ export const missing = ({ history, verdict }: BroadcastReport): ReadonlyArray<In
  * ignores gossip. False if the run passed: its nodes lack only unacknowledged values, which they need not keep.
  */
 export const contradictCoverage = ({ courses, history, verdict }: BroadcastReport): boolean => {
-  if (verdict.valid === true && verdict.complete) return false
+  if (isPassed(verdict)) return false
   const values = [...courses.byKey]
   return lastReads(history).some(
     ({ isFinal, node, shown }) =>

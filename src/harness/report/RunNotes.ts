@@ -2,13 +2,14 @@
  * The warnings below a table of runs: all that spoils a row, and that the row has no room for.
  */
 import * as Arr from "effect/Array"
+import { isPassed } from "../checker/Judgement.ts"
 import { plural } from "../../node/text/Words.ts"
 import { isDefect } from "../checker/Defects.ts"
 import * as Finding from "../checker/Finding.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
 import * as Kinds from "./Kinds.ts"
 import { shortenSentence } from "./PlainText.ts"
-import { isPassed, type Outline } from "./Summary.ts"
+import type { Outline } from "./Summary.ts"
 
 /** A warning of one run. Warnings of the same kind are shown once, with the text of the first. */
 interface Note {

@@ -3,6 +3,7 @@
  * as in the text report of a single run.
  */
 import * as Arr from "effect/Array"
+import { isPassed } from "../checker/Judgement.ts"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as Column from "./Column.ts"
@@ -10,7 +11,7 @@ import { type Column as FigureColumn, format } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
 import * as RunNotes from "./RunNotes.ts"
 import { isStarred, starLegend, type Statistics } from "./Statistics.ts"
-import { isPassed, measures, type Outline, type Run } from "./Summary.ts"
+import { measures, type Outline, type Run } from "./Summary.ts"
 import * as Terminal from "./Terminal.ts"
 import * as TextReport from "./TextReport.ts"
 

@@ -6,6 +6,7 @@
 import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
 import * as Record from "effect/Record"
+import { isPassed } from "../checker/Judgement.ts"
 import type { Curve } from "../checker/propagation/Curve.ts"
 import * as Reach from "../checker/propagation/Reach.ts"
 import * as Report from "../checker/Report.ts"
@@ -68,9 +69,6 @@ export const runOf = (report: Report.Report): Run => {
   const curve = traced && Reach.toCurve(Reach.ofSurvivors(traced.courses, traced.history))
   return { outline: outline(report), figures: Figures.of(report), curve }
 }
-
-/** Whether a run is valid and complete. */
-export const isPassed = ({ complete, valid }: Outline): boolean => valid === true && complete
 
 /** The figures of the verdict, and those of the checkers that count anomalies. More time would not have undone them. */
 const provenByAborted = new Set(["valid", "complete", "defect_count", "anomalies", "duplicated", "lost", "wrong"])

@@ -3,13 +3,14 @@
  *
  * Clicking a column header sorts the rows. Without JavaScript they are in seed order.
  */
+import { isPassed } from "../../checker/Judgement.ts"
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../node/text/Words.ts"
 import type { Column } from "../Figure.ts"
 import * as RunNotes from "../RunNotes.ts"
 import * as RunTable from "../RunTable.ts"
 import { isStarred, type Measure, median, starLegend } from "../Statistics.ts"
-import { countsFor, isPassed, measures, type Run } from "../Summary.ts"
+import { countsFor, measures, type Run } from "../Summary.ts"
 import { backlink, badge, document, escape, type Parent, sentence } from "./Html.ts"
 
 /** What the page shows. */

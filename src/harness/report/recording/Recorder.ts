@@ -1,6 +1,7 @@
 /**
  * Builds the recording of a run, from which the viewer draws, out of its report.
  */
+import { isPassed } from "../../checker/Judgement.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import { isRequest } from "../../checker/Failures.ts"
@@ -161,8 +162,7 @@ export const record = (
     end: faults.reduce((latest, { to }) => Math.max(latest, to), 0)
   })
   // If the run passed, end the timeline before the quiet period, which would only take up space.
-  const shown =
-    isReadable && verdict.valid === true && verdict.complete ? operations.filter(({ final }) => !final) : operations
+  const shown = isReadable && isPassed(verdict) ? operations.filter(({ final }) => !final) : operations
   const descriptions = history.descriptions?.map(({ at, node, text }) => ({
     node: names.intern(node),
     at: micros(at),
