@@ -9,7 +9,8 @@ import * as Stray from "../node/text/Stray.ts"
 
 const prefix = "MAELSTROM_GOSSIP_"
 
-const variableOf = (flag: string): string => prefix + flag.toUpperCase().replaceAll("-", "_")
+/** The variable of a flag: `--http-port` has `MAELSTROM_GOSSIP_HTTP_PORT`. */
+export const variableOf = (flag: string): string => prefix + flag.toUpperCase().replaceAll("-", "_")
 
 /**
  * All variables that any command reads. They are listed by hand, because a node that starts without arguments does not

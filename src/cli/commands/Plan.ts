@@ -3,9 +3,7 @@
  * verifies them by simulation.
  */
 import * as Console from "effect/Console"
-import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
-import * as Runtime from "effect/Runtime"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import { isPassed } from "../../harness/checker/Judgement.ts"
@@ -26,13 +24,6 @@ import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
 import { nodeDefaults } from "../runs/SimulatedSubject.ts"
 import * as Simulate from "./Simulate.ts"
-
-/** No settings meet the limits, or the planned ones exceeded them in simulation. */
-export class PlanFailed extends Data.TaggedError("PlanFailed")<{ readonly message: string }> {
-  override readonly [Runtime.errorExitCode] = 1
-  /** The message has already been printed. */
-  override readonly [Runtime.errorReported] = false
-}
 
 const { number } = Words
 
@@ -191,7 +182,7 @@ export const plan = Command.make(
       : `meetings cannot achieve ${asked}: a value waits for the next meeting, and then ${number(forecast.wait)} ms for the ` +
         "host. Raise the limits"
     yield* Console.error(Terminal.paragraph(message).join("\n"))
-    return yield* new PlanFailed({ message })
+    return yield* new Runs.RunFailed({ message })
   })
 ).pipe(
   Command.withDescription(

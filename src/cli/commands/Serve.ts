@@ -7,6 +7,7 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Command from "effect/cli/Command"
+import { variableOf } from "../Environment.ts"
 import manifest from "../../../package.json" with { type: "json" }
 import * as Parts from "../../node/api/Parts.ts"
 import * as AcceptPriority from "../../service/http/AcceptPriority.ts"
@@ -38,15 +39,13 @@ const natsOptionsOf = (
   return flags.nats === undefined
     ? Effect.undefined
     : Effect.fail(
-        Process.usage(
-          `--standalone (${ServeFlags.variableOf("standalone")}): runs without NATS; leave out either it or --nats`
-        )
+        Process.usage(`--standalone (${variableOf("standalone")}): runs without NATS; leave out either it or --nats`)
       )
 }
 
 const failureTimeoutOf = (text: string | undefined): Effect.Effect<number | undefined, Process.UsageError> => {
   if (text === undefined) return Effect.undefined
-  const flag = `--failure-timeout (${ServeFlags.variableOf("failure-timeout")})`
+  const flag = `--failure-timeout (${variableOf("failure-timeout")})`
   return Effect.mapError(FailureTimeoutFlag.parseMs(text), (reason) => Process.usage(`${flag}: ${reason}`))
 }
 

@@ -4,6 +4,7 @@
 import * as Config from "effect/Config"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import { variableOf } from "../Environment.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Storage from "../node/Storage.ts"
@@ -14,9 +15,6 @@ import * as NodeFlags from "./NodeFlags.ts"
 
 /** Where the node's ports listen by default. */
 export const defaultHost = "127.0.0.1"
-
-/** The variable of a flag: `--http-port` has `MAELSTROM_GOSSIP_HTTP_PORT`. */
-export const variableOf = (name: string): string => `MAELSTROM_GOSSIP_${name.toUpperCase().replaceAll("-", "_")}`
 
 /** A flag that falls back to its variable, and then to undefined. */
 const optional = <A>(

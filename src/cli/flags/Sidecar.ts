@@ -4,10 +4,11 @@
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Redacted from "effect/Redacted"
+import { variableOf } from "../Environment.ts"
 import * as Encoding from "../../node/text/Encoding.ts"
 import { isLoopback } from "../../service/http/Access.ts"
 import type { Options } from "../../service/http/Server.ts"
-import { defaultHost, variableOf } from "./ServeFlags.ts"
+import { defaultHost } from "./ServeFlags.ts"
 import * as Process from "../Process.ts"
 
 /** The parsed flags. */

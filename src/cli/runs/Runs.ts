@@ -14,7 +14,7 @@ import type { OnProgress, Result, Spec } from "./Job.ts"
 import * as Printer from "./Printer.ts"
 import * as Progress from "./Progress.ts"
 
-/** At least one run was invalid or incomplete. */
+/** A run was invalid or incomplete, or `plan` has no settings that meet its limits: exit code 1. */
 export class RunFailed extends Data.TaggedError("RunFailed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 1
   /** The message has already been printed. */

@@ -1,6 +1,6 @@
 /**
  * A comparison: one row for each variant, with the mean of each figure. Runs.ts makes it of the runs of `simulate` and
- * `test`, and `epidemic/Summary.ts` of the values of `spread`. This module has what its table and its page share.
+ * `test`, and `epidemic/Outcome.ts` of the values of `spread`. This module has what its table and its page share.
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"

@@ -11,7 +11,7 @@ import type * as Random from "effect/Random"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import * as Faults from "../faults/Fault.ts"
-import { randomInt, shuffle, split } from "../faults/Sampling.ts"
+import { logUniformInt, randomInt, shuffle, split } from "../faults/Sampling.ts"
 import { KeyedRng } from "../world/Rng.ts"
 
 /** The settings of a scenario, without its faults and seed. */
@@ -32,9 +32,6 @@ export interface Space<Kind extends Faults.Kind> {
 const pick = <const A>(random: Random.Random, values: readonly [A, ...Array<A>]): A =>
   values[randomInt(random, values.length)] ?? values[0]
 
-const logUniform = (random: Random.Random, minimum: number, maximum: number): number =>
-  Math.round(minimum * (maximum / minimum) ** random.nextDoubleUnsafe())
-
 /** The shapes (kinds of run) to choose from. A shape that is listed twice is twice as likely. */
 const shapes = ["light", "light", "overlap", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
 type Shape = (typeof shapes)[number] | "ring" | "sick"
@@ -46,8 +43,8 @@ const brokerShapes: ReadonlyArray<Shape | undefined> = [undefined, "ring", "sick
 const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenario.Scenario, "rate" | "time_limit"> => {
   switch (shape) {
     case "light": {
-      const seconds = logUniform(random, 1, 30)
-      return { time_limit: 1000 * seconds, rate: Math.ceil(logUniform(random, 10, 300) / seconds) }
+      const seconds = logUniformInt(random, 1, 30)
+      return { time_limit: 1000 * seconds, rate: Math.ceil(logUniformInt(random, 10, 300) / seconds) }
     }
     // For bugs that need a late or duplicated message to arrive between other requests. The delay is long enough for
     // several requests, but too short to cause a timeout.
@@ -63,8 +60,8 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
     // For races between requests that arrive within a millisecond of each other.
     case "burst":
       return {
-        time_limit: logUniform(random, 200, 1000),
-        rate: logUniform(random, 200, 1000),
+        time_limit: logUniformInt(random, 200, 1000),
+        rate: logUniformInt(random, 200, 1000),
         latency: pick(random, [0, 1, 2, 5, 20])
       }
     // For faults that must outlast a lease, a timeout or all retries.
