@@ -1,7 +1,7 @@
 /**
- * Checks the manifest in docs/service/OPERATIONS.md against the schema of the Kubernetes API. Copy this file to a folder in
- * which `kubernetes-models` and `yaml` are installed; they are too large to be among the project's packages. Run it
- * from the root of the checkout.
+ * Checks the manifest in docs/service/OPERATIONS.md against the schema of the Kubernetes API. Copy this file to a
+ * folder in which `kubernetes-models` and `yaml` are installed; they are too large to be among the project's packages.
+ * Run it from the root of the checkout.
  */
 import assert from "node:assert/strict"
 import { readFileSync } from "node:fs"

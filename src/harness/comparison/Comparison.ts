@@ -149,7 +149,8 @@ export const compare: <E = never, R = never, Op extends Operation = Operation>(
 export const csv = ({ lines }: Rows.Detailed): string => Csv.format(lines)
 
 /**
- * Renders a comparison as one self-contained HTML file, with a table, the infection curves, and a chart of every figure.
+ * Renders a comparison as one self-contained HTML file, with a table, the infection curves, and a chart of every
+ * figure.
  *
  * @category formatting
  * @since 0.11.0

@@ -171,7 +171,7 @@ export class Cluster {
     return normalizePeers(decision.peers, sender, env)
   }
 
-  /** Draws whether an untouched node is alive. That is sampling without replacement, so the count of the dead is exact. */
+  /** Draws whether an untouched node is alive. It samples without replacement, so the dead count is exact. */
   #drawAlive(node: number): boolean {
     const isDead = this.#deadLeft > 0 && this.#happens(this.#deadLeft / (this.#options.node_count - this.#touchedCount))
     this.#touched[this.#touchedCount++] = node

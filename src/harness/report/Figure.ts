@@ -24,7 +24,7 @@ export interface Column {
 /** One number that measures a run. */
 export interface Figure extends Column {
   readonly value: number
-  /** Whether the number covers only some values, as a spread time does if other values missed a node. Default: false. */
+  /** Whether the number covers only some values, as a spread time does if others missed a node. Default: false. */
   readonly isOfSomeValues?: boolean
 }
 

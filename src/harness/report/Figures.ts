@@ -93,7 +93,7 @@ const requestLatency = (times: Times): Entry => {
   return { heading: "latency", figures, text: `of requests: ${median} (median), ${p95} (95 %), ${max} (at most)` }
 }
 
-/** The cost of a value. Unlike the cost of a request, it does not fall with more reads. Undefined without broadcasts. */
+/** The cost of a value, which does not fall with more reads as that of a request does. Undefined without values. */
 export const messagesPerBroadcast = (report: Report.Report): number | undefined => {
   const count = Report.isBroadcast(report) ? countBroadcasts(report) : 0
   return count === 0 ? undefined : report.verdict.net.servers.msg_count / count

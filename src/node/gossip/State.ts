@@ -1,6 +1,6 @@
 /**
- * The state of the gossip protocol at one node: a component's slice of the node's state. docs/gossip/ALGORITHM.md explains the
- * terms, such as meeting, host, guest and list.
+ * The state of the gossip protocol at one node: a component's slice of the node's state. docs/gossip/ALGORITHM.md
+ * explains the terms, such as meeting, host, guest and list.
  *
  * Times come from two clocks. Meetings and digest comparisons use the meeting clock, on which all nodes roughly agree
  * (see data/MeetingClock.ts). Timeouts that concern only this node use its monotonic clock, `Env.now`.

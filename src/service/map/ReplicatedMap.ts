@@ -1,7 +1,7 @@
 /**
  * A replicated map, whose keys can be overwritten, be removed and expire. Any node accepts writes at any time, without
- * a quorum. All nodes converge to the same keys and values once they can reach each other. docs/service/MAP.md describes the
- * guarantees and their costs.
+ * a quorum. All nodes converge to the same keys and values once they can reach each other. docs/service/MAP.md
+ * describes the guarantees and their costs.
  *
  * @module
  * @since 0.3.0

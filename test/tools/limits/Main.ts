@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- limits`: a real node whose set and map are full, under loads at the edge of every limit. By default
- * the node has the heap and the memory limit of the manifest in docs/service/OPERATIONS.md. A run fails if the node exits, or
- * does not take a write afterwards. Linux only.
+ * the node has the heap and the memory limit of the manifest in docs/service/OPERATIONS.md. A run fails if the node
+ * exits, or does not take a write afterwards. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"

@@ -119,8 +119,8 @@ export const check = (index: number) => {
     node.kind === "damaged" || (node === faulty && heal !== undefined && fault !== "no-room")
   let isExcused = false
   /**
-   * The exception of docs/service/MAP.md: a node without data that has heard of none, because all of it is down, cut off or
-   * unreadable, ends the wait, for the others too.
+   * The exception of docs/service/MAP.md: a node without data that has heard of none, because all of it is down, cut
+   * off or unreadable, ends the wait, for the others too.
    */
   const onServing = (node: typeof faulty, shownCount: number) => {
     writeOffLostKeys()

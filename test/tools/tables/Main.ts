@@ -1,5 +1,6 @@
 /**
- * Writes what the documentation takes from the code: the tables of flags and import paths, and the examples that `simulate` runs.
+ * Writes what the documentation takes from the code: the tables of flags and import paths, and the examples that
+ * `simulate` runs.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"

@@ -1,6 +1,6 @@
 /**
- * The lock-step protocol, which docs/reference/LOCKSTEP.md specifies: the harness writes one line for each step, and the process
- * ends the step by printing a marker line after its output.
+ * The lock-step protocol, which docs/reference/LOCKSTEP.md specifies: the harness writes one line for each step, and
+ * the process ends the step by printing a marker line after its output.
  *
  * The Node.js shim bundles this module, so it imports nothing.
  */

@@ -1,7 +1,8 @@
 /**
  * Decides whether a node answers all reads (readable), should be sent requests (ready), and is up to date (current).
- * The probes, the HTTP gate, `join` and the simulator all use this one decision, and docs/service/MAP.md has it as a table.
- * Reads over NATS are the exception: the set and the map each refuse them only until their own initial sync is done.
+ * The probes, the HTTP gate, `join` and the simulator all use this one decision, and docs/service/MAP.md has it as a
+ * table. Reads over NATS are the exception: the set and the map each refuse them only until their own initial sync is
+ * done.
  *
  * A node is not ready while it is starting, disconnected or shutting down. A readable node that is merely behind, or
  * out of memory, **fails the readiness probe only if an up-to-date peer is available**. That peer is itself ready, so

@@ -1,5 +1,6 @@
 /**
- * A blocklist, and journals that hold a part of it. They are in format 1 of docs/reference/JOURNAL-FORMAT.md, which every version reads.
+ * A blocklist, and journals that hold a part of it. They are in format 1 of docs/reference/JOURNAL-FORMAT.md, which
+ * every version reads.
  */
 import { crc32 } from "node:zlib"
 import * as Arr from "effect/Array"

@@ -1,6 +1,6 @@
 /**
- * Reads one line of a list. By default, the first field is the address, and the rest is a remark. docs/service/COMMANDS.md
- * lists the forms that are read differently.
+ * Reads one line of a list. By default, the first field is the address, and the rest is a remark.
+ * docs/service/COMMANDS.md lists the forms that are read differently.
  */
 import { isIP } from "node:net"
 import * as Arr from "effect/Array"
