@@ -97,7 +97,7 @@ const verdictOf = ({ rows }: Rows.Comparison): string => {
 }
 
 const curveSection = `<section><h2>Infection curve</h2>
-<p>The mean share of the live nodes that have a value, against the time since its first node got it.</p>
+<p>The mean share of the live nodes that have received a value, against the time since its first node got it.</p>
 <div id="curves" role="img" aria-label="coverage against time"></div></section>`
 
 /** Renders the page. With an `origin`, it shows the command, and each row links to its runs. */

@@ -85,7 +85,7 @@ export const checkerMeaning = ({ key }: Column): string | undefined => checkerMe
 
 /** What other figures mean, by their labels up to the comma. */
 const meanings = new Map([
-  ["coverage", "Coverage is the share of the nodes that received a value."],
+  ["coverage", "Coverage is the share of the nodes that received a value, whether or not they kept it."],
   ["reached all", "Reached all is the share of the values that reached every node."],
   ["spread time", "Spread time is from a value's first node to its last, for values that reached every node."],
   ["redundancy", "Redundancy is how many copies of a value a node is sent beyond the first."],

@@ -9,6 +9,7 @@ import * as Schema from "effect/Schema"
 import { number, percent, plural, seconds, size } from "../../node/text/Words.ts"
 import { finalReadFailed, isRequest } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
+import type { Spread } from "../checker/propagation/Spread.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
 import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Report from "../checker/Report.ts"
@@ -205,9 +206,14 @@ const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): Re
   return [{ heading: "healing", figures: after === null ? [] : [figure("healing time, at most", after)], text }]
 }
 
+/** Whether any value reached a node. If none did, the run's coverage and hops are 0 only for lack of values. */
+export const hasValues = ({ partial_count, times }: Spread): boolean => times !== null || partial_count > 0
+
 /** How far, how fast and at what cost values spread. A delivered value counts as learned, unless a read lacks it. */
 const tracedEntries = (report: Traced.TracedReport, stableValues: Entry): ReadonlyArray<Entry> => {
   const { spread, verdict } = report
+  if (!hasValues(spread))
+    return [{ heading: "coverage", figures: [], text: "none: no value reached a node" }, stableValues]
   const isContradicted = LastReads.contradictCoverage(report)
   const reach = isContradicted
     ? `received a value${untilAbort(verdict)}; the trace and these figures count messages, not what nodes kept`

@@ -9,6 +9,7 @@ import * as Record from "effect/Record"
 import { isPassed } from "../checker/Judgement.ts"
 import type { Curve } from "../checker/propagation/Curve.ts"
 import * as Reach from "../checker/propagation/Reach.ts"
+import type { Spread } from "../checker/propagation/Spread.ts"
 import * as Report from "../checker/Report.ts"
 import type { Figure } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
@@ -46,8 +47,8 @@ const broadcastOutline = (report: Traced.TracedReport) => {
   }
 }
 
-/** The fields of a run's JSON output that all workloads have. */
-export type Outline = ReturnType<typeof generalOutline>
+/** The fields of a run's JSON output that all workloads have, and `spread` if its values can be traced. */
+export type Outline = ReturnType<typeof generalOutline> & { readonly spread?: Spread }
 
 /** The JSON output of a run: its report without the history, and without the figures of a trace that failed. */
 export const outline = (report: Report.Report): Outline => {
@@ -83,6 +84,7 @@ const provenByAborted = new Set(["valid", "complete", "defect_count", "anomalies
  */
 export const countsFor = (run: Outline, name: string): boolean => {
   if (/^(set\.)?stable_latenc/.test(name)) return isPassed(run)
+  if (name.startsWith("spread.") && run.spread !== undefined && !Figures.hasValues(run.spread)) return false
   const [, ofWorkload] = /^(?:checker|figures|set|ids|counter|spread)\.(.+?)(?:_count)?$/.exec(name) ?? []
   if (ofWorkload !== undefined && (run.storm !== undefined || Figures.unproven(run).includes(ofWorkload))) return false
   return run.failures === undefined || provenByAborted.has(ofWorkload ?? name)

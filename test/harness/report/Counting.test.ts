@@ -80,6 +80,15 @@ describe("a summary of a sound, a lossy and an aborted run", () => {
   )
 })
 
+it.effect("a run without a value does not count for coverage, in the table as in JSON", () =>
+  Effect.gen(function* () {
+    const runs = [yield* runWith(7), yield* runWith(7, { rate: 0 })]
+    const everywhere = { mean: 1, min: 1, max: 1 }
+    assert.deepStrictEqual(measures(runs)["coverage"], { ...everywhere, runs: 1 })
+    assert.deepStrictEqual(summarise(runs.map(({ outline }) => outline))["spread.coverage"], everywhere)
+  })
+)
+
 it.effect("a spread time that only some values have gets a star, although every run has it", () =>
   Effect.gen(function* () {
     const [some, all] = [measures([yield* runWith(3)]), measures([yield* runWith(7)])]

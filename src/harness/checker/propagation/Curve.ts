@@ -1,10 +1,10 @@
 /**
- * The infection curve: the share of the nodes that have a value, against the time since its first node got it.
+ * The infection curve: the share of the nodes that have received a value, against the time since its first node got it.
  */
 
 /**
- * An infection curve. `shares[i]` is the mean share of the nodes that have a value after `i × stepMs`. The last share
- * holds for all later times.
+ * An infection curve. `shares[i]` is the mean share of the nodes that have received a value after `i × stepMs`.
+ * The last share holds for all later times.
  *
  * @category models
  * @since 0.12.0
