@@ -141,21 +141,20 @@ export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>)
 }
 
 /**
- * Warns of each parameter that has changed nothing in the table, because equal rows read as "it makes no difference".
- * More often, the parameter needs another setting, which its description names.
+ * Warns of each parameter that has changed no figure, whether the table shows that figure or not. Equal rows read as
+ * "it makes no difference", but more often the parameter needs another setting, which its description names.
  */
 export const warnOfIneffective = <C extends Comparison>(
   comparison: C,
   descriptions: ReadonlyMap<string, string> = new Map()
 ): C => {
-  const { mainColumns, rows } = comparison
-  const resultOf = ({ complete, figures, valid }: Row): string =>
-    JSON.stringify([valid, complete, mainColumns.map(({ key }) => figures[key])])
+  const { rows } = comparison
+  const resultOf = ({ complete, figures, valid }: Row): string => JSON.stringify([valid, complete, figures])
   const warnings = namesOf(comparison).flatMap((name) => {
     const groups = Object.values(Arr.groupBy(rows, ({ variant }) => Variant.format(Record.remove(variant, name))))
     if (groups.length === rows.length || groups.some((same) => new Set(same.map(resultOf)).size > 1)) return []
     const description = descriptions.get(name)
-    const text = `${name} changed none of the figures in the table`
+    const text = `${name} changed no figure`
     return description === undefined ? text : `--${text}. Its help says: "${description}"`
   })
   return { ...comparison, warnings: [...comparison.warnings, ...warnings] }

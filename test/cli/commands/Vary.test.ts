@@ -93,6 +93,14 @@ describe("simulate", () => {
     )
   )
 
+  it.live("a flag that changes only figures that --show leaves out gets no warning", () =>
+    live(
+      Effect.map(simulate(`${brief} --vary fanout=1,3 --show availability`), ({ stdout }) =>
+        assert.notInclude(stdout, "warning")
+      )
+    )
+  )
+
   it.live("the heading has the node's settings that all variants share, and a topology only if the node uses it", () =>
     live(
       Effect.gen(function* () {
