@@ -14,6 +14,7 @@ import { chartCredit } from "../report/page/Credit.ts"
 import { badge, document, escape, json, sentence } from "../report/page/Html.ts"
 import { sortableCell, sortableTable } from "../report/page/Overview.ts"
 import type { CurveLine, Plot, PlotData } from "../report/page/PlotData.ts"
+import type { Measure } from "../report/Statistics.ts"
 import * as Rows from "./Rows.ts"
 import * as Variant from "./Variant.ts"
 
@@ -40,6 +41,12 @@ const curvesOf = (rows: ReadonlyArray<Rows.Row>): ReadonlyArray<CurveLine> => {
   }))
 }
 
+/** The ends of a vertical bar: the range, or two standard errors, cut off where no value of `spread` can lie. */
+const barOf = ({ max, mean, min, standardError }: Measure, { unit }: Column): readonly [low: number, high: number] =>
+  standardError === undefined
+    ? [min, max]
+    : [Math.max(0, mean - 2 * standardError), Math.min(mean + 2 * standardError, unit === "share" ? 1 : Infinity)]
+
 const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>): PlotData => {
   const [name = ""] = Rows.namesOf(comparison)
   const values = valuesOf(comparison.rows, name)
@@ -54,7 +61,7 @@ const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>)
         const row = rowAt.get(value)
         const measure = row?.figures[column.key]
         if (row === undefined || measure === undefined) return null
-        const [low, high] = Rows.intervalOf(measure)
+        const [low, high] = barOf(measure, column)
         return { mean: measure.mean, low, high, text: Rows.formatMeasure(row, column).join(" ").trim() }
       })
     }))

@@ -97,10 +97,6 @@ export const formatSize = ({ of, rows }: Comparison): string => {
 /** Says how many runs of a variant have some property, as in `19/20`. */
 export const formatCount = (row: Row, { field }: Count): string => `${number(row[field])}/${number(row.runs)}`
 
-/** The interval around a mean that a table and a chart show: two standard errors, or else the range. */
-export const intervalOf = ({ max, mean, min, standardError }: Measure): readonly [low: number, high: number] =>
-  standardError === undefined ? [min, max] : [mean - 2 * standardError, mean + 2 * standardError]
-
 /** One decimal, or as many as tell a share from 0 % and 100 %: in a large cluster, 99.9999 % is a common coverage. */
 const decimalsOf = (share: number): number => {
   const distance = 100 * Math.min(share, 1 - share)
@@ -128,7 +124,8 @@ export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>)
   const hasMeans = rows.some(({ runs }) => runs > 1)
   if (of === "values") {
     const means = hasMeans ? "Figures are means over the values, ± two standard errors. " : ""
-    return `${means}Coverage and messages refer to the live nodes, and arrivals to the nodes that a value reached.`
+    const arrivals = "Arrival times count only the nodes that a value reached, so a value that dies out looks quick."
+    return `${means}Coverage and messages are per live node. ${arrivals}`
   }
   const isAny = (holds: (measure: Measure | undefined, runs: number) => boolean): boolean =>
     rows.some(({ figures, runs }) => columns.some(({ key }) => holds(figures[key], runs)))

@@ -36,7 +36,7 @@ export interface Result {
   readonly outcomes: ReadonlyArray<Outcome>
   /**
    * The figures over all values: `coverage`, `coverage_median`, `reached_all`, `messages_per_node`, `arrival_mean`,
-   * `arrival_last` and `hops`.
+   * `arrival_last` and `hops`. `coverage_median` is one number, which stands in its `mean`, `min` and `max`.
    */
   readonly figures: Readonly<Record<string, Measure>>
   readonly curve: Curve

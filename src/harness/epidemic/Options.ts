@@ -35,7 +35,10 @@ export interface Options {
   readonly zone_latency?: number
   /** The share of the messages that are lost. They count as sent. Default: 0. */
   readonly loss?: number
-  /** The share of the nodes that are dead, below 1. They are drawn anew for each value. Default: 0. */
+  /**
+   * The share of the nodes that are dead, below 1. Their number is rounded down, and they are chosen anew for each
+   * value. Default: 0.
+   */
   readonly dead?: number
   /**
    * The name of a graph, or your own graph in the form of Maelstrom's `topology` message. The keys of your own graph

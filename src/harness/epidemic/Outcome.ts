@@ -11,7 +11,7 @@ import type { Variant } from "../comparison/Variant.ts"
 import type { Column } from "../report/Figure.ts"
 import { describeCommon, describeLatency } from "../report/ScenarioText.ts"
 import { type Measure, median, statistics } from "../report/Statistics.ts"
-import type { Resolved } from "./Options.ts"
+import { deadCountOf, defaultFanout, type Resolved } from "./Options.ts"
 
 /**
  * How far one value got, and at what cost.
@@ -95,24 +95,31 @@ export const toRow = (variant: Variant, outcomes: ReadonlyArray<Outcome>, curve:
 })
 
 const formatShare = (share: number, what: string): ReadonlyArray<string> =>
-  share === 0 ? [] : [`${Number((100 * share).toPrecision(10))} % ${what}`]
+  share === 0 ? [] : [`${Number((100 * share).toPrecision(6))} % ${what}`]
 
-const formatTopology = ({ degree, topology }: Resolved): string => {
-  if (typeof topology !== "string") return "own topology"
-  return topology === "random" ? `random topology of degree ${degree}` : `${topology} topology`
-}
+/** K; undefined if it is left to the graph, where `Peers` may choose all neighbours. */
+const fanoutOf = ({ fanout, topology }: Resolved): number | undefined =>
+  fanout ?? (topology === "total" ? defaultFanout : undefined)
 
+/** The facts of a heading. A heading drops a whole clause if it varies, so each clause has one fact. */
 const clausesOf = (options: Resolved): ReadonlyArray<string> => [
   plural(options.node_count, "node", "nodes"),
   plural(options.values, "value", "values"),
-  ...Arr.fromNullishOr(options.fanout).map((fanout) => `fanout ${Range.format(fanout)}`),
-  formatTopology(options),
+  ...Arr.fromNullishOr(fanoutOf(options)).map((fanout) => `fanout ${Range.format(fanout)}`),
+  `${typeof options.topology === "string" ? options.topology : "own"} topology`,
+  ...(options.topology === "random" ? [`degree ${Range.format(options.degree)}`] : []),
   describeLatency(options),
   ...formatShare(options.loss, "loss"),
-  ...formatShare(options.dead, "dead")
+  ...formatShare(deadCountOf(options) / options.node_count, "dead")
 ]
 
 const toColumn = ({ key, label, unit }: Definition): Column => ({ key, label, unit })
+
+/** No column shows that the default of K differs between topologies. */
+const warnOfDefaultFanout = (options: ReadonlyArray<Resolved>): ReadonlyArray<string> =>
+  new Set(options.map((one) => fanoutOf(one) === undefined)).size > 1
+    ? [`K is ${defaultFanout} in the topology total, but all neighbours in the others; give --fanout to use one K`]
+    : []
 
 /** The comparison of these rows. Its heading has what the options of all variants share. */
 export const toComparison = (options: ReadonlyArray<Resolved>, rows: ReadonlyArray<Row>): Comparison => ({
@@ -121,5 +128,5 @@ export const toComparison = (options: ReadonlyArray<Resolved>, rows: ReadonlyArr
   rows,
   mainColumns: main.map(toColumn),
   otherColumns: others.map(toColumn),
-  warnings: []
+  warnings: warnOfDefaultFanout(options)
 })

@@ -15,13 +15,13 @@ import { InvalidOptions } from "../world/ClusterError.ts"
 import { distributions } from "../world/network/Latency.ts"
 import { defaults, type Options, ranges, type Resolved, topologies } from "./Options.ts"
 
-const Graph = Schema.Record(Schema.String, Schema.Array(Schema.String))
+const OwnGraph = Schema.Record(Schema.String, Schema.Array(Schema.String))
 
 const decode = Schema.decodeUnknownEffect(
   Schema.Struct({
     ...Record.map(ranges, (range) => Schema.optionalKey(Range.schema(range))),
     latency_dist: Schema.optionalKey(Schema.Literals(distributions)),
-    topology: Schema.optionalKey(Schema.Union([Schema.Literals(topologies), Graph]))
+    topology: Schema.optionalKey(Schema.Union([Schema.Literals(topologies), OwnGraph]))
   }),
   { onExcessProperty: "error" }
 )
@@ -43,7 +43,7 @@ const countNodes = Effect.fnUntraced(function* (graph: Topology, givenCount: num
     const unknown = graph[name]?.find((neighbour) => !Object.hasOwn(graph, neighbour))
     if (unknown === undefined) continue
     const [node, neighbour] = [oneLine(name), oneLine(unknown)]
-    return yield* refuse("topology", `${neighbour}, a neighbour of ${node}, is no key; give it a list, if only []`)
+    return yield* refuse("topology", `${neighbour}, a neighbour of ${node}, is not a node; add it, if only with []`)
   }
   return names.length
 })
@@ -71,7 +71,9 @@ export const resolve = Effect.fnUntraced(function* (options: Options, heapBytes 
   )
   const { dead, degree, node_count, topology } = { ...defaults, ...given }
   if (dead === 1) return yield* refuse("dead", "must be below 1, because a value begins at a live node")
-  if (degree % 2 === 1) return yield* refuse("degree", `is ${degree}; it must be even, as a node makes half its links`)
+  if (degree % 2 === 1) {
+    return yield* refuse("degree", `is ${degree}; it must be even, because each node links to half that many others`)
+  }
   if (given.degree !== undefined && topology !== "random") return yield* refuse("degree", degreeNeedsRandom)
   yield* validateZones(given)
   const resolved: Resolved = {
@@ -81,9 +83,10 @@ export const resolve = Effect.fnUntraced(function* (options: Options, heapBytes 
   }
   const neededBytes = estimateBytes(resolved)
   if (neededBytes <= heapBytes) return resolved
+  const enoughMebibytes = Math.ceil((1.5 * neededBytes) / 2 ** 20)
   return yield* refuse(
     "node_count",
-    `${number(resolved.node_count)} nodes take about ${size(neededBytes)} of memory, and Node.js has ${size(heapBytes)}; ` +
-      `use fewer nodes, or give it more, as in NODE_OPTIONS=--max-old-space-size=${Math.ceil((1.5 * neededBytes) / 2 ** 20)}`
+    `${number(resolved.node_count)} nodes need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; ` +
+      `use fewer nodes or links, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
   )
 })

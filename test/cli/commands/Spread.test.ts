@@ -53,6 +53,25 @@ it.live("--degree applies to the variants whose graph is random", () =>
   )
 )
 
+it.live("a comparison of topologies warns if their defaults of K differ", () =>
+  live(
+    Effect.gen(function* () {
+      assertMentions((yield* spread(`${small} --vary topology=total,grid`)).stdout, "warning", "--fanout")
+      assert.notInclude((yield* spread(`${small} --vary topology=total,grid --fanout 2`)).stdout, "warning")
+    })
+  )
+)
+
+it.live(
+  "the heading has the share of the nodes that are really dead, and keeps the topology if its degree varies",
+  () =>
+    live(
+      Effect.map(spread("--node-count 25 --dead 0.1 --topology random --vary degree=2,4"), ({ stdout }) =>
+        assertMentions(stdout, "8 % dead", "random topology")
+      )
+    )
+)
+
 it.live("--out of spread writes the page and the CSV, and replaces them only with --force", () =>
   live(
     Effect.gen(function* () {

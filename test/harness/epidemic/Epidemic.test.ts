@@ -279,6 +279,15 @@ describe("options", () => {
   )
 })
 
+it.effect("a chart's bar never goes below 0, however few values there are", () =>
+  Effect.gen(function* () {
+    const comparison = yield* compare({ values: 5, loss: 0.5, layers: { plain: Layer.empty } })
+    const { mean, standardError = 0 } = comparison.rows[0]?.figures["arrival_last"] ?? assert.fail()
+    assert.isBelow(mean, 2 * standardError + 1e-9)
+    assert.notInclude(page(comparison), '"low":-')
+  })
+)
+
 it.effect("a comparison of layers has a table without a verdict, a CSV line for each value, and a page", () =>
   Effect.gen(function* () {
     const options = { node_count: 200, values: 4, fanout: 3 }
