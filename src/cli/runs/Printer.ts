@@ -83,6 +83,18 @@ export const print = (lines: ReadonlyArray<string>): Effect.Effect<void> =>
 
 const printJson = (value: unknown): Effect.Effect<void> => print([JSON.stringify(value)])
 
+/** Warns of flags without effect, and of an interruption if the rows have fewer runs or values than were planned. */
+export const addWarnings = (
+  comparison: Rows.Comparison,
+  { descriptions }: Vary.Origin,
+  plannedCount: number
+): Rows.Comparison => {
+  const { warnings } = Rows.warnOfIneffective(comparison, descriptions)
+  const count = Rows.countRuns(comparison)
+  const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${comparison.of}`
+  return { ...comparison, warnings: count < plannedCount ? [...warnings, interruption] : warnings }
+}
+
 /** Prints the table of a comparison. JSON and CSV have no table, so its warnings go to standard error. */
 export const printComparison = (format: Format, comparison: Rows.Comparison): Effect.Effect<void> =>
   format === "text"
@@ -220,12 +232,8 @@ export const summary = Effect.fnUntraced(function* (
   }))
   if (!Arr.isArrayNonEmpty(finished)) return
   const [{ jobOf, variant }] = finished
-  const total = all.length * runs
-  const interruption =
-    printed.length < total ? [`interrupted after ${Words.number(printed.length)} of ${Words.number(total)} runs`] : []
-  const compared = Compared.summarize(jobOf(0).workload, finished.map(resultsOf), show)
-  const { warnings } = Rows.warnOfIneffective(compared, origin.descriptions)
-  const comparison = { ...compared, warnings: [...warnings, ...interruption] }
+  const compared = Compared.toComparison(jobOf(0).workload, finished.map(resultsOf), show)
+  const comparison = addWarnings(compared, origin, all.length * runs)
   yield* printSummary(options, finished, comparison)
   if (folder === undefined) return
   yield* Effect.mapError(writePages(options, folder, finished, comparison), (error) => Folder.notWritten(folder, error))

@@ -11,7 +11,7 @@ import type { PlatformError } from "effect/PlatformError"
 import * as Stream from "effect/Stream"
 import * as Csv from "../../harness/comparison/Csv.ts"
 import * as Page from "../../harness/comparison/Page.ts"
-import * as Rows from "../../harness/comparison/Rows.ts"
+import type * as Rows from "../../harness/comparison/Rows.ts"
 import type { Variant } from "../../harness/comparison/Variant.ts"
 import type { Slice } from "../../harness/epidemic/Cluster.ts"
 import type { Resolved } from "../../harness/epidemic/Options.ts"
@@ -45,7 +45,7 @@ export interface Options {
   readonly origin: Vary.Origin
 }
 
-/** A variant, with its slices that have not been printed yet. Then only its row is kept. */
+/** A variant, with the slices that have not been printed yet. Once they are printed, only their `row` is kept. */
 interface Running extends Planned {
   readonly slices: Array<Slice>
   progress: number
@@ -72,12 +72,10 @@ const flush = Effect.fnUntraced(function* ({ folder, format }: Options, running:
 
 const summarize = Effect.fnUntraced(function* ({ folder, format, origin }: Options, all: ReadonlyArray<Running>) {
   const rows = all.flatMap(({ row }) => row ?? [])
+  if (rows.length === 0) return yield* Console.error("interrupted before the first value had finished")
   const planned = all.map(({ options }) => options)
-  const [done, total] = [rows.map(({ runs }) => runs), planned.map(({ values }) => values)].map(Num.sumAll)
-  const interruption = done === total ? [] : [`interrupted after ${number(done ?? 0)} of ${number(total ?? 0)} values`]
-  if (rows.length === 0) return yield* Console.error(interruption.join())
-  const compared = Rows.warnOfIneffective(Outcome.toComparison(planned, rows), origin.descriptions)
-  const comparison = { ...compared, warnings: [...compared.warnings, ...interruption] }
+  const valueCount = Num.sumAll(planned.map(({ values }) => values))
+  const comparison = Printer.addWarnings(Outcome.toComparison(planned, rows), origin, valueCount)
   if (format === "json") {
     yield* Printer.print(
       all.flatMap(({ row, variant }) => (row ? JSON.stringify({ variant, summary: row.figures }) : []))

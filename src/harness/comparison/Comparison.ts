@@ -137,7 +137,7 @@ export const compare: <E = never, R = never, Op extends Operation = Operation>(
       }))
     )
   )
-  return Rows.warnOfIneffective({ ...Runs.summarize(name, results, chosen?.success), lines: Runs.toLines(results) })
+  return Rows.warnOfIneffective({ ...Runs.toComparison(name, results, chosen?.success), lines: Runs.toLines(results) })
 })
 
 /**

@@ -12,7 +12,7 @@ import * as Curve from "../checker/propagation/Curve.ts"
 import type { Column } from "../report/Figure.ts"
 import { chartCredit } from "../report/page/Credit.ts"
 import { badge, document, escape, json, sentence } from "../report/page/Html.ts"
-import { sortableCell, sortableTable } from "../report/page/Overview.ts"
+import { sortableCell, sortableTable, warningParagraphs } from "../report/page/Overview.ts"
 import type { CurveLine, Plot, PlotData } from "../report/page/PlotData.ts"
 import type { Measure } from "../report/Statistics.ts"
 import * as Rows from "./Rows.ts"
@@ -25,7 +25,7 @@ export interface Origin {
   readonly pageOf?: (index: number) => string
 }
 
-const isPassed = ({ complete, runs, valid }: Rows.Row): boolean => valid === runs && complete === runs
+const hasPassedAllRuns = ({ complete, runs, valid }: Rows.Row): boolean => valid === runs && complete === runs
 
 /** The values of a parameter in the order of a chart's axis: numbers ascending, and texts as they were given. */
 const valuesOf = (rows: ReadonlyArray<Rows.Row>, name: string): ReadonlyArray<string | number> => {
@@ -99,7 +99,7 @@ const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>, pa
 }
 
 const verdictOf = ({ rows }: Rows.Comparison): string => {
-  const count = Arr.countBy(rows, isPassed)
+  const count = Arr.countBy(rows, hasPassedAllRuns)
   return `<span class="verdict">${badge(count === rows.length, `${count} of ${rows.length} valid and complete in every run`)}</span>`
 }
 
@@ -123,7 +123,7 @@ export const render = (comparison: Rows.Comparison, origin?: Origin): string => 
 <h1>${Rows.formatSize(comparison)} ${of === "runs" ? verdictOf(comparison) : ""}</h1>
 <p>${sentence(heading)}</p>
 ${origin === undefined ? "" : `<pre>${escape(origin.command)}</pre>`}
-${warnings.map((warning) => `<p><strong>Warning:</strong> ${escape(warning)}.</p>`).join("")}
+${warningParagraphs(warnings)}
 </header>
 <section><h2>Variants</h2><p>Click a column header to sort by it. ${origin?.pageOf === undefined ? "" : "The first cell of a row links to its runs. "}${escape(Rows.legend(comparison, columns))}</p>
 ${tableOf(comparison, columns, origin?.pageOf)}</section>

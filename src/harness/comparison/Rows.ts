@@ -88,10 +88,13 @@ export const countsOf = ({ of }: Comparison): ReadonlyArray<Count> =>
     ? [{ label: "reached all", field: "complete" }]
     : (["valid", "complete"] as const).map((field) => ({ label: field, field }))
 
+/** How many runs or values all rows have. */
+export const countRuns = ({ rows }: Comparison): number => rows.reduce((sum, { runs }) => sum + runs, 0)
+
 /** Counts the variants and their runs, as in `5 variants, 100 runs`. */
-export const formatSize = ({ of, rows }: Comparison): string => {
-  const runCount = rows.reduce((sum, { runs }) => sum + runs, 0)
-  return `${plural(rows.length, "variant", "variants")}, ${plural(runCount, of.slice(0, -1), of)}`
+export const formatSize = (comparison: Comparison): string => {
+  const { of, rows } = comparison
+  return `${plural(rows.length, "variant", "variants")}, ${plural(countRuns(comparison), of.slice(0, -1), of)}`
 }
 
 /** Says how many runs of a variant have some property, as in `19/20`. */

@@ -4,7 +4,7 @@
 import * as Arr from "effect/Array"
 import * as Curve from "../checker/propagation/Curve.ts"
 import type { Column, Figure } from "../report/Figure.ts"
-import * as RunNotes from "../report/RunNotes.ts"
+import * as RunWarnings from "../report/RunWarnings.ts"
 import { valueOf } from "../report/RunTable.ts"
 import { describeCommon } from "../report/ScenarioText.ts"
 import * as Summary from "../report/Summary.ts"
@@ -20,7 +20,7 @@ export interface Results {
   readonly runs: ReadonlyArray<Summary.Run>
 }
 
-const rowOf = ({ runs, variant }: Results): Row => ({
+const toRow = ({ runs, variant }: Results): Row => ({
   variant,
   runs: runs.length,
   valid: Arr.countBy(runs, ({ outline }) => outline.valid === true),
@@ -49,7 +49,7 @@ const mainKeysOf = (workload: string, figures: ReadonlyArray<Figure>): ReadonlyA
 }
 
 /** Compares variants, each of which has at least one run. `chosen` replaces the workload's columns. */
-export const summarize = (
+export const toComparison = (
   workload: string,
   results: ReadonlyArray<Results>,
   chosen?: ReadonlyArray<Column>
@@ -61,11 +61,11 @@ export const summarize = (
   return {
     heading: `${workload}: ${describeCommon(results.map(({ clauses }) => clauses))}`,
     of: "runs",
-    rows: results.map(rowOf),
+    rows: results.map(toRow),
     mainColumns,
     otherColumns: columns.filter(({ key }) => !mainColumns.some((main) => main.key === key)),
     warnings: results.flatMap(({ runs, variant }) =>
-      RunNotes.of(runs.map(({ outline }) => outline)).map((note) => Variant.prefix(variant) + note)
+      RunWarnings.of(runs.map(({ outline }) => outline)).map((warning) => Variant.prefix(variant) + warning)
     )
   }
 }

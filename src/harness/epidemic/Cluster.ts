@@ -36,13 +36,13 @@ export interface Provided {
   readonly policy?: WirePolicy | undefined
 }
 
-/** The arrival time of a node that no message has been sent to, apart from lost messages. */
+/** The arrival time of a node to which no message is on its way. Whether it is dead is still open. */
 const untouched = Infinity
 
 /** The arrival time of a dead node. No message is due before it, so none is queued. */
 const dead = -1
 
-/** The sender of a value's first node. */
+/** The index that stands for the sender at a value's first node. */
 const client = -1
 
 /** The cluster of a run. It is mutable, because it has up to ten million nodes. */
@@ -71,18 +71,19 @@ export class Cluster {
   /** The nodes that are not `untouched`. Only those are reset, so a value that dies out early costs little. */
   readonly #touched: Int32Array
   #touchedCount = 0
-  /** How many of the untouched nodes are dead. */
-  #deadLeft = 0
+  /** A node is found to be dead or alive only when the first message gets to it. */
+  #untouchedDeadCount = 0
 
-  constructor(options: Resolved, standard: Selection, { peers = standard, policy }: Provided) {
+  constructor(options: Resolved, defaultPeers: Selection, { peers = defaultPeers, policy }: Provided) {
     const { fanout, node_count, seed } = options
     this.#options = options
     this.#nodes = Graph.nodesOf(options)
     const { names } = this.#nodes
-    this.#members = policy === undefined && peers === standard ? names : Object.freeze(names.slice())
+    this.#members = policy === undefined && peers === defaultPeers ? names : Object.freeze(names.slice())
     this.#policy = policy
     this.#random = new FastRng(seed, "spread")
     const topology = Graph.topologyOf(options, this.#nodes)
+    // As in the node, `Peers` without `hosts` hold no meetings, and so forward to all neighbours by default.
     this.#meanFanout = fanout ?? (topology !== undefined && peers.hosts === undefined ? node_count : defaultFanout)
     this.#selections = names.map((self) =>
       topology === undefined ? peers : peers.withTopology(topology, this.#envOf(self, 0))
@@ -94,29 +95,29 @@ export class Cluster {
     this.#touched = new Int32Array(node_count)
   }
 
-  /** Goes on for about this many events, which are sends and deliveries. Throws on a defect of the policy or peers. */
+  /** Runs about this many events, which are sends and deliveries. Throws on a defect of the policy or peers. */
   advance(maxEvents: number): Slice {
     const { node_count, values } = this.#options
     const outcomes: Array<Outcome> = []
     for (let eventsLeft = maxEvents; eventsLeft > 0 && this.#value < values;) {
-      if (this.#touchedCount === 0) this.#begin()
-      eventsLeft = this.#deliverAll(eventsLeft)
-      if (this.#queue.size === 0) outcomes.push(this.#finish())
+      if (this.#touchedCount === 0) this.#beginValue()
+      eventsLeft = this.#deliver(eventsLeft)
+      if (this.#queue.size === 0) outcomes.push(this.#finishValue())
     }
     const curve = this.#arrivals.toCurve(this.#value * (node_count - deadCountOf(this.#options)))
     return { outcomes, curve, progress: (this.#value + this.#touchedCount / (node_count + 1)) / values }
   }
 
   /** Gives the value to a random node. That node is alive: the dead nodes are drawn from the others. */
-  #begin(): void {
+  #beginValue(): void {
     const first = randomIndex(this.#random, this.#options.node_count)
-    this.#deadLeft = deadCountOf(this.#options)
+    this.#untouchedDeadCount = deadCountOf(this.#options)
     this.#touched[this.#touchedCount++] = first
     this.#schedule(first, 0, client, 0)
   }
 
   /** Delivers messages until none is queued or no event is left. Returns how many events are left. */
-  #deliverAll(maxEvents: number): number {
+  #deliver(maxEvents: number): number {
     const { latency, latency_dist, loss, zone_latency = latency, zones = 1 } = this.#options
     const { indexOf } = this.#nodes
     const [queue, arrivalMs] = [this.#queue, this.#arrivalMs]
@@ -131,7 +132,8 @@ export class Cluster {
       for (let at = 0; at < peers.length; at++) {
         const peer = indexOf(peers[at] ?? "")
         const earliestMs = arrivalMs[peer] ?? dead
-        if (earliestMs <= nowMs || this.#happens(loss) || (earliestMs === untouched && !this.#drawAlive(peer))) continue
+        if (earliestMs <= nowMs || this.#flipCoin(loss) || (earliestMs === untouched && !this.#drawAlive(peer)))
+          continue
         const meanMs = zones === 1 || node % zones === peer % zones ? latency : zone_latency
         const dueMs = nowMs + Latency.draw(meanMs, latency_dist, this.#random)
         if (dueMs < earliestMs) this.#schedule(peer, dueMs, node, (this.#hops[node] ?? 0) + 1)
@@ -154,8 +156,8 @@ export class Cluster {
     const sender = from === client ? undefined : names[from]
     const env = this.#envOf(names[node] ?? "", atMs)
     const whole = Math.floor(this.#meanFanout)
-    const fanout = this.#happens(this.#meanFanout - whole) ? whole + 1 : whole
-    const peers = this.#policy === undefined ? fanout : this.#ask(this.#policy, node, sender, fanout, env)
+    const fanout = this.#flipCoin(this.#meanFanout - whole) ? whole + 1 : whole
+    const peers = this.#policy === undefined ? fanout : this.#askPolicy(this.#policy, node, sender, fanout, env)
     if (typeof peers !== "number") return peers
     const selection = this.#selections[node]
     if (peers === 0 || selection === undefined) return []
@@ -164,24 +166,26 @@ export class Cluster {
     return choice[0]
   }
 
-  #ask(policy: WirePolicy, node: number, sender: NodeId | undefined, fanout: number, env: Env): Decided["peers"] {
+  #askPolicy(policy: WirePolicy, node: number, sender: NodeId | undefined, fanout: number, env: Env): Decided["peers"] {
     const header = sender === undefined ? undefined : this.#headers[this.#senders[node] ?? 0]
     const decision = policy.forward({ value: this.#value, sender, header, fanout }, env)
     this.#headers[node] = decision.header
     return normalizePeers(decision.peers, sender, env)
   }
 
-  /** Draws whether an untouched node is alive. It samples without replacement, so the dead count is exact. */
+  /** Draws whether an untouched node is alive. It samples without replacement, so the number of dead nodes is exact. */
   #drawAlive(node: number): boolean {
-    const isDead = this.#deadLeft > 0 && this.#happens(this.#deadLeft / (this.#options.node_count - this.#touchedCount))
+    const isDead =
+      this.#untouchedDeadCount > 0 &&
+      this.#flipCoin(this.#untouchedDeadCount / (this.#options.node_count - this.#touchedCount))
     this.#touched[this.#touchedCount++] = node
     if (!isDead) return true
-    this.#deadLeft--
+    this.#untouchedDeadCount--
     this.#arrivalMs[node] = dead
     return false
   }
 
-  #happens(probability: number): boolean {
+  #flipCoin(probability: number): boolean {
     return probability > 0 && this.#random.nextDoubleUnsafe() < probability
   }
 
@@ -190,7 +194,7 @@ export class Cluster {
   }
 
   /** Measures the current value, and resets the nodes for the next. */
-  #finish(): Outcome {
+  #finishValue(): Outcome {
     let [reached, sumMs, last_ms, hops] = [0, 0, 0, 0]
     while (this.#touchedCount > 0) {
       const node = this.#touched[--this.#touchedCount] ?? 0

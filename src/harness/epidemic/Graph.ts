@@ -21,9 +21,9 @@ const throwUnknown = (name: NodeId): never => {
   throw new TypeError(`Peers has chosen ${JSON.stringify(name)}, which is not a node; choose among env.nodes`)
 }
 
-/** The nodes n0, n1, … A name has its index: a Map of a million names would take longer than a value does. */
+/** The nodes n0, n1, … `indexOf` parses the name: building a Map of a million names takes longer than a value does. */
 const numbered = (count: number): Nodes => {
-  // As in a real `init`, the parser interns the names, so that comparing two names compares only pointers.
+  // As in a real `init`, `JSON.parse` interns the names, so that comparing two names compares only pointers.
   const names: ReadonlyArray<NodeId> = JSON.parse(JSON.stringify(NodeNames.numbered(count)))
   const indexOf = (name: NodeId): number => {
     let index = 0

@@ -8,7 +8,7 @@ import * as Words from "../../node/text/Words.ts"
 import * as Column from "./Column.ts"
 import { type Column as FigureColumn, format } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
-import * as RunNotes from "./RunNotes.ts"
+import * as RunWarnings from "./RunWarnings.ts"
 import { isStarred, starLegend, type Statistics } from "./Statistics.ts"
 import { measures, type Outline, type Run } from "./Summary.ts"
 import * as Terminal from "./Terminal.ts"
@@ -135,7 +135,7 @@ export const footer = (done: ReadonlyArray<Run>, runs: number, options: FooterOp
     ...(["mean", "min", "max"] as const).map(lineOf),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
-    ...RunNotes.of(outlines, shown).flatMap((note) => Terminal.entry("warning: ", note)),
+    ...RunWarnings.of(outlines, shown).flatMap((warning) => Terminal.entry("warning: ", warning)),
     `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
   ]
 }

@@ -79,7 +79,7 @@ const maxShuffledPeers = 1000
 class RingSelection implements Selection {
   /** The nodes to choose from while there is no ring; undefined for all of `env.nodes`. */
   readonly candidates: ReadonlyArray<NodeId> | undefined
-  /** Undefined until the first choice, and for good if there are too many peers. */
+  /** Undefined until the first choice, and permanently if there are too many peers. */
   readonly ring: Ring.Ring | undefined
   readonly followsTopology: boolean
   /** The topology's neighbours; undefined before there is a topology, or if it is ignored. */

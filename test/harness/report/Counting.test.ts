@@ -50,7 +50,7 @@ describe("a summary of a sound, a lossy and an aborted run", () => {
       Effect.gen(function* () {
         const { aborted, lossy, sound } = yield* threeRuns
         const runs = [sound, lossy, aborted]
-        const comparison = Runs.summarize("broadcast", [{ variant: { k: 1 }, clauses: [], runs }])
+        const comparison = Runs.toComparison("broadcast", [{ variant: { k: 1 }, clauses: [], runs }])
         const latency = format({
           unit: "ms",
           value: comparison.rows[0]?.figures["stable_latency_at_most"]?.mean ?? NaN

@@ -7,9 +7,9 @@ import { isPassed } from "../../checker/Judgement.ts"
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../node/text/Words.ts"
 import type { Column } from "../Figure.ts"
-import * as RunNotes from "../RunNotes.ts"
+import * as RunWarnings from "../RunWarnings.ts"
 import * as RunTable from "../RunTable.ts"
-import { isStarred, type Measure, median, starLegend } from "../Statistics.ts"
+import { isStarred, type Measure, median, starLegend, statistics } from "../Statistics.ts"
 import { countsFor, measures, type Run } from "../Summary.ts"
 import { backlink, badge, document, escape, type Parent, sentence } from "./Html.ts"
 
@@ -33,11 +33,10 @@ const height = 60
 
 /** Counts the numbers in each bar of a histogram. The bars divide the range from the minimum to the maximum equally. */
 export const histogram = (numbers: ReadonlyArray<number>): ReadonlyArray<number> => {
-  const least = numbers.reduce((one, other) => Math.min(one, other), Infinity)
-  const most = numbers.reduce((one, other) => Math.max(one, other), -Infinity)
+  const { max, min } = statistics(numbers)
   const counts = Array.from({ length: bars }, () => 0)
   for (const value of numbers) {
-    const bar = most === least ? 0 : Math.min(bars - 1, Math.floor((bars * (value - least)) / (most - least)))
+    const bar = max === min ? 0 : Math.min(bars - 1, Math.floor((bars * (value - min)) / (max - min)))
     counts[bar] = (counts[bar] ?? 0) + 1
   }
   return counts
@@ -78,6 +77,10 @@ export const sortableTable = (heads: ReadonlyArray<string>, rows: ReadonlyArray<
 ${rows.map((cells) => `<tr>${cells.join("")}</tr>`).join("\n")}
 </tbody></table></div>`
 
+/** The warnings in the header of a page. */
+export const warningParagraphs = (warnings: ReadonlyArray<string>): string =>
+  warnings.map((warning) => `<p><strong>Warning:</strong> ${escape(warning)}.</p>`).join("")
+
 const row = (run: Run, { columns, pageOf }: OverviewData): ReadonlyArray<string> => {
   const { complete, seed, valid } = run.outline
   const isGood = isPassed(run.outline)
@@ -103,9 +106,7 @@ export const overview = (data: OverviewData): string => {
 <h1>${number(all)} runs <span class="verdict">${badge(good === all, `${number(good)} of ${number(all)} valid and complete`)}</span></h1>
 <p>${sentence(heading)}</p>
 <pre>${escape(command)}</pre>
-${RunNotes.of(outlines)
-  .map((note) => `<p><strong>Warning:</strong> ${escape(note)}.</p>`)
-  .join("")}
+${warningParagraphs(RunWarnings.of(outlines))}
 </header>
 <dl>
 ${columns.map((column) => distribution(column, runs, figures[column.key])).join("\n")}

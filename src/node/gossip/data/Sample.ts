@@ -9,7 +9,7 @@ import * as Ring from "./Ring.ts"
 
 /**
  * Chooses peers among `nodes` as `Ring.take` does, but by rejection sampling, in time that grows only with `count`. It
- * gives way to a ring if too many draws fail, because nearly all peers are wanted, or `random` is a constant stub.
+ * falls back to a ring if too many draws fail, because nearly all peers are wanted, or `random` is a constant stub.
  */
 export const take = (
   nodes: ReadonlyArray<NodeId>,

@@ -12,18 +12,18 @@ import { shortenSentence } from "./PlainText.ts"
 import type { Outline } from "./Summary.ts"
 
 /** A warning of one run. Warnings of the same kind are shown once, with the text of the first. */
-interface Note {
+interface Warning {
   readonly kind: string
   readonly text: string
 }
 
-const plain = (text: string): Note => ({ kind: text, text })
+const plain = (text: string): Warning => ({ kind: text, text })
 
 /**
- * The kinds of warning of a run that passed. The warnings' own sentences cite requests, which a table does not show. A
+ * The kinds of finding in a run that passed. The findings' own sentences cite requests, which a table does not show. A
  * message storm is left out, because it is logged as soon as its run ends.
  */
-const warningsOf = (outline: Outline): ReadonlyArray<Note> => {
+const findingsOf = (outline: Outline): ReadonlyArray<Warning> => {
   const names = isPassed(outline) ? (outline.findings ?? []).map(Finding.nameOf) : []
   return Arr.difference(Arr.dedupe(names), [StormWarning.kind]).map((name) =>
     plain([name, ...Arr.fromNullishOr(Kinds.meaning(name))].join(": "))
@@ -31,12 +31,12 @@ const warningsOf = (outline: Outline): ReadonlyArray<Note> => {
 }
 
 /** Why the figures of a run may mislead, or are missing: its first defect, its abort, and a trace that failed. */
-const flawsOf = ({ failures = [], findings = [], why_untraceable }: Outline): ReadonlyArray<Note> =>
+const flawsOf = ({ failures = [], findings = [], why_untraceable }: Outline): ReadonlyArray<Warning> =>
   [
     ...Arr.fromNullishOr(findings.find(isDefect)),
     ...failures.slice(0, 1).map(({ node, text }) => ({
       kind: "aborted",
-      text: `an abort leaves no cost or time: ${node} ${text}`
+      text: `an abort keeps costs and times out of the summary: ${node} ${text}`
     })),
     ...Arr.fromNullishOr(why_untraceable).map((why) => ({
       kind: "untraceable",
@@ -45,7 +45,7 @@ const flawsOf = ({ failures = [], findings = [], why_untraceable }: Outline): Re
   ].map(({ kind, text }) => ({ kind, text: shortenSentence(text) }))
 
 /**
- * The warnings of some runs: flaws, why a verdict is unknown, the warnings of runs that passed, and faults that had no
+ * The warnings of some runs: flaws, why a verdict is unknown, the findings of runs that passed, and faults that had no
  * effect. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
  */
 export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
@@ -55,9 +55,9 @@ export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyA
     return [
       ...flawsOf(outline),
       ...(isNewReason ? [plain(`the validity is unknown: ${shortenSentence(reason)}`)] : []),
-      ...warningsOf(outline),
+      ...findingsOf(outline),
       ...ineffective_faults.map(({ text }) => plain(text))
-    ].map((note) => ({ ...note, seed }))
+    ].map((warning) => ({ ...warning, seed }))
   })
   return Object.values(Arr.groupBy(all, ({ kind }) => kind)).map(
     (same) => `in ${plural(same.length, "run", "runs")}, ${same[0].text} (first with seed ${same[0].seed})`
