@@ -206,14 +206,15 @@ const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): Re
   return [{ heading: "healing", figures: after === null ? [] : [figure("healing time, at most", after)], text }]
 }
 
-/** Whether any value reached a node. If none did, the run's coverage and hops are 0 only for lack of values. */
-export const hasValues = ({ partial_count, times }: Spread): boolean => times !== null || partial_count > 0
+/** Whether a run had no value to spread. Its coverage and hops are then 0, which says nothing about its nodes. */
+export const lacksValues = ({ coverage }: Spread, hasBroadcasts: boolean): boolean => !hasBroadcasts && coverage === 0
 
 /** How far, how fast and at what cost values spread. A delivered value counts as learned, unless a read lacks it. */
 const tracedEntries = (report: Traced.TracedReport, stableValues: Entry): ReadonlyArray<Entry> => {
   const { spread, verdict } = report
-  if (!hasValues(spread))
-    return [{ heading: "coverage", figures: [], text: "none: no value reached a node" }, stableValues]
+  if (lacksValues(spread, countBroadcasts(report) > 0)) {
+    return [{ heading: "coverage", figures: [], text: "none: no value was broadcast" }, stableValues]
+  }
   const isContradicted = LastReads.contradictCoverage(report)
   const reach = isContradicted
     ? `received a value${untilAbort(verdict)}; the trace and these figures count messages, not what nodes kept`

@@ -3,6 +3,7 @@
  * as in the text report of a single run.
  */
 import * as Arr from "effect/Array"
+import { isPassed } from "../checker/Judgement.ts"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Words from "../../node/text/Words.ts"
 import * as Column from "./Column.ts"
@@ -95,13 +96,24 @@ export const row = (run: Run, columns = columnsOf(run.outline)): string => {
   })
 }
 
-/** Explains the columns whose names are not self-explanatory, and the dashes in the column of coverage. */
-export const legend = (runs: ReadonlyArray<Run>, columns: ReadonlyArray<FigureColumn>): string => {
-  const coverage = columns.find(({ key }) => key === "coverage")
-  const hasDash = coverage !== undefined && runs.some((run) => valueOf(run, coverage) === undefined)
-  const dash = "A run has no coverage if it was aborted, had a message storm, or has no value that can be traced."
-  return [...Column.explain(columns), ...(hasDash ? [dash] : [])].join(" ")
-}
+const coverageLegend = (outlines: ReadonlyArray<Outline>): ReadonlyArray<string> => [
+  // An outline has no reads, so any run that failed may have a node that did not keep a value.
+  outlines.every(isPassed)
+    ? "Coverage is the share of the nodes that learned a value."
+    : "Coverage is the share of the nodes that received a value: it counts messages, not what nodes kept.",
+  ...(outlines.every((outline) => "spread" in outline) ? [] : ["It is a dash if the run's values cannot be traced."]),
+  ...(outlines.some(({ convergence_checked }) => convergence_checked === false)
+    ? ["A run that was aborted before its final reads completed has a dash as its coverage."]
+    : []),
+  ...(outlines.some(({ storm }) => storm !== undefined) ? ["After a message storm, these figures are dashes."] : [])
+]
+
+/** Explains the columns whose names are not self-explanatory. */
+export const legend = (outlines: ReadonlyArray<Outline>, columns: ReadonlyArray<FigureColumn>): string =>
+  [
+    ...Column.explain(columns.filter(({ key }) => key !== "coverage")),
+    ...(columns.some(({ key }) => key === "coverage") ? coverageLegend(outlines) : [])
+  ].join(" ")
 
 /** What the footer needs to know besides the runs. */
 export interface FooterOptions {
@@ -123,7 +135,7 @@ export const footer = (done: ReadonlyArray<Run>, runs: number, options: FooterOp
       const measure = figures[column.key]
       return measure === undefined ? "—" : formatCell(column, measure[of]) + (hasStar(column) ? "*" : "")
     })
-  const meanings = `${legend(done, columns)} ${columns.some(hasStar) ? starLegend : ""}`.trim()
+  const meanings = `${legend(outlines, columns)} ${columns.some(hasStar) ? starLegend : ""}`.trim()
   const count = (isGood: (outline: Outline) => boolean): string =>
     `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`
   const total =

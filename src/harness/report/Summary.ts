@@ -84,7 +84,10 @@ const provenByAborted = new Set(["valid", "complete", "defect_count", "anomalies
  */
 export const countsFor = (run: Outline, name: string): boolean => {
   if (/^(set\.)?stable_latenc/.test(name)) return isPassed(run)
-  if (name.startsWith("spread.") && run.spread !== undefined && !Figures.hasValues(run.spread)) return false
+  const { messages_per_broadcast, spread } = run
+  if (name.startsWith("spread.") && spread && Figures.lacksValues(spread, messages_per_broadcast !== undefined)) {
+    return false
+  }
   const [, ofWorkload] = /^(?:checker|figures|set|ids|counter|spread)\.(.+?)(?:_count)?$/.exec(name) ?? []
   if (ofWorkload !== undefined && (run.storm !== undefined || Figures.unproven(run).includes(ofWorkload))) return false
   return run.failures === undefined || provenByAborted.has(ofWorkload ?? name)

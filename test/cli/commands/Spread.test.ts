@@ -67,7 +67,7 @@ it.live(
   () =>
     live(
       Effect.map(spread("--node-count 25 --dead 0.1 --topology random --vary degree=2,4"), ({ stdout }) =>
-        assertMentions(stdout, "8 % dead", "random topology")
+        assertMentions(stdout, "random topology", "8 % dead")
       )
     )
 )

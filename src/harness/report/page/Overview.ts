@@ -111,7 +111,7 @@ ${warningParagraphs(RunWarnings.of(outlines))}
 <dl>
 ${columns.map((column) => distribution(column, runs, figures[column.key])).join("\n")}
 </dl>
-<section><h2>Runs</h2><p>Click a column header to sort by it. A seed links to the page of its run. ${escape(RunTable.legend(runs, columns))} ${hasStar ? starLegend : ""}</p>
+<section><h2>Runs</h2><p>Click a column header to sort by it. A seed links to the page of its run. ${escape(RunTable.legend(outlines, columns))} ${hasStar ? starLegend : ""}</p>
 ${sortableTable(
   ["seed", "verdict", ...columns.map(({ label }) => label)],
   runs.map((run) => row(run, data))
