@@ -27,7 +27,7 @@ it.live("Ctrl-C ends spread with a summary of the finished values, exit code 130
       yield* signal("SIGINT")
       const { lines, log } = yield* rest
       const objects = lines.map((line) => JSON.parse(line))
-      const counted = objects.reduce((sum, { summary }) => sum + (summary?.coverage.runs ?? 0), 0)
+      const counted = objects.reduce((sum, { summary }) => sum + (summary?.values ?? 0), 0)
       assert.strictEqual(counted, 1 + objects.filter(({ summary }) => summary === undefined).length)
       assertMentions(log.join(" "), "interrupted", "1,000,002")
       assert.strictEqual(yield* exitCode, 130)

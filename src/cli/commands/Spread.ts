@@ -39,7 +39,7 @@ export const described = {
   loss: numeric("loss", "The share of the messages that are lost; they count as sent"),
   dead: numeric(
     "dead",
-    "The share of the nodes that are dead, below 1. They are drawn anew for each value, and their peers still send to them"
+    "The share of the nodes that are dead, below 1; their number is rounded down. They are drawn anew for each value, and their peers still send to them"
   ),
   topology: ScenarioFlags.choice(
     "topology",

@@ -180,7 +180,7 @@ export const plan = Effect.fnUntraced(function* <Config extends Command.Command.
   const { folder, given, vary } = options
   const planVariant = (combination: Variant.Combination, index: number) =>
     parseArguments(options, argumentsOf(options, combination)).pipe(
-      Effect.flatMap((parsed) => planOne(parsed, folder && Folder.pathOfVariant(folder, index))),
+      Effect.flatMap((parsed) => planOne(parsed, folder && `${folder}/${Folder.nameOfVariant(index)}`)),
       Effect.mapBoth({
         onSuccess: (planned) => ({ ...planned, variant: combination.variant }),
         onFailure: (error) =>

@@ -24,12 +24,15 @@ export interface Written {
   readonly size: bigint
 }
 
+/** The name of the subfolder of one of several runs. */
+export const nameOfRun = (seed: number): string => `seed-${seed}`
+
 /** The folder of one run: `folder` itself for a single run, otherwise a subfolder named after the seed. */
 export const pathOfRun = (folder: string, isOnly: boolean, seed: number): string =>
-  isOnly ? folder : `${folder}/seed-${seed}`
+  isOnly ? folder : `${folder}/${nameOfRun(seed)}`
 
-/** The folder of the variant with this index. It is numbered, because a value such as `../a.py` is unsafe. */
-export const pathOfVariant = (folder: string, index: number): string => `${folder}/variant-${index + 1}`
+/** The name of the subfolder of the variant with this index. It is numbered, because a value may be `../a.py`. */
+export const nameOfVariant = (index: number): string => `variant-${index + 1}`
 
 const isSubfolder = (name: string): boolean => /^(seed|variant)-\d+$/.test(name)
 

@@ -89,19 +89,20 @@ export const addWarnings = (
   { descriptions }: Vary.Origin,
   plannedCount: number
 ): Rows.Comparison => {
-  const { warnings } = Rows.warnOfIneffective(comparison, descriptions)
   const count = Rows.countRuns(comparison)
   const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${comparison.of}`
-  return { ...comparison, warnings: count < plannedCount ? [...warnings, interruption] : warnings }
+  return Rows.warn(comparison, [
+    ...Rows.findIneffective(comparison, descriptions),
+    ...(count < plannedCount ? [interruption] : [])
+  ])
 }
+
+const printWarnings = (warnings: ReadonlyArray<string>): Effect.Effect<void> =>
+  Effect.forEach(warnings, (text) => Console.error(Terminal.entry("warning: ", text).join("\n")), { discard: true })
 
 /** Prints the table of a comparison. JSON and CSV have no table, so its warnings go to standard error. */
 export const printComparison = (format: Format, comparison: Rows.Comparison): Effect.Effect<void> =>
-  format === "text"
-    ? print(table(comparison))
-    : Effect.forEach(comparison.warnings, (text) => Console.error(Terminal.entry("warning: ", text).join("\n")), {
-        discard: true
-      })
+  format === "text" ? print(table(comparison)) : printWarnings(comparison.warnings)
 
 /**
  * A table has no room for the warning of a storm, so the first such warning is logged. If a run on this thread has
@@ -179,7 +180,7 @@ const printSummary = Effect.fnUntraced(function* (
   all: Arr.NonEmptyReadonlyArray<Finished>,
   comparison: Rows.Comparison
 ) {
-  const { format, note, show } = options
+  const { format, note, origin, show } = options
   const { variant } = all[0]
   if (format === "csv") yield* Console.log(Csv.format(Compared.toLines(all.map(resultsOf), show)).slice(0, -1))
   else if (isOnlyRun(options, variant)) return
@@ -187,6 +188,8 @@ const printSummary = Effect.fnUntraced(function* (
     for (const series of all) {
       yield* printJson({ variant: series.variant, summary: summarise(series.printed.map(({ outline }) => outline)) })
     }
+    // The objects of the runs have all other warnings.
+    return yield* printWarnings(Rows.findIneffective(comparison, origin.descriptions))
   } else if (variant === undefined) return yield* printFooter(options, all[0])
   else yield* print(note)
   yield* printComparison(format, comparison)
@@ -201,7 +204,7 @@ const writeOverview = ({ runs, show }: Options, series: Finished) => {
     command,
     columns: RunTable.columnsOf(printed[0].outline, show),
     runs: printed,
-    pageOf: (seed) => `${Folder.pathOfRun(".", false, seed)}/index.html`,
+    pageOf: (seed) => `${Folder.nameOfRun(seed)}/index.html`,
     parent: parentOf(variant, 1)
   })
   return RunFiles.writeIndex(folder, html)
@@ -215,7 +218,7 @@ const writePages = Effect.fnUntraced(function* (
 ) {
   yield* Effect.forEach(all, (series) => writeOverview(options, series))
   if (all[0].variant === undefined) return
-  const pageOf = (index: number): string => `${Folder.pathOfVariant(".", index)}/index.html`
+  const pageOf = (index: number): string => `${Folder.nameOfVariant(index)}/index.html`
   yield* RunFiles.writeIndex(folder, ComparisonPage.render(comparison, { ...options.origin, pageOf }))
 })
 

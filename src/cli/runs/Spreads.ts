@@ -78,7 +78,7 @@ const summarize = Effect.fnUntraced(function* ({ folder, format, origin }: Optio
   const comparison = Printer.addWarnings(Outcome.toComparison(planned, rows), origin, valueCount)
   if (format === "json") {
     yield* Printer.print(
-      all.flatMap(({ row, variant }) => (row ? JSON.stringify({ variant, summary: row.figures }) : []))
+      all.flatMap(({ row, variant }) => (row ? JSON.stringify({ variant, summary: Outcome.toJsonSummary(row) }) : []))
     )
   }
   yield* Printer.printComparison(format, comparison)

@@ -137,7 +137,8 @@ export const compare: <E = never, R = never, Op extends Operation = Operation>(
       }))
     )
   )
-  return Rows.warnOfIneffective({ ...Runs.toComparison(name, results, chosen?.success), lines: Runs.toLines(results) })
+  const comparison = { ...Runs.toComparison(name, results, chosen?.success), lines: Runs.toLines(results) }
+  return Rows.warn(comparison, Rows.findIneffective(comparison))
 })
 
 /**

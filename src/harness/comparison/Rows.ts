@@ -141,21 +141,28 @@ export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>)
 }
 
 /**
- * Warns of each parameter that has changed no figure, whether the table shows that figure or not. Equal rows read as
- * "it makes no difference", but more often the parameter needs another setting, which its description names.
+ * Warns of each parameter that has changed no figure of the table. Equal rows read as "it makes no difference", but
+ * more often the parameter changes another figure, or needs another setting, which its description names.
  */
-export const warnOfIneffective = <C extends Comparison>(
-  comparison: C,
+export const findIneffective = (
+  comparison: Comparison,
   descriptions: ReadonlyMap<string, string> = new Map()
-): C => {
-  const { rows } = comparison
-  const resultOf = ({ complete, figures, valid }: Row): string => JSON.stringify([valid, complete, figures])
-  const warnings = namesOf(comparison).flatMap((name) => {
+): ReadonlyArray<string> =>
+  namesOf(comparison).flatMap((name) => {
+    const { mainColumns, otherColumns, rows } = comparison
     const groups = Object.values(Arr.groupBy(rows, ({ variant }) => Variant.format(Record.remove(variant, name))))
-    if (groups.length === rows.length || groups.some((same) => new Set(same.map(resultOf)).size > 1)) return []
-    const description = descriptions.get(name)
-    const text = `${name} changed no figure`
+    const changes = (pick: (row: Row) => unknown): boolean =>
+      groups.some((same) => new Set(same.map((row) => JSON.stringify(pick(row)))).size > 1)
+    const isChanged = ({ key }: Column): boolean => changes(({ figures }) => figures[key])
+    if (groups.length === rows.length || changes((row) => [row.valid, row.complete]) || mainColumns.some(isChanged))
+      return []
+    const [other, description] = [otherColumns.find(isChanged), descriptions.get(name)]
+    const text = `${name} changed no figure${other === undefined ? "" : ` of the table, but others, such as ${other.key}`}`
     return description === undefined ? text : `--${text}. Its help says: "${description}"`
   })
-  return { ...comparison, warnings: [...comparison.warnings, ...warnings] }
-}
+
+/** The comparison with further warnings. */
+export const warn = <C extends Comparison>(comparison: C, warnings: ReadonlyArray<string>): C => ({
+  ...comparison,
+  warnings: [...comparison.warnings, ...warnings]
+})

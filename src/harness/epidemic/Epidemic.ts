@@ -119,11 +119,12 @@ export const compare: <E = never, R = never>(
       lines: toLines(variant, outcomes)
     }))
   )
-  return Rows.warnOfIneffective({
+  const comparison = {
     ...toComparison(
       [options],
       results.map(({ row }) => row)
     ),
     lines: [headerLine(variants[0].variant), ...results.flatMap(({ lines }) => lines)]
-  })
+  }
+  return Rows.warn(comparison, Rows.findIneffective(comparison))
 })

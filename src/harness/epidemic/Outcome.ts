@@ -2,6 +2,7 @@
  * The outcome of one value of `spread`, and the table, page and CSV of many.
  */
 import * as Arr from "effect/Array"
+import * as Record from "effect/Record"
 import * as Range from "../../node/text/Range.ts"
 import { plural } from "../../node/text/Words.ts"
 import type { Curve } from "../checker/propagation/Curve.ts"
@@ -129,4 +130,11 @@ export const toComparison = (options: ReadonlyArray<Resolved>, rows: ReadonlyArr
   mainColumns: main.map(toColumn),
   otherColumns: others.map(toColumn),
   warnings: warnOfDefaultFanout(options)
+})
+
+/** The summary of a variant in JSON: how many values it has, their median coverage, and each other figure. */
+export const toJsonSummary = ({ figures, runs }: Row): object => ({
+  values: runs,
+  ...Record.map(figures, ({ max, mean, min, standardError }) => ({ mean, min, max, standard_error: standardError })),
+  coverage_median: figures["coverage_median"]?.mean
 })

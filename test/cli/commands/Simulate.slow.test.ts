@@ -214,7 +214,7 @@ describe("--out", () => {
         const { stderr } = yield* simulate(`${brief} --out ${folder} --runs 2`)
         assertMentions(stderr, folder, "2 folders", "10 files", "index.html")
         const overview = yield* file(folder, "index.html")
-        for (const seed of [1, 2]) assert.include(overview, `<a href="./seed-${seed}/index.html">${seed}</a>`)
+        for (const seed of [1, 2]) assert.include(overview, `<a href="seed-${seed}/index.html">${seed}</a>`)
         assert.match(overview, /<pre>\S+ simulate .* --runs 2<\/pre>/)
       })
     )

@@ -35,7 +35,10 @@ it.live("the table, the CSV and the JSON of spread have the same figures, and a 
       const [shown, twoErrors, median] = [mean, 2 * error, (second + third) / 2].map((x) => (100 * x).toFixed(1))
       assertMentions(text.stdout, "20 % loss", "2.5", "0/4", `${shown} % ± ${twoErrors}`, `${median} %`)
       assert.deepStrictEqual(objects[9].variant, { fanout: 2.5 })
-      assert.closeTo(objects[9].summary.coverage.mean, mean, 1e-12)
+      const { coverage, coverage_median } = objects[9].summary
+      assert.closeTo(coverage.mean, mean, 1e-12)
+      assert.closeTo(coverage.standard_error, error, 1e-12)
+      assert.closeTo(coverage_median, (second + third) / 2, 1e-12)
     })
   )
 )

@@ -93,10 +93,10 @@ describe("simulate", () => {
     )
   )
 
-  it.live("a flag that changes only figures that --show leaves out gets no warning", () =>
+  it.live("a flag that changes only figures that --show leaves out gets a warning that names one of them", () =>
     live(
       Effect.map(simulate(`${brief} --vary fanout=1,3 --show availability`), ({ stdout }) =>
-        assert.notInclude(stdout, "warning")
+        assertMentions(stdout, "warning", "--fanout", "messages_per_request")
       )
     )
   )
