@@ -14,6 +14,7 @@ import { print } from "../../../src/node/protocol/JsonText.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
+import type { Identity } from "../../../src/node/runtime/transport/Identity.ts"
 import { connected } from "../gossip/transitions/ScriptedNode.ts"
 import { message } from "./Cluster.ts"
 import { runNode, slowDisk, yieldToOthers } from "./SlowDisk.ts"
@@ -71,10 +72,12 @@ const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, parts, p
   }
   const [inbox, scope] = [yield* Queue.unbounded<string, Cause.Done>(), yield* Scope.make()]
   const link = { ...connected, peers: new Map([["n2", { process: "first", isDurable: peerHasDisk }]]) }
+  const identities = yield* Queue.unbounded<Identity>()
+  yield* Queue.offer(identities, { self: "n1", nodes: ["n1", "n2"], link })
   const running = runNode(journal, parts, {
     incoming: Stream.fromPull(Effect.succeed(Effect.map(Queue.take(inbox), (line) => [line] as const))),
     endIncoming: Effect.asVoid(Queue.end(inbox)),
-    members: Stream.concat(Stream.make({ self: "n1", nodes: ["n1", "n2"], link }), Stream.never),
+    members: Stream.fromQueue(identities),
     batches: true,
     farewell: 450
   })
@@ -85,6 +88,7 @@ const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, parts, p
   return {
     receive,
     sent,
+    removePeer: Queue.offer(identities, { self: "n1", nodes: ["n1"], link: { ...link, peers: new Map() } }),
     /** A peer's write. If it has an `id`, it asks for an acknowledgement, so that the node waits for its commit. */
     write: (value: string, id?: number) =>
       receive({ type: "gossip", messages: [value], meeting: 0, wait: 0, ...(id && { ack: { by: "n1", id } }) }),
@@ -123,6 +127,19 @@ it.effect("a leaving node also waits for the commit of a last write that asks fo
     yield* stop
     assert.isTrue(isStored("last"))
   })
+)
+
+it.effect.each([0, 5000])(
+  "with commits of %i ms, a node stores the waiting writes of a peer in memory that is gone, and does not linger",
+  (commitMs) =>
+    Effect.gen(function* () {
+      const { isStored, removePeer, stop, write } = yield* startWithInbox({ commitMs })
+      const values = ["first", "second", "third"]
+      yield* Effect.forEach(values, (value, index) => write(value, index + 1))
+      yield* Effect.andThen(yieldToOthers, removePeer)
+      assert.isAtMost(yield* stop, 50 + 3 * commitMs)
+      assert.deepStrictEqual(values.filter(isStored), values)
+    })
 )
 
 it.effect.each<Omit<Setup, "commitMs"> & { when: string; stopMs: number }>([

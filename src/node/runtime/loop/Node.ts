@@ -53,11 +53,12 @@ const loop = Effect.gen(function* () {
     yield* onLines(lines)
   })
 
-  const onMembers = (identity: Identity) =>
-    Effect.andThen(
-      stepper.recover(identity.self),
-      Effect.uninterruptible(dispatcher.dispatch({ _tag: "Members", identity }))
-    )
+  let hasHadPeerInMemory = false
+  const onMembers = Effect.fnUntraced(function* (identity: Identity) {
+    hasHadPeerInMemory ||= Shutdown.hasPeerInMemory(identity)
+    yield* stepper.recover(identity.self)
+    yield* Effect.uninterruptible(dispatcher.dispatch({ _tag: "Members", identity }))
+  })
 
   const lines = Stream.runForEachArray(incoming, hasJournal ? recoverThenOnLines : onLines)
   const inputs =
@@ -69,7 +70,10 @@ const loop = Effect.gen(function* () {
         )
   // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
   const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
-  const serving = farewell === undefined ? reading : Shutdown.gracefully(reading, stepper, dispatcher, farewell)
+  const serving =
+    farewell === undefined
+      ? reading
+      : Shutdown.gracefully(reading, stepper, dispatcher, farewell, () => hasHadPeerInMemory)
   yield* stepper.untilFailure(Effect.andThen(serving, EndOfInput.finish(dispatcher)))
 }).pipe(Effect.scoped)
 

@@ -8,11 +8,12 @@ import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Ref from "effect/Ref"
+import type { Peer } from "../cluster/Link.ts"
 import type { Dispatcher } from "./Dispatcher.ts"
 import * as EndOfInput from "./EndOfInput.ts"
 import * as Journal from "../persistence/Journal.ts"
 import * as Lifecycle from "../setup/Lifecycle.ts"
-import { NodeState, type State } from "../step/State.ts"
+import { type Identity, NodeState, type State } from "../step/State.ts"
 import { Transport } from "../transport/Transport.ts"
 import type { Stepper } from "./Stepper.ts"
 
@@ -41,20 +42,28 @@ const pollInterval = "2 millis"
  */
 const lingerMs = 400
 
+const peersOf = (identity: Identity | undefined): ReadonlyArray<Peer> => [...(identity?.link?.peers?.values() ?? [])]
+
 const mayHavePeerInMemory = ({ identity }: State): boolean =>
-  [...(identity?.link?.peers?.values() ?? [])].some(({ isDurable }) => isDurable !== true)
+  peersOf(identity).some(({ isDurable }) => isDurable !== true)
+
+/** Whether a peer has said that it has no disk. */
+export const hasPeerInMemory = (identity: Identity): boolean =>
+  peersOf(identity).some(({ isDurable }) => isDurable === false)
 
 /**
  * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
  * each of these may take up to `grace`. For a node without a disk, `grace` does not limit the drain: its parts stop
- * draining by themselves once they make no progress. In between, a node that has lingered stores the rest of its input,
- * however long its commits take. A node that fails stops at once, also during the shutdown.
+ * draining by themselves once they make no progress. If a peer may have no disk, or a former peer had none, the unread
+ * input may hold the only copy of a write. A node with a disk then stores that input before its last step, however long
+ * its commits take. A node that fails stops at once, also during the shutdown.
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
   { hasFailed, nowMs, supervise, untilFailure }: Stepper,
   dispatcher: Dispatcher,
-  grace: Duration.Input
+  grace: Duration.Input,
+  hasHadPeerInMemory: () => boolean
 ) {
   const state = yield* NodeState
   const [journal, { endIncoming }] = [yield* Journal.Journal, yield* Transport]
@@ -73,7 +82,7 @@ export const gracefully = Effect.fnUntraced(function* <E>(
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
     const lingers = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
     yield* runPhase(drain(lingers ? nowMs() + lingerMs : -Infinity), isDurable ? undefined : Fiber.await(reader))
-    if (lingers && endIncoming !== undefined) {
+    if ((lingers || (isDurable && hasHadPeerInMemory())) && endIncoming !== undefined) {
       // The reader does not wait for the fsync of lines to which it sends no answer.
       const storeRest = Effect.all([endIncoming, Fiber.await(reader), journal.synced])
       yield* runPhase(storeRest, journal.awaitFailed)

@@ -115,7 +115,8 @@ export class Transport extends Context.Service<
     readonly farewell?: Duration.Input
     /**
      * Ends `incoming` after the lines that have arrived so far. A node with a journal runs it after its drain if a peer
-     * may have no disk, and stores these lines even if that outlasts `farewell`. Default: the node drops unread lines.
+     * may have no disk, or a former peer had none. It stores these lines even if that outlasts `farewell`. Default: the
+     * node drops unread lines.
      *
      * @since 0.12.0
      */
