@@ -34,8 +34,12 @@ const choice = <const Names extends ReadonlyArray<string>>(
   )
 })
 
+/** The settings that have no effect without meetings. */
+const meetingSettings: ReadonlySet<Settings.Name> = new Set(["hosts", "attendance", "rounds"])
+
 /** The flag for one gossip setting. It parses to undefined if neither it nor its variable is given. */
-const setting = ({ meaning: description, range, values, variable }: Settings.Description, name: Settings.Name) => {
+const setting = ({ meaning, range, values, variable }: Settings.Description, name: Settings.Name) => {
+  const description = meetingSettings.has(name) ? `${meaning}. Needs --meeting-ms above 0` : meaning
   const flag = flagOf(name)
   const accepts = Range.describe(range)
   const defaultText = Range.format(values.default)

@@ -23,6 +23,9 @@ export const defaultTimeLimitMs = 60_000
 const defaultMaxWrites = 16
 const defaultModel = "strict-serializable"
 
+const withTransactions = "With -w txn-rw-register or txn-list-append"
+const withKeys = "With -w kafka, txn-rw-register or txn-list-append"
+
 /** A number of clients: in all, or for each node. */
 export interface Concurrency {
   readonly count: number
@@ -59,7 +62,7 @@ export const concurrency = <const Default extends string | undefined>(
 }
 
 const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
-  const description = "The consistency models that transactions must satisfy, separated by commas"
+  const description = `${withTransactions}: the consistency models that transactions must satisfy, separated by commas`
   const parser = ScenarioFlags.consistencyModels.pipe(
     Flag.withDefault([defaultModel]),
     Flag.withDescription(`${description} (${defaultModel})`)
@@ -77,7 +80,7 @@ const positive = Range.integer(1, 1_000_000)
 
 /** `--max-writes-per-key` has no upper limit, because users give a huge number so that keys are never replaced. */
 const maxWritesPerKey = (): Flags.Described<number> => {
-  const description = "The number of writes to a key after which clients replace it with a new key"
+  const description = `${withKeys}: the number of writes to a key after which clients replace it with a new key`
   const [name, accepts] = ["max-writes-per-key", "1 or more"]
   const parser = Flags.last(Flag.String(name)).pipe(
     Flag.withMetavar("number"),
@@ -128,15 +131,10 @@ export const described = {
   service_faults: shared.service_faults,
   availability: shared.availability,
   consistency_models: consistencyModels(),
-  key_count: Flags.numeric(
-    "key-count",
-    "In kafka and the transaction workloads: how many keys are in use at a time",
-    positive,
-    10
-  ),
+  key_count: Flags.numeric("key-count", `${withKeys}: how many keys are in use at a time`, positive, 10),
   max_txn_length: Flags.numeric(
     "max-txn-length",
-    "The maximum number of reads and writes (micro-operations) in a transaction",
+    `${withTransactions}: the maximum number of reads and writes (micro-operations) in a transaction`,
     positive,
     4
   ),
