@@ -58,7 +58,18 @@ const layers = {
   ],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
   "harness/comparison": ["report", "drivers", "workload", "checker", "world", "history", "runtime", "text"],
-  "harness/epidemic": ["comparison", "report", "drivers", "checker", "world", "gossip", "runtime", "protocol", "text"],
+  "harness/epidemic": [
+    "comparison",
+    "report",
+    "drivers",
+    "checker",
+    "world",
+    "history",
+    "gossip",
+    "runtime",
+    "protocol",
+    "text"
+  ],
   "harness/search": [
     "report",
     "drivers",

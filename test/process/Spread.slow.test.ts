@@ -35,19 +35,20 @@ it.live("Ctrl-C ends spread with a summary of the finished values, exit code 130
   )
 )
 
-it.live.each(["total", "line", "grid", "random"])(
-  "the largest cluster with the topology %s that spread accepts fits the heap",
-  (topology) =>
-    live(
-      Effect.gen(function* () {
-        const execArgv = ["--max-old-space-size=64"]
-        const runWith = (count: number) =>
-          run("", { execArgv, args: spread(`--topology ${topology} --values 2 --node-count ${count}`) })
-        const refused = yield* runWith(10_000_000)
-        assertRefused(refused, "--node-count", "max-old-space-size")
-        const neededMb = Number(/max-old-space-size=(\d+)/.exec(refused.stderr)?.[1]) / 1.5
-        const { exitCode, stderr } = yield* runWith(Math.floor((10_000_000 * (64 - 17)) / (neededMb - 16)))
-        assert.deepStrictEqual([exitCode, stderr], [0, ""])
-      })
-    )
+it.live.each([
+  ...["total", "line", "grid", "random"].map((topology) => `--topology ${topology} --values 2 --node-count 10000000`),
+  "--values 1 --fanout 14 --latency-dist exponential --latency 100000 --node-count 10000000",
+  "--node-count 3 --vary fanout=1,2,3 --csv --values 1000000"
+])("spread %s is refused with a small heap, and the largest such run that it accepts fits that heap", (flags) =>
+  live(
+    Effect.gen(function* () {
+      const execArgv = ["--max-old-space-size=64"]
+      const refused = yield* run("", { execArgv, args: spread(flags) })
+      assertRefused(refused, "max-old-space-size")
+      const neededMb = Number(/max-old-space-size=(\d+)/.exec(refused.stderr)?.[1]) / 1.5
+      const fewer = flags.replace(/\d+$/, (count) => `${Math.floor((Number(count) * (64 - 17)) / (neededMb - 16))}`)
+      const { exitCode, stderr } = yield* run("", { execArgv, args: spread(fewer) })
+      assert.strictEqual(exitCode, 0, stderr)
+    })
+  )
 )

@@ -67,7 +67,7 @@ export const described = {
     "scatter",
     "The mean CPU time that a node needs to send, in ms. Nodes that send at the same moment queue for the CPU, as on one machine. Has no effect with --network ideal"
   ),
-  topology: ScenarioFlags.topology("With --peers topology"),
+  topology: ScenarioFlags.topology("With --peers topology, and -w broadcast or map"),
   network: shared.network,
   service_faults: shared.service_faults,
   publish: Flags.toggle(
@@ -174,8 +174,11 @@ interface Planned extends Series<Job> {
 }
 
 /** What a heading says about the nodes. Only broadcast and map send them a topology. */
-const subjectOf = ({ node }: ParsedFlags, workload: Programs.WorkloadName): Subject => ({
-  settings: nodeFlagsOf(node, builtInNodeDefaults).map(([name, value]) => `${flagOf(name)} ${String(value)}`),
+const subjectOf = ({ node, publish }: ParsedFlags, workload: Programs.WorkloadName): Subject => ({
+  settings: [
+    ...nodeFlagsOf(node, builtInNodeDefaults).map(([name, value]) => `${flagOf(name)} ${String(value)}`),
+    ...(publish ? ["publish"] : [])
+  ],
   mayUseTopology: node.peers === "topology" && (workload === "broadcast" || workload === "map")
 })
 
@@ -268,7 +271,16 @@ const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | u
     : fromScript(given, folder, path, recorded)
 })
 
-const docs = [...Object.values(described), NodeFlags.profile, NodeFlags.peers, ...Object.values(NodeFlags.settings)]
+const gossipCondition =
+  "Only the nodes of broadcast, g-set, the counters and map gossip, and --publish replaces their forwarding and meetings"
+
+const docs = [
+  ...Object.values(described),
+  ...[NodeFlags.profile, NodeFlags.peers, ...Object.values(NodeFlags.settings)].map((doc) => ({
+    ...doc,
+    description: `${doc.description}. ${gossipCondition}`
+  }))
+]
 
 /** Executes and prints the runs, or with `--shrink` the first that fails. */
 const execute = Effect.fnUntraced(function* (given: ParsedFlags) {

@@ -65,6 +65,6 @@ export const check = Effect.fnUntraced(function* (given: Given) {
   const hasTable = format === "text" && !given.shrink && (given.runs > 1 || given.vary.texts.length > 0)
   if (given.show === undefined || hasTable || given.csv) return format
   return yield* Process.usage(
-    "--show: chooses the columns of --runs, --vary or --csv, and works without --json and --shrink"
+    "--show: chooses the columns of --runs, --vary or --csv, and cannot be combined with --json or --shrink"
   )
 })

@@ -68,7 +68,6 @@ const parseParameter = Effect.fnUntraced(function* (text: string) {
   const repeat = firstRepeat(values)
   if (values.includes("")) return yield* refuse(`${name}: has an empty value; write one value between two commas`)
   if (repeat !== undefined) return yield* refuse(`${name}: has the value ${quote(repeat)} twice`)
-  if (fixedFlags.has(name)) return yield* refuse(`${name}: --${name} is the same for all variants, and cannot vary`)
   return { name, values }
 })
 
@@ -95,9 +94,10 @@ const namesOf = (docs: ReadonlyArray<Flags.Doc>): ReadonlyArray<string> =>
 
 /** Why a parameter cannot vary; undefined if it can. */
 const whyInvalid = (name: string, { args, command, docs, vary: { written } }: CommandLine): string | undefined => {
+  const names = namesOf(docs)
+  if (names.includes(name) && fixedFlags.has(name)) return `--${name} is the same for all variants, and cannot vary`
   if (Object.hasOwn(written, name) && written[name]?.length !== 0)
     return `--${name} is given too; leave out one of the two`
-  const names = namesOf(docs)
   if (names.includes(name) || args.some((arg) => arg.includes(`{${name}}`))) return undefined
   const dashed = flagOf(name)
   if (names.includes(dashed)) return `write it as its flag, ${dashed}`

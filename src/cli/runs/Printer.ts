@@ -169,11 +169,14 @@ const formatFirstFailure = (all: ReadonlyArray<Finished>): ReadonlyArray<string>
     : ["", ...Terminal.paragraph(`The first failure, with ${Variant.format(variant)}:`), ...report]
 }
 
-const resultsOf = ({ jobOf, printed, subject, variant = {} }: Finished): Compared.Results => ({
-  variant,
-  clauses: clausesOf(jobOf(0).scenario, subject),
-  runs: printed
-})
+const resultsOf = (all: ReadonlyArray<Finished>): ReadonlyArray<Compared.Results> => {
+  const mayUseTopology = all.some(({ subject }) => subject.mayUseTopology)
+  return all.map(({ jobOf, printed, subject, variant = {} }) => ({
+    variant,
+    clauses: clausesOf(jobOf(0).scenario, { ...subject, mayUseTopology }),
+    runs: printed
+  }))
+}
 
 const printSummary = Effect.fnUntraced(function* (
   options: Options,
@@ -182,7 +185,7 @@ const printSummary = Effect.fnUntraced(function* (
 ) {
   const { format, note, origin, show } = options
   const { variant } = all[0]
-  if (format === "csv") yield* Console.log(Csv.format(Compared.toLines(all.map(resultsOf), show)).slice(0, -1))
+  if (format === "csv") yield* Console.log(Csv.format(Compared.toLines(resultsOf(all), show)).slice(0, -1))
   else if (isOnlyRun(options, variant)) return
   else if (format === "json") {
     for (const series of all) {
@@ -235,7 +238,7 @@ export const summary = Effect.fnUntraced(function* (
   }))
   if (!Arr.isArrayNonEmpty(finished)) return
   const [{ jobOf, variant }] = finished
-  const compared = Compared.toComparison(jobOf(0).workload, finished.map(resultsOf), show)
+  const compared = Compared.toComparison(jobOf(0).workload, resultsOf(finished), show)
   const comparison = addWarnings(compared, origin, all.length * runs)
   yield* printSummary(options, finished, comparison)
   if (folder === undefined) return

@@ -52,13 +52,16 @@ interface Running extends Planned {
   row?: Rows.Row
 }
 
-/** Prints or writes a line for each finished value of a variant, and sums the values up. */
-const flush = Effect.fnUntraced(function* ({ folder, format }: Options, running: Running, isFirst: boolean) {
-  const { variant } = running
-  const slices = running.slices.splice(0).filter(({ outcomes }) => outcomes.length > 0)
-  if (!Arr.isArrayNonEmpty(slices)) return
-  const outcomes = slices.flatMap((slice) => slice.outcomes)
-  running.row = Outcome.toRow(variant ?? {}, outcomes, Arr.lastNonEmpty(slices).curve)
+/** Lines are formatted in chunks, because the text of a million values would take more memory than the values. */
+const linesPerChunk = 10_000
+
+/** Prints or writes a line for each of these values. */
+const writeLines = Effect.fnUntraced(function* (
+  { folder, format }: Options,
+  variant: Variant | undefined,
+  outcomes: ReadonlyArray<Outcome.Outcome>,
+  isFirst: boolean
+) {
   if (format === "json") yield* Printer.print(outcomes.map((outcome) => JSON.stringify({ variant, ...outcome })))
   if (format !== "csv" && folder === undefined) return
   const header = isFirst ? [Outcome.headerLine(variant ?? {})] : []
@@ -67,6 +70,18 @@ const flush = Effect.fnUntraced(function* ({ folder, format }: Options, running:
   if (folder === undefined) return
   yield* FileSystem.FileSystem.use((fs) =>
     fs.writeFileString(`${folder}/${csvFile}`, csv, { flag: isFirst ? "w" : "a" })
+  )
+})
+
+/** Sums up the finished values of a variant, and prints or writes them. */
+const flush = Effect.fnUntraced(function* (options: Options, running: Running, isFirst: boolean) {
+  const { variant } = running
+  const slices = running.slices.splice(0).filter(({ outcomes }) => outcomes.length > 0)
+  if (!Arr.isArrayNonEmpty(slices)) return
+  const outcomes = slices.flatMap((slice) => slice.outcomes)
+  running.row = Outcome.toRow(variant ?? {}, outcomes, Arr.lastNonEmpty(slices).curve)
+  yield* Effect.forEach(Arr.chunksOf(outcomes, linesPerChunk), (chunk, index) =>
+    writeLines(options, variant, chunk, isFirst && index === 0)
   )
 }, Effect.uninterruptible)
 

@@ -9,8 +9,9 @@ import * as Issue from "../../node/protocol/Issue.ts"
 import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import * as Range from "../../node/text/Range.ts"
 import { oneLine } from "../../node/text/Untrusted.ts"
-import { number, size } from "../../node/text/Words.ts"
+import { plural, size } from "../../node/text/Words.ts"
 import { validateZones } from "../drivers/Validation.ts"
+import { maxLatency } from "../history/Zones.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import { distributions } from "../world/network/Latency.ts"
 import { defaults, type Options, ranges, type Resolved, topologies } from "./Options.ts"
@@ -49,16 +50,22 @@ const countNodes = Effect.fnUntraced(function* (graph: Topology, givenCount: num
 })
 
 /** Bytes of the heap, measured with `--max-old-space-size`. */
-const bytesPer = { thread: 16 * 2 ** 20, node: 70, nodeOnGraph: 440, neighbour: 40 }
+const bytesPer = { thread: 16 * 2 ** 20, node: 70, nodeOnGraph: 440, neighbour: 40, queuedNode: 300, value: 300 }
 
 const countNeighbours = ({ degree, node_count, topology }: Resolved): number => {
   if (typeof topology !== "string") return Object.values(topology).reduce((sum, { length }) => sum + length, 0)
   return node_count * Math.min(node_count - 1, topology === "random" ? degree : topology === "grid" ? 4 : 2)
 }
 
+/** Messages that are due in the same ms share an entry of the queue. Few do if random latencies exceed a second. */
+const shareQueuedAlone = (options: Resolved): number =>
+  options.latency_dist === "constant" ? 0 : Math.min(1, maxLatency(options) / 1000)
+
 /** About how much of the heap a run needs. A policy's headers, and the state of your own `Peers`, are not counted. */
 const estimateBytes = (options: Resolved): number =>
   bytesPer.thread +
+  bytesPer.value * options.values +
+  bytesPer.queuedNode * options.node_count * shareQueuedAlone(options) +
   (options.topology === "total"
     ? bytesPer.node * options.node_count
     : bytesPer.nodeOnGraph * options.node_count + bytesPer.neighbour * countNeighbours(options))
@@ -84,9 +91,10 @@ export const resolve = Effect.fnUntraced(function* (options: Options, heapBytes 
   const neededBytes = estimateBytes(resolved)
   if (neededBytes <= heapBytes) return resolved
   const enoughMebibytes = Math.ceil((1.5 * neededBytes) / 2 ** 20)
+  const run = `${plural(resolved.node_count, "node", "nodes")} and ${plural(resolved.values, "value", "values")}`
   return yield* refuse(
     "node_count",
-    `${number(resolved.node_count)} nodes need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; ` +
-      `use fewer nodes or links, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
+    `${run} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; use fewer nodes, links or ` +
+      `values, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
   )
 })

@@ -101,6 +101,14 @@ describe("simulate", () => {
     )
   )
 
+  it.live("the warning of a gossip flag without effect names the workloads that gossip", () =>
+    live(
+      Effect.map(simulate(`${brief} -w echo --vary fanout=1,3`), ({ stdout }) =>
+        assertMentions(stdout, "warning", "--fanout", "broadcast", "--publish")
+      )
+    )
+  )
+
   it.live("the heading has the node's settings that all variants share, and a topology only if the node uses it", () =>
     live(
       Effect.gen(function* () {
@@ -109,6 +117,8 @@ describe("simulate", () => {
         assertMentions(varied, "meeting-ms 0")
         assert.notMatch(varied, /fanout|topology/)
         assertMentions(yield* headingOf(`${brief} --runs 2 --peers topology`), "peers topology", "grid topology")
+        assertMentions(yield* headingOf(`${brief} --topology line --vary peers=all,topology`), "line topology")
+        assertMentions(yield* headingOf(`${brief} --runs 2 --publish`), "publish")
       })
     )
   )
