@@ -23,18 +23,19 @@ const TxnOk = Message.body("txn_ok", { txn: Steps })
 
 const Register = Schema.Struct({ value: Schema.NullOr(Schema.Int), version: Schema.Int, node: Schema.String })
 const Registers = Schema.Record(Schema.String, Register)
-// Both times are on the clock of the node that answers the pull, so the clocks need not agree.
-const Pull = Message.body("pull", { since: Schema.Finite })
-const Merge = Message.body("merge", { registers: Registers, until: Schema.Finite })
+// `since` and `until` are ids of changes at the node that answers the pull.
+const Pull = Message.body("pull", { since: Schema.Int })
+const Merge = Message.body("merge", { registers: Registers, since: Schema.Int, until: Schema.Int })
 
 const Request = Message.union(Txn, Pull, Merge)
 const Sent = Message.union(TxnOk, Pull, Merge)
 
 type Register = typeof Register.Type
 
-/** A linked list of changes, newest first. `at` is in ms since the epoch. */
+/** A linked list of changes, newest first. */
 interface Changes {
-  readonly at: number
+  /** Random, so that a node that has lost its state does not know a peer's cursor, and sends all registers. */
+  readonly id: number
   readonly registers: typeof Registers.Type
   readonly earlier?: Changes
 }
@@ -44,7 +45,7 @@ interface State {
   /** The highest version among the registers. */
   readonly version: number
   readonly changes: Changes
-  /** For each peer, the `until` of its last `merge`. */
+  /** For each peer, the id of its change up to which this node has all of its changes. */
   readonly cursors: Readonly<Record<string, number>>
   /** When the node last sent a `pull`, in ms since the epoch. */
   readonly sentAt: number
@@ -54,7 +55,7 @@ type Step = Component.Step<State, typeof Sent.Type>
 const initial: State = {
   registers: HashMap.empty(),
   version: 0,
-  changes: { at: 0, registers: {} },
+  changes: { id: 0, registers: {} },
   cursors: {},
   sentAt: 0
 }
@@ -66,20 +67,20 @@ const get = (state: State, key: string) => Option.getOrUndefined(HashMap.get(sta
 const isNewer = (a: Register, b: Register | undefined): boolean =>
   b === undefined || a.version > b.version || (a.version === b.version && a.node > b.node)
 
-const store = (state: State, registers: typeof Registers.Type, now: number): State => {
+const store = (state: State, registers: typeof Registers.Type, { random }: Component.Env): State => {
   const newer = Object.entries(registers).filter(([key, register]) => isNewer(register, get(state, key)))
   if (newer.length === 0) return state
   return {
     ...state,
     registers: HashMap.setMany(state.registers, newer),
     version: newer.reduce((most, [, { version }]) => Math.max(most, version), state.version),
-    changes: { at: Math.max(now, state.changes.at), registers: Object.fromEntries(newer), earlier: state.changes }
+    changes: { id: random.nextIntUnsafe(), registers: Object.fromEntries(newer), earlier: state.changes }
   }
 }
 
 const changedSince = (changes: Changes, since: number): typeof Registers.Type => {
   const registers: Record<string, Register> = {}
-  for (let one: Changes | undefined = changes; one !== undefined && one.at >= since; one = one.earlier) {
+  for (let one: Changes | undefined = changes; one !== undefined && one.id !== since; one = one.earlier) {
     for (const [key, register] of Object.entries(one.registers)) registers[key] ??= register
   }
   return registers
@@ -94,7 +95,8 @@ export const parts = Component.layer({
   recover: (state) => state,
   // `awake` is when the node handled its first message. Until then it must not send anything.
   due: ({ sentAt }, awake) => Math.max(sentAt, awake) + 200,
-  step: (state: State, input, { nodes, now, random, self }): Step => {
+  step: (state: State, input, env): Step => {
+    const { nodes, now, random, self } = env
     const { changes, cursors } = state
     switch (input._tag) {
       case "Received":
@@ -105,16 +107,18 @@ export const parts = Component.layer({
               if (f === "w") writes[key] = { value, version: state.version + 1, node: self }
               return [f, key, (writes[key] ?? get(state, String(key)))?.value ?? null] as const
             })
-            return [store(state, writes, now), [reply({ type: "txn_ok", txn: done })]]
+            return [store(state, writes, env), [reply({ type: "txn_ok", txn: done })]]
           },
           pull: ({ since }): Step => [
             state,
-            [send(input.from, { type: "merge", registers: changedSince(changes, since), until: changes.at })]
+            [send(input.from, { type: "merge", registers: changedSince(changes, since), since, until: changes.id })]
           ],
-          merge: ({ registers, until }): Step => [
-            { ...store(state, registers, now), cursors: { ...cursors, [input.from]: until } },
-            []
-          ]
+          merge: ({ registers, since, until }): Step => {
+            const merged = store(state, registers, env)
+            // The answer to a pull from before a crash lacks the earlier changes, so it must not move the cursor.
+            if (since !== (cursors[input.from] ?? 0)) return [merged, []]
+            return [{ ...merged, cursors: { ...cursors, [input.from]: until } }, []]
+          }
         })
       case "Tick": {
         const peers = nodes.filter((node) => node !== self)

@@ -114,3 +114,31 @@ it.effect.each([1, 2, 3])("the registers of all nodes converge after faults, amn
     assert.deepStrictEqual(new Set(replies).size, 1)
   })
 )
+
+const amnesia = (node: string, from: number) =>
+  ({ fault: { _tag: "Amnesia", nodes: [node] }, from, to: from + 1 }) as const
+
+it.effect.each([
+  { what: "n1 loses its state while answers to its pulls are in flight", faults: [amnesia("n1", 6000)] },
+  {
+    what: "n0 loses its state, and restarts with a clock that is behind",
+    faults: [
+      { fault: { _tag: "Clock", errors: [["n0", { _tag: "Offset", offset: -60_000 }]] }, from: 2000, to: 9000 },
+      amnesia("n0", 2500),
+      { fault: { _tag: "Partition", groups: [["n0"], ["n1"]] }, from: 2400, to: 6000 }
+    ]
+  }
+] as const)("n1 gets all registers of n0 if $what", ({ faults }) =>
+  Effect.gen(function* () {
+    const writes = [500, 3000, 4000].map((at, key) => ({
+      at,
+      node: "n0",
+      request: { type: "txn", txn: [["w", key, 1]] }
+    }))
+    const read = { at: 9500, node: "n1", request: { type: "txn", txn: [0, 1, 2].map((key) => ["r", key, null]) } }
+    const scenario = { ...Scenario.defaults, node_count: 2, rate: 0, latency: 300, faults, requests: [...writes, read] }
+    const options = { profile: "default", settings: {}, peers: "all" } as const
+    const { history } = yield* Programs.simulate("txn-rw-register", scenario, options)
+    assert.deepNestedInclude(history.operations.at(-1), { "reply.txn": [0, 1, 2].map((key) => ["r", key, 1]) })
+  })
+)
