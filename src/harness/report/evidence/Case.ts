@@ -8,7 +8,7 @@ import * as Finding from "../../checker/Finding.ts"
 import * as Calls from "../../history/Calls.ts"
 import * as ErrorReplies from "../../history/ErrorReplies.ts"
 import type { Defect, FaultPeriod, History, Operation, Silence, Transmission } from "../../history/History.ts"
-import { endedAt } from "../../history/Transmissions.ts"
+import { endedAt, readAt } from "../../history/Transmissions.ts"
 import { type Attribution, attribute } from "./Attribution.ts"
 import * as Stores from "./Stores.ts"
 
@@ -54,6 +54,8 @@ export class Case {
    * happened later cannot have caused the finding, so no note may give it as a reason.
    */
   readonly provenAt: number
+  /** The id of the last message that the node of the defect read at that instant; −1 if it read none. */
+  readonly #lastReadId: number
 
   constructor(run: Run, finding: Finding.Finding) {
     this.run = run
@@ -62,6 +64,8 @@ export class Case {
     this.operations = finding.operations.flatMap((ref) => Finding.resolve(run.history.operations, ref) ?? [])
     const times = [...finding.operations.map(({ completed }) => completed), ...Arr.fromNullishOr(finding.event?.at)]
     this.provenAt = times.length === 0 ? Infinity : times.reduce((last, at) => Math.max(last, at))
+    const { at = Infinity, node } = this.defect ?? {}
+    this.#lastReadId = run.history.transmissions.findLast((one) => one.dest === node && readAt(one) === at)?.id ?? -1
   }
 
   /** Returns the label of an operation, such as `#2`, and adds it to the evidence if it is new. */
@@ -86,10 +90,13 @@ export class Case {
     return this.run.history.silences?.find(({ at }) => at <= this.provenAt)
   }
 
-  /** Whether a message arrived after the finding's defect, or was sent by the step that had the defect. */
+  /**
+   * Whether a message arrived after the finding's defect, or was sent by the step that had the defect. Without latency,
+   * a request and its reply share the instant of the defect, so their ids give the order.
+   */
   followsDefect(message: Transmission): boolean {
     const { at = Infinity, node } = this.defect ?? {}
-    return endedAt(message) > at || (message.sent === at && message.src === node)
+    return endedAt(message) > at || (message.sent === at && message.src === node && message.id > this.#lastReadId)
   }
 
   /** Whether a message between servers answers another. */

@@ -33,3 +33,12 @@ it("the messages of a defect end with its moment, without those still on their w
   const { steps } = evidenceOf(script.report(echo, { defects: [defect("lease")] }), "defect")
   assertEachMentions(steps, ["arrived"], ["c0 → n0", "echo"], ["defect", "n0"])
 })
+
+it("the messages of a defect include the request whose reply caused it in the same instant", () => {
+  const script = new Script()
+    .send("n0", "n1", { type: "ping" }, 50, deliveredAt(50))
+    .send("n1", "n0", { type: "pong" }, 50, deliveredAt(50))
+    .send("n0", "n1", { type: "later" }, 50, deliveredAt(50))
+  const { steps } = evidenceOf(script.report(echo, { defects: [defect("lease")] }), "defect")
+  assertEachMentions(steps, ["ping"], ["pong"], ["defect", "n0"])
+})
