@@ -50,6 +50,7 @@ describe("starting Python in virtual time", () => {
         const source = "import os\nos.fork()"
         const { exitCode, stderr, stdout } = yield* test(source, yield* emptyFolder)
         assert.include(stdout + stderr, "forks a child process")
+        assert.notInclude(stdout + stderr, "launcher")
         assert.strictEqual(exitCode, 3)
       })
     )

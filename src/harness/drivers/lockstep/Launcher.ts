@@ -42,6 +42,16 @@ const node = ({ args, file }: Options, shims: string): ChildProcesses.Command =>
   })
 })
 
+const launcherAdvice =
+  "start the node without a launcher that runs it as a child process: for tsx, give node the option " +
+  "--import /path/to/node_modules/tsx/dist/loader.mjs"
+
+const launchNode = (options: Options, shims: string) =>
+  Effect.map(ChildProcesses.make(node(options, shims)), (launch): Launch => (launchOptions) => ({
+    ...launch(launchOptions),
+    launcherAdvice
+  }))
+
 /**
  * Python code that prints the interpreter's path. It also compiles the shim to bytecode if the shim's folder is
  * writable, even if Python is configured not to cache bytecode.
@@ -144,7 +154,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     return yield* ChildProcesses.make({ file, args, hasShim: false, env: () => ({}) })
   const shims = yield* ShimFolder
   return yield* Kind.$match(detect(file, args, head.success), {
-    Node: () => ChildProcesses.make(node(options, shims)),
+    Node: () => launchNode(options, shims),
     Python: ({ interpreter }) => Effect.flatMap(python(options, shims, interpreter), ChildProcesses.make),
     WebAssembly: () => launchWebAssembly(options, shims),
     Unsupported: ({ advice, reason }) => Effect.fail(new Unsupported({ subject: file, reason, advice }))

@@ -26,6 +26,8 @@ export interface SteppedProcess {
   readonly ended: Effect.Effect<void>
   /** Whether it runs WebAssembly. Default: false. */
   readonly isWebAssembly?: boolean
+  /** What to do if the process is only a launcher, which waits for the real node. Default: no advice. */
+  readonly launcherAdvice?: string
 }
 
 /** What a process is started with. */

@@ -40,10 +40,6 @@ const maxStepsPerInstant = 20_000
 
 const waitAdvice = "let it wait for input or a timer, because time passes only while all nodes do"
 
-const launcherAdvice =
-  "start the node without a launcher that runs it as a child process: for tsx, give node the option " +
-  "--import /path/to/node_modules/tsx/dist/loader.mjs"
-
 /** Options for a stepper. */
 export interface Options {
   readonly process: SteppedProcess
@@ -119,7 +115,8 @@ export class Stepper {
   })
 
   #onOutcome(outcome: Outcome, { nowNs }: StepInput): void {
-    const { onExit, stepTimeoutMs, time } = this.#options
+    const { onExit, process, stepTimeoutMs, time } = this.#options
+    const { launcherAdvice } = process
     if (outcome._tag === "Exited") {
       this.#state = "ended"
       return onExit(outcome)
@@ -128,7 +125,8 @@ export class Stepper {
       return this.#giveUp(outcome.reason, outcome.reason.includes("child process") ? launcherAdvice : undefined)
     if (outcome._tag === "Stalled") {
       const symptom = `it computed or blocked for more than ${number(stepTimeoutMs / 1000)} s of real time`
-      return this.#giveUp(`never waits: ${symptom}`, `${waitAdvice}; or ${launcherAdvice}`)
+      const advice = launcherAdvice === undefined ? waitAdvice : `${waitAdvice}; or ${launcherAdvice}`
+      return this.#giveUp(`never waits: ${symptom}`, advice)
     }
     if (this.#unread.length > 0) return this.#scheduleStep(0)
 
