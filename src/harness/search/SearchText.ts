@@ -132,4 +132,5 @@ export const formatInconclusive = (
   problems: ReadonlyArray<string>
 ): string =>
   `No run could be judged: ${number(succeeded)} of ${plural(requests, "request", "requests")} succeeded. ` +
-  `If the runs are too short, raise their time_limit. The first run: ${problems[0] ?? "no request succeeded"}`
+  "If the runs have too few requests, raise their rate or time_limit. " +
+  `The first run: ${problems[0] ?? "no request succeeded"}`

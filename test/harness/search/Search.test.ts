@@ -36,12 +36,13 @@ describe("a search", () => {
   )
 
   it.effect.each([
-    { what: "the nodes refuse every request", parts: refusing, time_limit: 1000, why: ["0 of", "no leader"] },
-    { what: "the runs are too short for a request", parts: Layer.empty, time_limit: 0, why: ["0 of 0"] }
-  ])("a search fails as inconclusive, and says why, if $what", ({ parts, time_limit, why }) =>
+    { what: "the nodes refuse every request", parts: refusing, fixed: {}, why: ["0 of", "no leader"] },
+    { what: "the runs are too short for a request", parts: Layer.empty, fixed: { time_limit: 0 }, why: ["0 of 0"] },
+    { what: "the rate is 0", parts: Layer.empty, fixed: { rate: 0 }, why: ["0 of 0", "rate"] }
+  ])("a search fails as inconclusive, and says why, if $what", ({ fixed, parts, why }) =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(
-        Search.search({ parts, workload: linKv, fixed: { time_limit, rate: 5 }, runs: 3 })
+        Search.search({ parts, workload: linKv, fixed: { time_limit: 1000, rate: 5, ...fixed }, runs: 3 })
       )
       assert.strictEqual(error._tag, "Inconclusive")
       assertMentions(error.message, ...why)
