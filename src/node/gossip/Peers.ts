@@ -117,7 +117,8 @@ class RingSelection implements Selection {
 
   withMembers(env: Env): Selection {
     const { followsTopology, neighbours } = this
-    return new RingSelection(followsTopology, neighbours, neighbours && membersAmong(neighbours, env.nodes))
+    const candidates = neighbours === undefined ? env.nodes : membersAmong(neighbours, env.nodes)
+    return new RingSelection(followsTopology, neighbours, candidates)
   }
 }
 

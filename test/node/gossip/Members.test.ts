@@ -101,6 +101,15 @@ describe("gossip with a changing membership", () => {
 })
 
 describe("peer sampling", () => {
+  it.effect("a selection that wraps the default one can narrow its peers through withMembers", () =>
+    Effect.gen(function* () {
+      const random = yield* seeded(1)
+      const env = (nodes: ReadonlyArray<string>) => ({ self: "n1", nodes, now: 0, random })
+      const narrowed = (yield* Peers).withMembers?.(env(["n1", "n3", "n5"]))
+      assert.deepStrictEqual(narrowed?.take(9, undefined, env(names(6)))[0].toSorted(), ["n3", "n5"])
+    }).pipe(Effect.provide(Peers.layer))
+  )
+
   it.effect("a node's neighbours are those of the topology that are current members", () =>
     Effect.gen(function* () {
       const random = yield* seeded(1)
