@@ -89,8 +89,8 @@ export const addWarnings = (
   { descriptions }: Vary.Origin,
   plannedCount: number
 ): Rows.Comparison => {
-  const count = Rows.countRuns(comparison)
-  const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${comparison.of}`
+  const [count, { of = "runs" }] = [Rows.countRuns(comparison), comparison]
+  const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${of}`
   return Rows.warn(comparison, [
     ...Rows.findIneffective(comparison, descriptions),
     ...(count < plannedCount ? [interruption] : [])

@@ -76,7 +76,7 @@ const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>)
 }
 
 const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>, pageOf: Origin["pageOf"]): string => {
-  const { of, rows } = comparison
+  const { of = "runs", rows } = comparison
   const [names, counts] = [Rows.namesOf(comparison), Rows.countsOf(comparison)]
   const ranks = names.map((name) => new Map(valuesOf(rows, name).map((value, rank) => [value, rank])))
   const cellsOf = (row: Rows.Row, index: number): ReadonlyArray<string> => [
@@ -109,7 +109,7 @@ const curveSection = `<section><h2>Infection curve</h2>
 
 /** Renders the page. With an `origin`, it shows the command, and each row links to its runs. */
 export const render = (comparison: Rows.Comparison, origin?: Origin): string => {
-  const { heading, mainColumns, of, otherColumns, rows, warnings } = comparison
+  const { heading, mainColumns, of = "runs", otherColumns, rows, warnings } = comparison
   const columns = [...mainColumns, ...otherColumns]
   const names = Rows.namesOf(comparison)
   // Without a parameter, there is nothing to plot a figure against.

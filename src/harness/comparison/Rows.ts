@@ -49,11 +49,11 @@ export interface Comparison {
   /** The workload, and the settings that all variants share, in one line. */
   readonly heading: string
   /**
-   * What a row sums up: runs, which have a verdict, or the values of `spread`, which have none.
+   * What a row sums up: runs, which have a verdict, or the values of `spread`, which have none. Default: runs.
    *
    * @since 0.12.0
    */
-  readonly of: "runs" | "values"
+  readonly of?: "runs" | "values"
   readonly rows: ReadonlyArray<Row>
   /** The figures of the table: those by which variants of this workload are usually compared, or those of `show`. */
   readonly mainColumns: ReadonlyArray<Column>
@@ -93,7 +93,7 @@ export const countRuns = ({ rows }: Comparison): number => rows.reduce((sum, { r
 
 /** Counts the variants and their runs, as in `5 variants, 100 runs`. */
 export const formatSize = (comparison: Comparison): string => {
-  const { of, rows } = comparison
+  const { of = "runs", rows } = comparison
   return `${plural(rows.length, "variant", "variants")}, ${plural(countRuns(comparison), of.slice(0, -1), of)}`
 }
 
@@ -154,8 +154,10 @@ export const findIneffective = (
     const changes = (pick: (row: Row) => unknown): boolean =>
       groups.some((same) => new Set(same.map((row) => JSON.stringify(pick(row)))).size > 1)
     const isChanged = ({ key }: Column): boolean => changes(({ figures }) => figures[key])
-    if (groups.length === rows.length || changes((row) => [row.valid, row.complete]) || mainColumns.some(isChanged))
-      return []
+    // If no run counts for any figure, as when all were aborted, nothing is known about the parameter.
+    const isMeasured = rows.some(({ figures }) => mainColumns.some(({ key }) => key in figures))
+    if (!isMeasured || groups.length === rows.length) return []
+    if (changes((row) => [row.valid, row.complete]) || mainColumns.some(isChanged)) return []
     const [other, description] = [otherColumns.find(isChanged), descriptions.get(name)]
     const text = `${name} changed no figure${other === undefined ? "" : ` of the table, but others, such as ${other.key}`}`
     return description === undefined ? text : `--${text}. Its help says: "${description}"`

@@ -60,7 +60,6 @@ export const toComparison = (
     chosen ?? mainKeysOf(workload, figures).flatMap((main) => columns.filter(({ key }) => key === main))
   return {
     heading: `${workload}: ${describeCommon(results.map(({ clauses }) => clauses))}`,
-    of: "runs",
     rows: results.map(toRow),
     mainColumns,
     otherColumns: columns.filter(({ key }) => !mainColumns.some((main) => main.key === key)),

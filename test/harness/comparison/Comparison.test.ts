@@ -7,7 +7,7 @@ import * as Layer from "effect/Layer"
 import * as Fanout from "../../../docs/examples/fanout.ts"
 import * as GCounter from "../../../docs/examples/g-counter.ts"
 import { compare, csv, page, table } from "../../../src/harness/comparison/Comparison.ts"
-import { formatMeasure } from "../../../src/harness/comparison/Rows.ts"
+import { findIneffective, formatMeasure } from "../../../src/harness/comparison/Rows.ts"
 import { grid } from "../../../src/harness/comparison/Variant.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { simulate } from "../../../src/harness/drivers/simulation/Simulation.ts"
@@ -191,6 +191,24 @@ it.effect("the name of a variant stays text in the table and on the page", () =>
     assert.notInclude(page(comparison), "<b>")
   })
 )
+
+it.each([
+  { figures: { c: { mean: 1, min: 1, max: 1, runs: 1 } }, count: 1 },
+  { figures: {}, count: 0 }
+])(
+  "equal rows with the figures $figures get $count warnings that the parameter changed nothing",
+  ({ count, figures }) => {
+    const rows = [1, 2].map((k) => ({ variant: { k }, runs: 1, valid: 0, complete: 0, figures }))
+    const mainColumns = [{ key: "c", label: "c", unit: "ms" }] as const
+    assert.lengthOf(findIneffective({ heading: "", rows, mainColumns, otherColumns: [], warnings: [] }), count)
+  }
+)
+
+it("a comparison that a program has built renders as one of runs", () => {
+  const rows = [{ variant: { k: 1 }, runs: 3, valid: 3, complete: 2, figures: {} }]
+  const comparison = { heading: "mine", rows, mainColumns: [], otherColumns: [], warnings: [] }
+  assertMentions(page(comparison), "3 runs", "2/3")
+})
 
 it.effect("the CSV has a line for each run, in which a name never becomes a formula", () =>
   Effect.gen(function* () {
