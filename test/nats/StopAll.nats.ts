@@ -6,7 +6,7 @@ import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { mockDisk } from "../service/journal/MockDisk.ts"
 import { eventually, mapClient } from "./Keys.ts"
-import { node, server } from "./Servers.ts"
+import { cluster, node, server } from "./Servers.ts"
 
 const writers = ["m1", "m2", "m3"]
 
@@ -51,7 +51,7 @@ it.live.each([[["d1"]], [["d1", "d2"]]] as const)(
     )
 )
 
-it.live("a disk that is stopped during a slow commit stores the writes that wait behind that commit", () =>
+it.live("a disk that is stopped during a slow commit stores the waiting writes, and skips the waiting reads", () =>
   live(
     Effect.gen(function* () {
       const [nats, folder] = [yield* server(), yield* emptyFolder]
@@ -70,6 +70,15 @@ it.live("a disk that is stopped during a slow commit stores the writes that wait
         (size) => assert.strictEqual(size, 1)
       )
       yield* requests.put("m1", "second", 2)
+      const { connection } = requests
+      // More reads than the node takes from its inbox at once.
+      const readCount = 300
+      let replyCount = 0
+      connection.subscribe("replies", () => void replyCount++)
+      for (let count = 0; count < readCount; count++) {
+        connection.publish(`gossip.${cluster}.d1.test`, '{"type":"read"}', "replies")
+      }
+      yield* connection.flush
       for (const { signal } of [disk, writer]) yield* signal("SIGTERM")
       // The writer gives up after 3 s, long after the disk's linger and grace periods.
       yield* writer.exitCode
@@ -79,6 +88,7 @@ it.live("a disk that is stopped during a slow commit stores the writes that wait
       yield* startDisk
       yield* requests.ready("d1")
       assert.deepStrictEqual(yield* requests.contents("d1"), { before: 0, first: 1, second: 2 })
+      assert.isBelow(replyCount, readCount)
     })
   )
 )

@@ -8,6 +8,7 @@ import type * as Cause from "effect/Cause"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
+import * as Latch from "effect/Latch"
 import * as MutableList from "effect/MutableList"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
@@ -34,8 +35,11 @@ export interface Inbox<A> {
   readonly offer: (message: A) => void
   /** The messages, in chunks. */
   readonly messages: Stream.Stream<A>
-  /** Ends `messages` after the messages that wait now. Later offers are ignored. */
-  readonly end: Effect.Effect<unknown>
+  /**
+   * Ends `messages` after the messages that wait now, and waits until they have been read. Drops later offers, and the
+   * waiting messages that `keeps` rejects.
+   */
+  readonly end: (keeps: (message: A) => boolean) => Effect.Effect<void>
 }
 
 /** Makes an inbox that calls `onDrop` for every message that it drops. */
@@ -45,6 +49,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
   const waiting = MutableList.make<A>()
   let waitingBytes = 0
   const wakeUp = yield* Queue.sliding<void, Cause.Done>(1)
+  const ended = yield* Latch.make()
 
   const reportBacklog = yield* ReportBacklog
   const hasBacklog = (): boolean =>
@@ -73,18 +78,21 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
   /** Yields between two chunks, so that the replies to the first chunk are sent, and timers can fire. */
   const pull = Effect.suspend(() => (waiting.length > 0 ? Effect.andThen(Effect.yieldNow, takeChunk) : takeChunk))
 
-  return {
-    offer: (message) => {
-      if (!Queue.offerUnsafe(wakeUp, undefined)) return
-      MutableList.append(waiting, message)
-      waitingBytes += message.payload.length
-      reportBacklog(hasBacklog())
-      while (waiting.length > capacity.messages || (waitingBytes > capacity.bytes && waiting.length > 1)) {
-        take()
-        onDrop()
-      }
-    },
-    end: Queue.end(wakeUp),
-    messages: Stream.fromPull(Effect.succeed(pull))
+  const offer = (message: A): void => {
+    if (!Queue.offerUnsafe(wakeUp, undefined)) return
+    MutableList.append(waiting, message)
+    waitingBytes += message.payload.length
+    reportBacklog(hasBacklog())
+    while (waiting.length > capacity.messages || (waitingBytes > capacity.bytes && waiting.length > 1)) {
+      take()
+      onDrop()
+    }
   }
+
+  const end = Effect.fnUntraced(function* (keeps: (message: A) => boolean) {
+    for (const message of Array.from({ length: waiting.length }, take)) if (message && keeps(message)) offer(message)
+    yield* Effect.andThen(Queue.end(wakeUp), ended.await)
+  })
+
+  return { offer, end, messages: Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open) }
 })

@@ -216,8 +216,12 @@ const make = Effect.fnUntraced(function* (options: Options) {
     },
     batches: true,
     farewell: shutdownGrace,
-    // On a busy machine, messages may still wait in the socket. The answer to a ping comes after them.
-    endIncoming: Effect.andThen(Effect.timeoutOption(connection.flush, "100 millis"), inbox.end)
+    endIncoming: Effect.andThen(
+      // On a busy machine, messages may still wait in the socket. The answer to a ping comes after them.
+      Effect.timeoutOption(connection.flush, "100 millis"),
+      // Only clients have a reply subject. They retry at another node, so their requests must not delay the exit.
+      inbox.end(({ reply }) => reply === undefined)
+    )
   })
 })
 

@@ -5,6 +5,7 @@ import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
+import * as Latch from "effect/Latch"
 import * as Layer from "effect/Layer"
 import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
@@ -51,10 +52,12 @@ interface Setup {
   readonly peerHasDisk?: boolean
   readonly keeper?: Partial<Journal.Keeper>
   readonly parts?: Parameters<typeof runNode>[1]
+  /** A further source of lines, which a program has merged into `incoming`. */
+  readonly other?: Stream.Stream<string>
 }
 
 /** A node whose commits take `commitMs`, on a transport that can end its input. It reads one line at a time. */
-const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, parts, peerHasDisk = false }: Setup) {
+const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, other, parts, peerHasDisk = false }: Setup) {
   const records: Array<Journal.Entry> = []
   let [syncedCount, delayMs] = [0, 0]
   const journal: Journal.Keeper = {
@@ -74,9 +77,12 @@ const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, parts, p
   const link = { ...connected, peers: new Map([["n2", { process: "first", isDurable: peerHasDisk }]]) }
   const identities = yield* Queue.unbounded<Identity>()
   yield* Queue.offer(identities, { self: "n1", nodes: ["n1", "n2"], link })
+  const ended = yield* Latch.make()
+  const pull = Effect.map(Queue.take(inbox), (line) => [line] as const)
+  const incoming = Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open)
   const running = runNode(journal, parts, {
-    incoming: Stream.fromPull(Effect.succeed(Effect.map(Queue.take(inbox), (line) => [line] as const))),
-    endIncoming: Effect.asVoid(Queue.end(inbox)),
+    incoming: other === undefined ? incoming : Stream.merge(incoming, other),
+    endIncoming: Effect.andThen(Queue.end(inbox), ended.await),
     members: Stream.fromQueue(identities),
     batches: true,
     farewell: 450
@@ -96,8 +102,11 @@ const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, parts, p
     /** Interrupts the node, and returns the time at which it has ended. */
     stop: Effect.gen(function* () {
       yield* yieldToOthers
-      const stopped = yield* Effect.forkChild(Effect.andThen(Scope.close(scope, Exit.void), Clock.currentTimeMillis))
-      while (stopped.pollUnsafe() === undefined) yield* Effect.andThen(yieldToOthers, TestClock.adjust(50))
+      const stopped = yield* Effect.forkDetach(Effect.andThen(Scope.close(scope, Exit.void), Clock.currentTimeMillis))
+      while (stopped.pollUnsafe() === undefined) {
+        assert.isBelow(yield* Clock.currentTimeMillis, 60_000, "the node does not end")
+        yield* Effect.andThen(yieldToOthers, TestClock.adjust(50))
+      }
       return yield* Fiber.join(stopped)
     })
   }
@@ -138,6 +147,18 @@ it.effect.each([0, 5000])(
       yield* Effect.forEach(values, (value, index) => write(value, index + 1))
       yield* Effect.andThen(yieldToOthers, removePeer)
       assert.isAtMost(yield* stop, 50 + 3 * commitMs)
+      assert.deepStrictEqual(values.filter(isStored), values)
+    })
+)
+
+it.effect.each([0, 5000])(
+  "with commits of %i ms, a node whose input has a second, endless source stores the waiting writes, and leaves",
+  (commitMs) =>
+    Effect.gen(function* () {
+      const { isStored, stop, write } = yield* startWithInbox({ commitMs, other: Stream.never })
+      const values = ["first", "second", "third"]
+      yield* Effect.forEach(values, (value, index) => write(value, index + 1))
+      assert.isAtMost(yield* stop, 900 + 3 * commitMs)
       assert.deepStrictEqual(values.filter(isStored), values)
     })
 )

@@ -56,16 +56,20 @@ it.effect.each([
     })
 )
 
-it.effect.each([0, 300])("an inbox that is ended hands over the %i messages that wait, and no later one", (count) =>
-  Effect.gen(function* () {
-    const inbox = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => assert.fail("dropped"))
-    const early = Array.from({ length: count }, (_, index) => ({ payload: new Uint8Array(80), index }))
-    const reading = yield* Effect.forkChild(Stream.runCollect(inbox.messages), { startImmediately: true })
-    early.forEach(inbox.offer)
-    yield* inbox.end
-    // More than the inbox holds, so they would also displace the early messages.
-    const megabyte = new Uint8Array(1024 * 1024)
-    for (let late = 0; late < 100; late++) inbox.offer({ payload: megabyte, index: -1 })
-    assert.deepStrictEqual(yield* Fiber.join(reading), early)
-  })
+it.effect.each([0, 600])(
+  "an inbox that is ended hands over the chosen of %i waiting messages, and no later one",
+  (count) =>
+    Effect.gen(function* () {
+      const inbox = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => assert.fail("dropped"))
+      const early = Array.from({ length: count }, (_, index) => ({ payload: new Uint8Array(80), index }))
+      const isEven = ({ index }: { index: number }) => index % 2 === 0
+      early.forEach(inbox.offer)
+      const ending = yield* Effect.forkChild(inbox.end(isEven), { startImmediately: true })
+      // More than the inbox holds, so they would also displace the early messages.
+      const megabyte = new Uint8Array(1024 * 1024)
+      for (let late = 0; late < 100; late++) inbox.offer({ payload: megabyte, index: -2 })
+      assert.isUndefined(ending.pollUnsafe())
+      assert.deepStrictEqual(yield* Stream.runCollect(inbox.messages), early.filter(isEven))
+      yield* Fiber.join(ending)
+    })
 )

@@ -83,8 +83,14 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     const lingers = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
     yield* runPhase(drain(lingers ? nowMs() + lingerMs : -Infinity), isDurable ? undefined : Fiber.await(reader))
     if ((lingers || (isDurable && hasHadPeerInMemory())) && endIncoming !== undefined) {
-      // The reader does not wait for the fsync of lines to which it sends no answer.
-      const storeRest = Effect.all([endIncoming, Fiber.await(reader), journal.synced])
+      const awaitReader = Fiber.await(reader)
+      const storeRest = Effect.all([
+        Effect.raceFirst(endIncoming, awaitReader),
+        // The reader never ends if a program has merged another source into `incoming`.
+        Effect.timeoutOption(awaitReader, grace),
+        // The reader does not wait for the fsync of lines to which it sends no answer.
+        journal.synced
+      ])
       yield* runPhase(storeRest, journal.awaitFailed)
     }
     yield* Fiber.interrupt(reader)
