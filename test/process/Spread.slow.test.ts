@@ -3,9 +3,11 @@
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Stream from "effect/Stream"
 import { run as runHere } from "../cli/CommandLine.ts"
 import { assertMentions } from "../Mentions.ts"
-import { assertRefused, live, run, start } from "./Executable.ts"
+import { assertRefused, live, run, spawn, start } from "./Executable.ts"
 
 const spread = (flags: string) => ["spread", ...flags.split(" ")]
 
@@ -31,6 +33,17 @@ it.live("Ctrl-C ends spread with a summary of the finished values, exit code 130
       assert.strictEqual(counted, 1 + objects.filter(({ summary }) => summary === undefined).length)
       assertMentions(log.join(" "), "interrupted", "1,000,002")
       assert.strictEqual(yield* exitCode, 130)
+    })
+  )
+)
+
+it.live("on a terminal, spread shows how much of long work is done", () =>
+  live(
+    Effect.gen(function* () {
+      const execArgv = ["--import", "data:text/javascript,process.stderr.isTTY = true"]
+      const { stderr } = yield* spawn(Stream.empty, { execArgv, args: spread("--values 1000000 --node-count 100") })
+      const advanced = Stream.filter(Stream.decodeText(stderr), (text) => /[1-9] %/.test(text))
+      assert.isTrue(Option.isSome(yield* Stream.runHead(advanced)))
     })
   )
 )

@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import { assertRefused, emptyFolder, file, live } from "../../process/Executable.ts"
+import { assertRefused, dist, emptyFolder, file, live, run } from "../../process/Executable.ts"
 import { brief, simulate } from "../CommandLine.ts"
 
 it.live("the page's command repeats the comparison, and --force removes the runs of an earlier one", () =>
@@ -23,6 +23,21 @@ it.live("the page's command repeats the comparison, and --force removes the runs
       const replay = `--script ${folder}/variant-1/script.json`
       assert.lengthOf((yield* simulate(`${replay} --json --vary fanout=1,2`)).lines, 4)
       assertRefused(yield* simulate(`${replay} --vary latency=0,5`), "--latency", "script")
+    })
+  )
+)
+
+it.live("test compares two networks, with a CSV line for each run and the infection curves on the page", () =>
+  live(
+    Effect.gen(function* () {
+      const folder = yield* emptyFolder
+      const node = `--bin ${yield* dist}/maelstrom-gossip.cjs --virtual-time`
+      const flags = `test -w broadcast ${node} --latency 50 --rate 50 --time-limit 2 --vary network=ideal,maelstrom`
+      const { lines } = yield* run("", { args: `${flags} --csv --out ${folder}`.split(" ") })
+      const [header = [], ideal = [], maelstrom = []] = lines.map((line) => line.split(","))
+      assert.deepStrictEqual([header[0], ideal[0], maelstrom[0]], ["network", "ideal", "maelstrom"])
+      assert.notDeepEqual(ideal.slice(1), maelstrom.slice(1))
+      assert.include(yield* file(folder, "index.html"), 'id="curves"')
     })
   )
 )
