@@ -34,7 +34,10 @@ type Register = typeof Register.Type
 
 /** A linked list of changes, newest first. */
 interface Changes {
-  /** Random, so that a node that has lost its state does not know a peer's cursor, and sends all registers. */
+  /**
+   * A random id. After a node has lost its state, no peer's cursor matches one of its new ids. So it answers the next
+   * pull with all registers.
+   */
   readonly id: number
   readonly registers: typeof Registers.Type
   readonly earlier?: Changes

@@ -57,7 +57,7 @@ it.live.each([
     Effect.gen(function* () {
       const execArgv = ["--max-old-space-size=64"]
       const refused = yield* run("", { execArgv, args: spread(flags) })
-      assertRefused(refused, "max-old-space-size")
+      assertRefused(refused, "max-old-space-size", flags.split(" ").at(-2) ?? "")
       const neededMb = Number(/max-old-space-size=(\d+)/.exec(refused.stderr)?.[1]) / 1.5
       const fewer = flags.replace(/\d+$/, (count) => `${Math.floor((Number(count) * (64 - 17)) / (neededMb - 16))}`)
       const { exitCode, stderr } = yield* run("", { execArgv, args: spread(fewer) })

@@ -272,7 +272,8 @@ const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | u
 })
 
 const gossipCondition =
-  "Only the nodes of broadcast, g-set, the counters and map gossip, and --publish replaces their forwarding and meetings"
+  "Gossip is used only by the workloads broadcast, g-set, map and the counters. " +
+  "--publish replaces their forwarding and meetings"
 
 const docs = [
   ...Object.values(described),

@@ -91,7 +91,7 @@ export const addWarnings = (
 ): Rows.Comparison => {
   const [count, { of = "runs" }] = [Rows.countRuns(comparison), comparison]
   const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${of}`
-  return Rows.warn(comparison, [
+  return Rows.withWarnings(comparison, [
     ...Rows.findIneffective(comparison, descriptions),
     ...(count < plannedCount ? [interruption] : [])
   ])

@@ -138,7 +138,7 @@ export const compare: <E = never, R = never, Op extends Operation = Operation>(
     )
   )
   const comparison = { ...Runs.toComparison(name, results, chosen?.success), lines: Runs.toLines(results) }
-  return Rows.warn(comparison, Rows.findIneffective(comparison))
+  return Rows.withWarnings(comparison, Rows.findIneffective(comparison))
 })
 
 /**

@@ -159,12 +159,12 @@ export const findIneffective = (
     if (!isMeasured || groups.length === rows.length) return []
     if (changes((row) => [row.valid, row.complete]) || mainColumns.some(isChanged)) return []
     const [other, description] = [otherColumns.find(isChanged), descriptions.get(name)]
-    const text = `${name} changed no figure${other === undefined ? "" : ` of the table, but others, such as ${other.key}`}`
-    return description === undefined ? text : `--${text}. Its help says: "${description}"`
+    const text = `${name} changed no figure${other === undefined ? "" : ` in the table, but it changed ${other.key}`}`
+    return description === undefined ? text : `--${text}. About this flag: "${description}"`
   })
 
 /** The comparison with further warnings. */
-export const warn = <C extends Comparison>(comparison: C, warnings: ReadonlyArray<string>): C => ({
+export const withWarnings = <C extends Comparison>(comparison: C, warnings: ReadonlyArray<string>): C => ({
   ...comparison,
   warnings: [...comparison.warnings, ...warnings]
 })

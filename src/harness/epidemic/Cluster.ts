@@ -36,7 +36,7 @@ export interface Provided {
   readonly policy?: WirePolicy | undefined
 }
 
-/** The arrival time of a node to which no message is on its way. Whether it is dead is still open. */
+/** The arrival time of a node that has no copy of the value, received or in flight. It may turn out to be dead. */
 const untouched = Infinity
 
 /** The arrival time of a dead node. No message is due before it, so none is queued. */
@@ -71,7 +71,7 @@ export class Cluster {
   /** The nodes that are not `untouched`. Only those are reset, so a value that dies out early costs little. */
   readonly #touched: Int32Array
   #touchedCount = 0
-  /** A node is found to be dead or alive only when the first message gets to it. */
+  /** How many `untouched` nodes are dead. Whether a node is one of them is drawn when the first message gets to it. */
   #untouchedDeadCount = 0
 
   constructor(options: Resolved, defaultPeers: Selection, { peers = defaultPeers, policy }: Provided) {

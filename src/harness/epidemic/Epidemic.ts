@@ -126,5 +126,5 @@ export const compare: <E = never, R = never>(
     ),
     lines: [headerLine(variants[0].variant), ...results.flatMap(({ lines }) => lines)]
   }
-  return Rows.warn(comparison, Rows.findIneffective(comparison))
+  return Rows.withWarnings(comparison, Rows.findIneffective(comparison))
 })

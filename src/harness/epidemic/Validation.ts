@@ -44,7 +44,7 @@ const countNodes = Effect.fnUntraced(function* (graph: Topology, givenCount: num
     const unknown = graph[name]?.find((neighbour) => !Object.hasOwn(graph, neighbour))
     if (unknown === undefined) continue
     const [node, neighbour] = [oneLine(name), oneLine(unknown)]
-    return yield* refuse("topology", `${neighbour}, a neighbour of ${node}, is not a node; add it, if only with []`)
+    return yield* refuse("topology", `${neighbour}, a neighbour of ${node}, is not a node; add it as a key`)
   }
   return names.length
 })
@@ -58,14 +58,14 @@ const countNeighbours = ({ degree, node_count, topology }: Resolved): number => 
 }
 
 /** Messages that are due in the same ms share an entry of the queue. Few do if random latencies exceed a second. */
-const shareQueuedAlone = (options: Resolved): number =>
+const entriesPerQueuedNode = (options: Resolved): number =>
   options.latency_dist === "constant" ? 0 : Math.min(1, maxLatency(options) / 1000)
 
 /** About how much of the heap a run needs. A policy's headers, and the state of your own `Peers`, are not counted. */
 const estimateBytes = (options: Resolved): number =>
   bytesPer.thread +
   bytesPer.value * options.values +
-  bytesPer.queuedNode * options.node_count * shareQueuedAlone(options) +
+  bytesPer.queuedNode * options.node_count * entriesPerQueuedNode(options) +
   (options.topology === "total"
     ? bytesPer.node * options.node_count
     : bytesPer.nodeOnGraph * options.node_count + bytesPer.neighbour * countNeighbours(options))
@@ -93,7 +93,7 @@ export const resolve = Effect.fnUntraced(function* (options: Options, heapBytes 
   const enoughMebibytes = Math.ceil((1.5 * neededBytes) / 2 ** 20)
   const run = `${plural(resolved.node_count, "node", "nodes")} and ${plural(resolved.values, "value", "values")}`
   return yield* refuse(
-    "node_count",
+    2 * bytesPer.value * resolved.values > neededBytes ? "values" : "node_count",
     `${run} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; use fewer nodes, links or ` +
       `values, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
   )

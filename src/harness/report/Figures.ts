@@ -207,12 +207,13 @@ const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): Re
 }
 
 /** Whether a run had no value to spread. Its coverage and hops are then 0, which says nothing about its nodes. */
-export const lacksValues = ({ coverage }: Spread, hasBroadcasts: boolean): boolean => !hasBroadcasts && coverage === 0
+export const hadNothingToSpread = ({ coverage }: Spread, hasBroadcasts: boolean): boolean =>
+  !hasBroadcasts && coverage === 0
 
 /** How far, how fast and at what cost values spread. A delivered value counts as learned, unless a read lacks it. */
 const tracedEntries = (report: Traced.TracedReport, stableValues: Entry): ReadonlyArray<Entry> => {
   const { spread, verdict } = report
-  if (lacksValues(spread, countBroadcasts(report) > 0)) {
+  if (hadNothingToSpread(spread, countBroadcasts(report) > 0)) {
     return [{ heading: "coverage", figures: [], text: "none: no value was broadcast" }, stableValues]
   }
   const isContradicted = LastReads.contradictCoverage(report)

@@ -36,7 +36,7 @@ const flawsOf = ({ failures = [], findings = [], why_untraceable }: Outline): Re
     ...Arr.fromNullishOr(findings.find(isDefect)),
     ...failures.slice(0, 1).map(({ node, text }) => ({
       kind: "aborted",
-      text: `an abort keeps costs and times out of the summary: ${node} ${text}`
+      text: `an abort excludes the cost and the timings from the summary: ${node} ${text}`
     })),
     ...Arr.fromNullishOr(why_untraceable).map((why) => ({
       kind: "untraceable",

@@ -85,7 +85,11 @@ const provenByAborted = new Set(["valid", "complete", "defect_count", "anomalies
 export const countsFor = (run: Outline, name: string): boolean => {
   if (/^(set\.)?stable_latenc/.test(name)) return isPassed(run)
   const { messages_per_broadcast, spread } = run
-  if (name.startsWith("spread.") && spread && Figures.lacksValues(spread, messages_per_broadcast !== undefined)) {
+  if (
+    name.startsWith("spread.") &&
+    spread &&
+    Figures.hadNothingToSpread(spread, messages_per_broadcast !== undefined)
+  ) {
     return false
   }
   const [, ofWorkload] = /^(?:checker|figures|set|ids|counter|spread)\.(.+?)(?:_count)?$/.exec(name) ?? []
