@@ -3,6 +3,7 @@ import { rmSync, statSync, writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
+import * as Queue from "effect/Queue"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { mockDisk } from "../service/journal/MockDisk.ts"
 import { eventually, mapClient } from "./Keys.ts"
@@ -89,6 +90,34 @@ it.live("a disk that is stopped during a slow commit stores the waiting writes, 
       yield* requests.ready("d1")
       assert.deepStrictEqual(yield* requests.contents("d1"), { before: 0, first: 1, second: 2 })
       assert.isBelow(replyCount, readCount)
+    })
+  )
+)
+
+it.live("a disk whose replies wait for a frozen NATS server exits before its connection times out", () =>
+  live(
+    Effect.gen(function* () {
+      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const requests = yield* mapClient(nats.url)
+      const [disk, peer] = [yield* node(nats.url, "d1", "--data", folder), yield* node(nats.url, "m1")]
+      yield* requests.ready("d1", "m1")
+      yield* peer.signal("SIGTERM")
+      yield* requests.ready("d1")
+      yield* requests.put("d1", "large", "x".repeat(900_000))
+
+      // The node gets the reads only after the server has frozen. Their replies exceed its window of unflushed bytes.
+      yield* disk.signal("SIGSTOP")
+      const { connection } = requests
+      for (let count = 0; count < 20; count++) {
+        connection.publish(`gossip.${cluster}.d1.test`, '{"type":"map_get","key":"large"}', "replies")
+      }
+      yield* connection.flush
+      yield* nats.signal("SIGSTOP")
+      yield* Effect.addFinalizer(() => Effect.ignore(nats.signal("SIGCONT")))
+      yield* disk.signal("SIGCONT")
+      yield* disk.signal("SIGTERM")
+      assert.strictEqual(yield* disk.exitCode, 130)
+      assert.notInclude((yield* Queue.collect(disk.log)).join("\n"), "no connection to NATS")
     })
   )
 )

@@ -11,6 +11,7 @@
  * @since 0.2.0
  */
 import * as Effect from "effect/Effect"
+import * as Latch from "effect/Latch"
 import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
@@ -86,12 +87,16 @@ const makeSender = (
   { maxBytesTo }: Presence.Presence,
   cluster: string,
   count: Traffic.Count,
-  onDrop: () => void
+  onDrop: () => void,
+  leaving: Latch.Latch
 ) => {
   const dropLog = ConditionLog.make()
   /** The latest message that was dropped for its size, for as long as it would still be too large. */
   let dropped: { readonly dest: string; readonly bytes: number } | undefined
   let unflushedBytes = 0
+  /** A leaving node waits for its disk without a limit, but not for a frozen NATS server. It then stops sending. */
+  let hasGivenUp = false
+  const giveUp = Effect.all([leaving.await, Effect.sleep(shutdownGrace), Effect.sync(() => void (hasGivenUp = true))])
 
   /**
    * Publishes one message. A reply that is too large is replaced by an error reply. Any other message that is too large
@@ -131,13 +136,14 @@ const makeSender = (
 
   return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
     Effect.suspend(() => {
+      if (hasGivenUp) return Effect.sync(() => messages.forEach(onDrop))
       const print = Codec.printer()
       let tooLarge: string | undefined
       for (const message of messages) tooLarge = publish(message, print) ?? tooLarge
       const warned = logDrops(tooLarge)
       if (unflushedBytes < windowBytes) return warned
       unflushedBytes = 0
-      return Effect.andThen(warned, connection.flush)
+      return Effect.andThen(warned, Effect.raceFirst(connection.flush, giveUp))
     })
 }
 
@@ -162,6 +168,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const onDrop = () => Metrics.messagesDropped.updateUnsafe(1, context)
   const count = Traffic.make(context)
   const inbox = yield* Inbox.make<Connection.Message>(onDrop)
+  const leaving = yield* Latch.make()
 
   const enqueue = (message: Connection.Message): void => {
     if (!message.isNoResponders && !presence.intercept(message)) inbox.offer(message)
@@ -204,7 +211,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
         return Stream.map(inbox.messages, decode)
       })
     ),
-    send: acceptPrinted(makeSender(connection, presence, cluster, count, onDrop)),
+    send: acceptPrinted(makeSender(connection, presence, cluster, count, onDrop, leaving)),
     closed: Effect.mapError(
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })
@@ -216,12 +223,13 @@ const make = Effect.fnUntraced(function* (options: Options) {
     },
     batches: true,
     farewell: shutdownGrace,
-    endIncoming: Effect.andThen(
+    endIncoming: Effect.all([
+      leaving.open,
       // On a busy machine, messages may still wait in the socket. The answer to a ping comes after them.
       Effect.timeoutOption(connection.flush, "100 millis"),
       // Only clients have a reply subject. They retry at another node, so their requests must not delay the exit.
       inbox.end(({ reply }) => reply === undefined)
-    )
+    ])
   })
 })
 
