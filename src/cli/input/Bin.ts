@@ -98,7 +98,8 @@ export const adviseOnWebAssembly = Effect.fnUntraced(function* (bin: string) {
 
 /** What to do with a program that does not speak the protocol of `--lockstep`. */
 export const lockstepAdvice =
-  "--lockstep is only for programs that speak the protocol of docs/reference/LOCKSTEP.md; for an ordinary node, leave it out"
+  "--lockstep is only for programs that speak the protocol of docs/reference/LOCKSTEP.md; " +
+  "for an ordinary node, leave it out"
 
 /** Guesses whether a program supports `--lockstep`, by searching its file for the name of the seed variable. */
 const mentionsLockstep = (path: string) =>

@@ -17,7 +17,7 @@ import * as Latency from "../world/network/Latency.ts"
 import { FastRng } from "../world/Rng.ts"
 import { EventQueue } from "../world/time/EventQueue.ts"
 import * as Graph from "./Graph.ts"
-import { deadCountOf, defaultFanout, type Resolved } from "./Options.ts"
+import { deadCountOf, defaultFanout, fanoutOf, type Resolved } from "./Options.ts"
 import type { Outcome } from "./Outcome.ts"
 
 /** What one call of {@link Cluster.advance} has done. */
@@ -75,7 +75,7 @@ export class Cluster {
   #untouchedDeadCount = 0
 
   constructor(options: Resolved, defaultPeers: Selection, { peers = defaultPeers, policy }: Provided) {
-    const { fanout, node_count, seed } = options
+    const { node_count, seed } = options
     this.#options = options
     this.#nodes = Graph.nodesOf(options)
     const { names } = this.#nodes
@@ -84,7 +84,7 @@ export class Cluster {
     this.#random = new FastRng(seed, "spread")
     const topology = Graph.topologyOf(options, this.#nodes)
     // As in the node, `Peers` without `hosts` hold no meetings, and so forward to all neighbours by default.
-    this.#meanFanout = fanout ?? (topology !== undefined && peers.hosts === undefined ? node_count : defaultFanout)
+    this.#meanFanout = fanoutOf(options) ?? (peers.hosts === undefined ? node_count : defaultFanout)
     this.#selections = names.map((self) =>
       topology === undefined ? peers : peers.withTopology(topology, this.#envOf(self, 0))
     )

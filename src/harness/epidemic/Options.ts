@@ -86,6 +86,10 @@ export const ranges = {
   seed: Scenario.ranges.seed
 }
 
+/** K; undefined if it is left to the graph, where `Peers` may choose all neighbours. */
+export const fanoutOf = ({ fanout, topology }: Resolved): number | undefined =>
+  fanout ?? (topology === "total" ? defaultFanout : undefined)
+
 /** How many nodes are dead. The epsilon makes up for binary fractions: 0.29 × 100 is 28.999…. */
 export const deadCountOf = ({ dead, node_count }: Resolved): number =>
   Math.min(node_count - 1, Math.floor(dead * node_count * (1 + Number.EPSILON)))

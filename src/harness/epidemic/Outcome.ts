@@ -12,7 +12,7 @@ import type { Variant } from "../comparison/Variant.ts"
 import type { Column } from "../report/Figure.ts"
 import { describeCommon, describeLatency } from "../report/ScenarioText.ts"
 import { type Measure, median, statistics } from "../report/Statistics.ts"
-import { deadCountOf, defaultFanout, type Resolved } from "./Options.ts"
+import { deadCountOf, defaultFanout, fanoutOf, type Resolved } from "./Options.ts"
 
 /**
  * How far one value got, and at what cost.
@@ -97,10 +97,6 @@ export const toRow = (variant: Variant, outcomes: ReadonlyArray<Outcome>, curve:
 
 const formatShare = (share: number, what: string): ReadonlyArray<string> =>
   share === 0 ? [] : [`${Number((100 * share).toPrecision(6))} % ${what}`]
-
-/** K; undefined if it is left to the graph, where `Peers` may choose all neighbours. */
-const fanoutOf = ({ fanout, topology }: Resolved): number | undefined =>
-  fanout ?? (topology === "total" ? defaultFanout : undefined)
 
 /** The facts of a heading. A heading drops a whole clause if it varies, so each clause has one fact. */
 const clausesOf = (options: Resolved): ReadonlyArray<string> => [

@@ -92,8 +92,9 @@ export const resolve = Effect.fnUntraced(function* (options: Options, heapBytes 
   if (neededBytes <= heapBytes) return resolved
   const enoughMebibytes = Math.ceil((1.5 * neededBytes) / 2 ** 20)
   const run = `${plural(resolved.node_count, "node", "nodes")} and ${plural(resolved.values, "value", "values")}`
+  const isMostlyValues = bytesPer.value * resolved.values > neededBytes / 2
   return yield* refuse(
-    2 * bytesPer.value * resolved.values > neededBytes ? "values" : "node_count",
+    isMostlyValues ? "values" : "node_count",
     `${run} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; use fewer nodes, links or ` +
       `values, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
   )

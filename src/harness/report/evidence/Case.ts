@@ -64,8 +64,10 @@ export class Case {
     this.operations = finding.operations.flatMap((ref) => Finding.resolve(run.history.operations, ref) ?? [])
     const times = [...finding.operations.map(({ completed }) => completed), ...Arr.fromNullishOr(finding.event?.at)]
     this.provenAt = times.length === 0 ? Infinity : times.reduce((last, at) => Math.max(last, at))
-    const { at = Infinity, node } = this.defect ?? {}
-    this.#lastReadId = run.history.transmissions.findLast((one) => one.dest === node && readAt(one) === at)?.id ?? -1
+    const { defect } = this
+    const lastRead =
+      defect && run.history.transmissions.findLast((one) => one.dest === defect.node && readAt(one) === defect.at)
+    this.#lastReadId = lastRead?.id ?? -1
   }
 
   /** Returns the label of an operation, such as `#2`, and adds it to the evidence if it is new. */
