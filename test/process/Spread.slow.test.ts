@@ -61,7 +61,7 @@ it.live.each([
       const neededMb = Number(/max-old-space-size=(\d+)/.exec(refused.stderr)?.[1]) / 1.5
       const fewer = flags.replace(/\d+$/, (count) => `${Math.floor((Number(count) * (64 - 17)) / (neededMb - 16))}`)
       const { exitCode, stderr } = yield* run("", { execArgv, args: spread(fewer) })
-      assert.strictEqual(exitCode, 0, stderr)
+      assert.deepStrictEqual([exitCode, stderr], [0, ""])
     })
   )
 )

@@ -73,3 +73,12 @@ it.effect.each([0, 600])(
       yield* Fiber.join(ending)
     })
 )
+
+it.effect("ending an empty inbox wakes the reader that waits for a message", () =>
+  Effect.gen(function* () {
+    const inbox = yield* Inbox.make(() => assert.fail("dropped"))
+    const reading = yield* Effect.forkChild(Stream.runCollect(inbox.messages), { startImmediately: true })
+    yield* inbox.end(() => true)
+    assert.isEmpty(yield* Fiber.join(reading))
+  })
+)
