@@ -73,11 +73,19 @@ export const toComparison = (
 export const toLines = (results: ReadonlyArray<Results>, chosen?: ReadonlyArray<Column>): ReadonlyArray<Csv.Line> => {
   const columns = chosen ?? columnsOf(results.flatMap(({ runs }) => runs.flatMap(({ figures }) => figures)))
   return [
-    [...Object.keys(results[0]?.variant ?? {}), "seed", "valid", "complete", ...columns.map(({ key }) => key)],
+    [
+      ...Object.keys(results[0]?.variant ?? {}),
+      "seed",
+      "valid",
+      "complete",
+      ...columns.map(({ key }) => key),
+      "aborted"
+    ],
     ...results.flatMap(({ runs, variant }) =>
       runs.map((run) => {
-        const { complete, seed, valid } = run.outline
-        return [...Object.values(variant), seed, valid, complete, ...columns.map((column) => valueOf(run, column))]
+        const { complete, failures, seed, valid } = run.outline
+        const figures = columns.map((column) => valueOf(run, column))
+        return [...Object.values(variant), seed, valid, complete, ...figures, failures !== undefined]
       })
     )
   ]

@@ -14,6 +14,8 @@ import type { Quantiles } from "../checker/Quantiles.ts"
 import { quietTimeOf } from "../checker/QuietTime.ts"
 import * as Report from "../checker/Report.ts"
 import type { Judgement, Traffic } from "../checker/Verdict.ts"
+import { survivors } from "../faults/Fault.ts"
+import type { History } from "../history/History.ts"
 import * as Column from "./Column.ts"
 import { type Figure, format, formatLatency } from "./Figure.ts"
 import * as LastReads from "./LastReads.ts"
@@ -177,21 +179,36 @@ export const checkerEntries = (judgement: Judgement): ReadonlyArray<Entry> =>
     }
   })
 
+/** How many nodes stay, if others have left permanently. Coverage, spread time and healing count only those. */
+const countStaying = ({ faults, nodes }: History): number | undefined => {
+  const { length } = survivors(nodes, faults)
+  return length < nodes.length ? length : undefined
+}
+
+/** Says which nodes a figure leaves out; empty if it counts all nodes. */
+export const describeLeftOut = (history: History): string => {
+  const stayingCount = countStaying(history)
+  return stayingCount === undefined
+    ? ""
+    : `; this leaves out ${plural(history.nodes.length - stayingCount, "node that has", "nodes that have")} left`
+}
+
 /** How long values took to reach every node, and how many never did. */
-const spreadTime = ({ spread: { partial_count, times }, verdict }: Traced.TracedReport): ReadonlyArray<Entry> => {
+const spreadTime = ({ history, spread, verdict }: Traced.TracedReport): ReadonlyArray<Entry> => {
+  const { partial_count, times } = spread
   const heading = "spread time"
   const none = { heading, figures: [], text: `none: no value reached every node${untilAbort(verdict)}` }
   if (times === null) return partial_count === 0 ? [] : [none]
   const unreached =
     verdict.convergence_checked === false ? "did not reach every node before the abort" : "never reached every node"
   const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} ${unreached}`
-  const text = `${formatTimes(times)} from first node to last${others}`
+  const text = `${formatTimes(times)} from first node to last${others}${describeLeftOut(history)}`
   const figures = timeFigures(heading, times).map((one) => ({ ...one, isOfSomeValues: partial_count > 0 }))
   return [{ heading, figures, text }]
 }
 
 /** The longest time that the cluster took to converge after a partition. */
-const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): ReadonlyArray<Entry> => {
+const healingTime = ({ healing, history, verdict }: Traced.TracedReport, had: string): ReadonlyArray<Entry> => {
   const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
   if (slowest === undefined) return []
   const { after, at, fault, undisturbed } = slowest
@@ -202,7 +219,7 @@ const healingTime = ({ healing, verdict }: Traced.TracedReport, had: string): Re
   const outcome = after === null ? unhealed : `every node ${had} every value at most ${number(after)} ms later`
   const text =
     `${plural(healing.length, "partition", "partitions")} ended; ${outcome} ` +
-    `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
+    `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})${describeLeftOut(history)}`
   return [{ heading: "healing", figures: after === null ? [] : [figure("healing time, at most", after)], text }]
 }
 
@@ -221,13 +238,15 @@ const tracedEntries = (report: Traced.TracedReport, stableValues: Entry): Readon
     ? `received a value${untilAbort(verdict)}; the trace and these figures count messages, not what nodes kept`
     : `learned a value${untilAbort(verdict)}`
   const unreached = verdict.set.unacknowledged_count === 0 ? "" : "; values that reached no node do not count"
+  const stayingCount = countStaying(report.history)
+  const nodes = stayingCount === undefined ? "nodes" : `${plural(stayingCount, "node", "nodes")} that stayed`
   const partial = (entry: Entry): Entry => ({ ...entry, isPartial: verdict.convergence_checked === false })
   return [
     ...[
       captioned(
         "coverage",
         [figure("coverage", spread.coverage), figure("reached all", spread.reached_all)],
-        `of the nodes ${reach}${unreached}`
+        `of the ${nodes} ${reach}${unreached}`
       ),
       ...spreadTime(report),
       captioned("redundancy", [figure("redundancy", spread.rmr)], "copies of a value sent to a node beyond the first"),

@@ -44,9 +44,13 @@ const flawsOf = ({ failures = [], findings = [], why_untraceable }: Outline): Re
     }))
   ].map(({ kind, text }) => ({ kind, text: shortenSentence(text) }))
 
+/** As in the report of a single run, the machine is not blamed beside a storm, which may be what overloads it. */
+const overloadOf = ({ findings, overload }: Outline): ReadonlyArray<Warning> =>
+  overload === undefined || StormWarning.textIn(findings) !== undefined ? [] : [{ kind: "overload", text: overload }]
+
 /**
- * The warnings of some runs: flaws, why a verdict is unknown, the findings of runs that passed, and faults that had no
- * effect. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
+ * The warnings of some runs: flaws, why a verdict is unknown, the findings of runs that passed, faults that had no
+ * effect, and an overloaded machine. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
  */
 export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
   const all = outlines.flatMap((outline) => {
@@ -56,7 +60,8 @@ export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyA
       ...flawsOf(outline),
       ...(isNewReason ? [plain(`the validity is unknown: ${shortenSentence(reason)}`)] : []),
       ...findingsOf(outline),
-      ...ineffective_faults.map(({ text }) => plain(text))
+      ...ineffective_faults.map(({ text }) => plain(text)),
+      ...overloadOf(outline)
     ].map((warning) => ({ ...warning, seed }))
   })
   return Object.values(Arr.groupBy(all, ({ kind }) => kind)).map(

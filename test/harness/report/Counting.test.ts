@@ -10,6 +10,7 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { simulate } from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
 import { format } from "../../../src/harness/report/Figure.ts"
+import { entries } from "../../../src/harness/report/Figures.ts"
 import { pageData } from "../../../src/harness/report/page/PageData.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { countsFor, measures, runOf, summarise } from "../../../src/harness/report/Summary.ts"
@@ -115,5 +116,31 @@ it.effect("coverage, reached_all, the spread time and the curves leave out nodes
     assert.strictEqual(report.spread?.coverage_over_time.at(-1)?.coverage, 1)
     assert.strictEqual(runOf(report).curve?.shares.at(-1), 1)
     assert.strictEqual(pageData(report, "").charts.curves?.everywhere.at(-1), 1)
+    const textOf = (heading: string) => entries(report).find((entry) => entry.heading === heading)?.text ?? ""
+    assertMentions(textOf("coverage"), "100.0 %", "2 nodes")
+    assertMentions(textOf("spread time"), "2 nodes")
+    assertMentions(pageData(report, "").charts.leftOut ?? "", "2 nodes")
+  })
+)
+
+it.effect("the CSV says which runs were aborted", () =>
+  Effect.map(threeRuns, (runs) => {
+    const lines = Runs.toLines([{ variant: {}, clauses: [], runs: Object.values(runs) }])
+    assert.deepStrictEqual(
+      lines.map((line) => line.at(-1)),
+      ["aborted", false, false, true]
+    )
+  })
+)
+
+it.effect("a table of runs and a comparison warn once that the machine was overloaded, and name the first seed", () =>
+  Effect.gen(function* () {
+    const sound = yield* runWith(7)
+    const overloaded = (seed: number) => ({ ...sound, outline: { ...sound.outline, seed, overload: `stall ${seed}` } })
+    const runs = [sound, overloaded(5), overloaded(6)]
+    const { warnings } = Runs.toComparison("broadcast", [{ variant: { k: 1 }, clauses: [], runs }])
+    assert.lengthOf(warnings, 1)
+    assertMentions(warnings.join(), "k=1", "2 runs", "stall 5", "seed 5")
+    assertMentions(RunTable.footer(runs, 3).join(" "), "stall 5")
   })
 )

@@ -51,19 +51,19 @@ const figures = ({ entries }: PageData): string => {
 const chart = (id: string, title: string, explanation: string): string =>
   `<section class="chart"><h2>${title}</h2><p>${explanation}</p><div id="${id}"></div></section>`
 
-const valueCharts = ({ isCoverageContradicted = false }: Charts): string =>
+const valueCharts = ({ isCoverageContradicted = false, leftOut = "" }: Charts): string =>
   [
     chart(
       "coverage",
       "Coverage of a value",
       `The share of nodes that ${isCoverageContradicted ? "received" : "know"} a value: ` +
-        "the mean over the values that reached any node, and a band that holds nine of ten of them."
+        `the mean over the values that reached any node, and a band that holds nine of ten of them${leftOut}.`
     ),
     chart(
       "everywhere",
       "Values that reached every node",
       `Among the values that reached any node, the share that every node ${isCoverageContradicted ? "has received" : "knows"} ` +
-        "this long after the first node."
+        `this long after the first node${leftOut}.`
     )
   ].join("\n")
 

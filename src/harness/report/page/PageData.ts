@@ -66,6 +66,8 @@ export interface Charts {
   readonly curves?: Curves | undefined
   /** Whether the run failed, and a node's final read lacks a value that the coverage credits to it. Default: false. */
   readonly isCoverageContradicted?: boolean
+  /** Says which nodes the curves leave out; empty if they count all nodes. Default: empty. */
+  readonly leftOut?: string
   readonly traffic: Traffic
   /** In the order in which they began. */
   readonly faults: ReadonlyArray<FaultRow>
@@ -326,7 +328,7 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   return {
     ...general,
     charts: {
-      ...(valueCurves && { curves: valueCurves }),
+      ...(valueCurves && { curves: valueCurves, leftOut: Figures.describeLeftOut(history) }),
       ...(LastReads.contradictCoverage(report) && { isCoverageContradicted: true }),
       ...charts
     },
