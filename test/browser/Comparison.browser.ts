@@ -84,6 +84,21 @@ browse("the page of a comparison", (it) => {
     })
   )
 
+  it.effect("on a phone, times and varied numbers that span orders of magnitude get logarithmic axes", () =>
+    Effect.gen(function* () {
+      const folder = yield* simulate("--values 3 --fanout 1 --vary node-count=10,100,1000,10000", "spread")
+      const { consoleOutput, page } = yield* visit(`${folder}/index.html`, { before, width: 390 })
+      const texts = yield* drawnTexts(page)
+      const leftsOf = (name: string, labels: ReadonlyArray<string>) =>
+        labels.map((label) => texts.find(({ chart, text }) => chart === name && text === label)?.left ?? NaN)
+      const [ten = 0, hundred = 0, thousand = 0] = leftsOf("Coverage, mean", ["10", "100", "1000"])
+      assert.closeTo(hundred - ten, thousand - hundred, 2)
+      const [early = 0, late = 0] = leftsOf("Infection curve", ["100 ms", "1,000 ms"])
+      assert.isAbove(late - early, 60)
+      assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
   it.effect.each([1, 2])("with --runs %i, each page of a variant names it, and links back to the curves", (runs) =>
     Effect.gen(function* () {
       const folder = yield* simulate(`--time-limit 1 --latency 10 --runs ${runs} --vary fanout=1,2`)

@@ -8,8 +8,8 @@ import plotting from "../../../build/page/Plots.js.txt"
 import sorting from "../../../build/page/Sorting.js.txt"
 import { printable } from "../../node/text/Untrusted.ts"
 import { capitalize } from "../../node/text/Words.ts"
-import * as Curve from "../checker/propagation/Curve.ts"
 import type { Column } from "../report/Figure.ts"
+import { toLogPositions } from "../report/page/Axes.ts"
 import { chartCredit } from "../report/page/Credit.ts"
 import { badge, document, escape, json, sentence } from "../report/page/Html.ts"
 import { sortableCell, sortableTable, warningParagraphs } from "../report/page/Overview.ts"
@@ -33,12 +33,17 @@ const valuesOf = (rows: ReadonlyArray<Rows.Row>, name: string): ReadonlyArray<st
   return values.toSorted((a, b) => (typeof a === "number" && typeof b === "number" ? a - b : 0))
 }
 
-const curvesOf = (rows: ReadonlyArray<Rows.Row>): ReadonlyArray<CurveLine> => {
-  const labelled = rows.flatMap(({ curve, variant }) => (curve ? [{ curve, label: Variant.format(variant) }] : []))
-  return Curve.align(labelled.map(({ curve }) => curve)).map((curve, index) => ({
-    ...curve,
-    label: printable(labelled[index]?.label || "coverage")
-  }))
+const curvesOf = (rows: ReadonlyArray<Rows.Row>): ReadonlyArray<CurveLine> =>
+  rows.flatMap(({ curve, variant }) =>
+    curve === undefined ? [] : [{ ...curve, label: printable(Variant.format(variant) || "coverage") }]
+  )
+
+const placeOnAxis = (values: ReadonlyArray<string | number>): Pick<PlotData, "positions" | "scale"> => {
+  if (!values.every((value) => typeof value === "number")) {
+    return { scale: "named", positions: values.map((_, index) => index) }
+  }
+  const positions = toLogPositions(values)
+  return positions === undefined ? { scale: "linear", positions: values } : { scale: "logarithmic", positions }
 }
 
 /** The ends of a vertical bar: the range, or two standard errors, cut off where no value of `spread` can lie. */
@@ -68,7 +73,7 @@ const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>)
   })
   return {
     name: printable(name),
-    positions: values.map((value, index) => (typeof value === "number" ? value : index)),
+    ...placeOnAxis(values),
     labels: values.map((value) => printable(String(value))),
     plots: columns.map(plotOf),
     curves: curvesOf(comparison.rows)

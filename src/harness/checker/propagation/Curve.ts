@@ -45,7 +45,7 @@ export class Arrivals {
 }
 
 /** Gives several curves the same times: the steps of the coarsest curve, until the end of the longest. */
-export const align = (curves: ReadonlyArray<Curve>): ReadonlyArray<Curve> => {
+const align = (curves: ReadonlyArray<Curve>): ReadonlyArray<Curve> => {
   const stepMs = curves.reduce((most, curve) => Math.max(most, curve.stepMs), 1)
   const endMs = curves.reduce((most, curve) => Math.max(most, (curve.shares.length - 1) * curve.stepMs), 0)
   return curves.map((curve) => ({

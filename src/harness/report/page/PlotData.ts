@@ -19,7 +19,7 @@ export interface Plot {
   readonly lines: ReadonlyArray<{ readonly label: string; readonly points: ReadonlyArray<Point | null> }>
 }
 
-/** The infection curve of one variant. All curves have the same times: 0, `stepMs`, 2 × `stepMs`, … */
+/** The infection curve of one variant. Its times are 0, `stepMs`, 2 × `stepMs`, … */
 export interface CurveLine {
   readonly label: string
   readonly stepMs: number
@@ -32,6 +32,8 @@ export interface PlotData {
   /** Where the parameter's values lie on the axis, ascending, and how they are written. */
   readonly positions: ReadonlyArray<number>
   readonly labels: ReadonlyArray<string>
+  /** How the positions come about: named values are evenly spaced. */
+  readonly scale: "linear" | "logarithmic" | "named"
   readonly plots: ReadonlyArray<Plot>
   readonly curves: ReadonlyArray<CurveLine>
 }

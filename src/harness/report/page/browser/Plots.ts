@@ -5,14 +5,13 @@
 import uPlot from "uplot"
 import { number } from "../../../../node/text/Words.ts"
 import { format, type Unit } from "../../Figure.ts"
-import type { Plot, PlotData } from "../PlotData.ts"
+import { minPositiveOf, shortenLabels, spansMagnitudes } from "../Axes.ts"
+import type { CurveLine, Plot, PlotData } from "../PlotData.ts"
 import { axis, colour, onChange, seriesColours } from "./Theme.ts"
 
-const { curves, labels, name, plots, positions }: PlotData = JSON.parse(
+const { curves, labels, name, plots, positions, scale }: PlotData = JSON.parse(
   document.getElementById("data")?.textContent ?? ""
 )
-
-const isNumeric = labels.every((label, index) => Number(label) === positions[index])
 
 const strokeOf = (line: number): string => colour(`--series-${line % seriesColours}`)
 
@@ -27,7 +26,7 @@ const legend: uPlot.Legend = { markers: { dash: (_, series) => (series > seriesC
 /** Draws the interval of each point as a vertical bar with two ends. */
 const drawBars =
   ({ lines }: Plot) =>
-  ({ ctx, series, valToPos }: uPlot): void => {
+  ({ ctx, scales, series, valToPos }: uPlot): void => {
     const px = devicePixelRatio
     ctx.save()
     ctx.lineWidth = px
@@ -38,7 +37,9 @@ const drawBars =
       for (const [index, point] of points.entries()) {
         if (point === null || point.low === point.high) continue
         const x = valToPos(positions[index] ?? 0, "x", true)
-        const [low, high] = [valToPos(point.low, "y", true), valToPos(point.high, "y", true)]
+        // A logarithmic axis has no 0.
+        const low = valToPos(Math.max(point.low, scales["y"]?.min ?? 0), "y", true)
+        const high = valToPos(point.high, "y", true)
         bars.addPath(new Path2D(`M${x} ${low}V${high}m${-4 * px} 0h${8 * px}M${x - 4 * px} ${low}h${8 * px}`))
       }
       ctx.strokeStyle = strokeOf(line)
@@ -49,13 +50,13 @@ const drawBars =
 
 const charWidth = 8
 
-/** The labels of the horizontal axis. A label keeps its end, where paths differ, and is left out if it has no room. */
+/** The labels of the horizontal axis. A label is left out if it has no room. A shortened number would be another. */
 const fitLabels = ({ bbox, valToPos }: uPlot): Array<string | null> => {
   const maxChars = Math.max(6, Math.floor(bbox.width / devicePixelRatio / positions.length / charWidth))
   let freeFrom = -Infinity
-  return labels.map((label, index) => {
-    const text = label.length > maxChars ? `…${label.slice(1 - maxChars)}` : label
-    const [x, halfWidth] = [valToPos(positions[index] ?? 0, "x"), (text.length * charWidth) / 2]
+  return (scale === "named" ? shortenLabels(labels, maxChars) : labels).map((text, index) => {
+    const x = valToPos(positions[index] ?? 0, "x")
+    const halfWidth = (text.length * charWidth) / 2
     if (x - halfWidth < freeFrom) return null
     freeFrom = x + halfWidth + charWidth / 2
     return text
@@ -84,6 +85,32 @@ const valueAxis = (unit: Unit): uPlot.Axis => ({
     20 + charWidth * Math.max(0, ...(texts ?? []).map(({ length }) => length))
 })
 
+/** The options of an axis whose scale has `distr: logarithmic`. Its ticks are 10, 100, …, or 10, 30, 100, … */
+const logTicks = (label: string): uPlot.Axis => ({
+  label: `${label} (logarithmic)`.trim(),
+  labelSize: 20,
+  filter: (_, ticks) => ticks,
+  splits: ({ bbox }, axisIndex, min, max) => {
+    const lengthPx = (axisIndex === 0 ? bbox.width : bbox.height) / devicePixelRatio
+    const factors = lengthPx / Math.log10(max / min) > (axisIndex === 0 ? 160 : 50) ? [1, 3] : [1]
+    const first = Math.floor(Math.log10(min))
+    const powers = Array.from({ length: Math.ceil(Math.log10(max)) - first + 1 }, (__, index) => 10 ** (first + index))
+    const ticks = powers.flatMap((power) => factors.map((factor) => factor * power))
+    return ticks.filter((tick) => tick >= min && tick <= max)
+  }
+})
+
+/** uPlot's number for a logarithmic scale. */
+const logarithmic = 3
+
+/** The range of a logarithmic axis for these times. Undefined if a linear axis suits them, or must show a 0. */
+const logRangeOf = ({ lines, unit }: Plot): [number, number] | undefined => {
+  const points = lines.flatMap((line) => line.points).filter((point) => point !== null)
+  const means = points.map(({ mean }) => mean)
+  if (unit !== "ms" || !spansMagnitudes(means) || means.some((mean) => mean <= 0)) return undefined
+  return [minPositiveOf(means) / 2, 1.2 * points.reduce((most, { high }) => Math.max(most, high), 0)]
+}
+
 /** The range of the data with a margin, so that 98.9 % and 99.7 % look different. A share stays within 0 and 1. */
 const rangeOf = ({ lines, unit }: Plot): [number, number] => {
   const points = lines.flatMap((line) => line.points).filter((point) => point !== null)
@@ -96,22 +123,34 @@ const rangeOf = ({ lines, unit }: Plot): [number, number] => {
 
 const drawPlot = (plot: Plot, container: HTMLElement): uPlot => {
   const { lines, unit } = plot
-  const [first = 0, last = 0] = [positions[0], positions.at(-1)]
+  const first = positions[0] ?? 0
+  const last = positions.at(-1) ?? 0
+  const logRange = logRangeOf(plot)
   const margin = (last - first || 1) / (2 * positions.length)
   const options: uPlot.Options = {
     width: container.clientWidth,
     height: 240,
     legend,
     cursor: { drag: { x: false } },
-    scales: { x: { time: false, range: [first - margin, last + margin] }, y: { range: rangeOf(plot) } },
-    axes: [{ ...axis(name), splits: () => [...positions], values: fitLabels }, valueAxis(unit)],
+    scales: {
+      x: { time: false, range: [first - margin, last + margin] },
+      y: logRange === undefined ? { range: rangeOf(plot) } : { distr: logarithmic, range: () => logRange }
+    },
+    axes: [
+      {
+        ...axis(scale === "logarithmic" ? `${name} (logarithmic)` : name),
+        splits: () => [...positions],
+        values: fitLabels
+      },
+      { ...valueAxis(unit), ...(logRange && logTicks("")) }
+    ],
     series: [
       { label: name, value: (_, __, ___, index) => labels[index ?? -1] ?? "" },
       ...lines.map(({ label, points }, line): uPlot.Series => ({
         label,
         ...styleOf(line),
         // A line between named variants would suggest a trend. But it helps to tell several series apart.
-        width: isNumeric || lines.length > 1 ? 2 : 0,
+        width: scale !== "named" || lines.length > 1 ? 2 : 0,
         points: { show: true, size: 7, fill: strokeOf(line) },
         value: (_, __, ___, index) => points[index ?? -1]?.text ?? ""
       }))
@@ -127,20 +166,36 @@ const formatCursor =
   (_: uPlot, value: number | null): string =>
     value === null ? "" : format({ unit, value })
 
+/** The share of a curve at this time, which is that of its latest point until then. */
+const shareAt = ({ shares, stepMs }: CurveLine, ms: number): number =>
+  shares[Math.floor(ms / stepMs)] ?? shares.at(-1) ?? 0
+
+/** The time of a curve's last point before it first rises. */
+const riseMsOf = ({ shares, stepMs }: CurveLine): number =>
+  stepMs * Math.max(1, shares.findIndex((share) => share !== shares[0]) - 1)
+
 const drawCurves = (container: HTMLElement): uPlot => {
+  const isLog = spansMagnitudes(curves.map(({ shares, stepMs }) => (shares.length - 1) * stepMs))
+  const startMs = isLog ? minPositiveOf(curves.map(riseMsOf)) : 0
+  // All lines of a chart share their times, so it takes the times of all curves.
+  const allTimes = curves.flatMap(({ shares, stepMs }) => shares.map((_, step) => step * stepMs))
+  const times = [...new Set(allTimes)].filter((ms) => ms >= startMs).toSorted((a, b) => a - b)
+  const title = "time since the first node"
   const options: uPlot.Options = {
     width: container.clientWidth,
     height: 320,
     legend,
-    scales: { x: { time: false }, y: { range: (_, __, top) => [0, Math.min(1, 1.05 * top) || 1] } },
-    axes: [{ ...axis("time since the first node"), space: 90, values: tickLabels("ms") }, valueAxis("share")],
+    scales: {
+      x: { time: false, ...(isLog && { distr: logarithmic, range: (_, min, max) => [min, max] }) },
+      y: { range: (_, __, top) => [0, Math.min(1, 1.05 * top) || 1] }
+    },
+    axes: [{ ...axis(title), space: 90, values: tickLabels("ms"), ...(isLog && logTicks(title)) }, valueAxis("share")],
     series: [
       { label: "after", value: formatCursor("ms") },
       ...curves.map(({ label }, line) => ({ label, ...styleOf(line), width: 2, value: formatCursor("share") }))
     ]
   }
-  const times = curves.slice(0, 1).flatMap(({ shares, stepMs }) => shares.map((_, step) => step * stepMs))
-  return new uPlot(options, [times, ...curves.map(({ shares }) => [...shares])], container)
+  return new uPlot(options, [times, ...curves.map((curve) => times.map((ms) => shareAt(curve, ms)))], container)
 }
 
 const containers = document.querySelectorAll<HTMLElement>(".plot")
