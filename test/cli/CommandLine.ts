@@ -43,7 +43,7 @@ const inProcess = Layer.effect(
     return {
       start: () => Effect.succeed(simulate),
       startTrials: () => Effect.succeed((job: Job.Job) => Effect.orDie(Job.attempt(job))),
-      spread: (...args: Parameters<typeof Spread.run>) => Effect.asVoid(Spread.run(...args))
+      spread: <E, R>(...args: Parameters<typeof Spread.run<E, R>>) => Effect.asVoid(Spread.run(...args))
     }
   })
 )

@@ -7,7 +7,7 @@ import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import { run as runHere } from "../cli/CommandLine.ts"
 import { assertMentions } from "../Mentions.ts"
-import { assertRefused, live, run, spawn, start } from "./Executable.ts"
+import { assertRefused, live, run, spawn, start, text } from "./Executable.ts"
 
 const spread = (flags: string) => ["spread", ...flags.split(" ")]
 
@@ -37,21 +37,63 @@ it.live("Ctrl-C ends spread with a summary of the finished values, exit code 130
   )
 )
 
+/** Reads about 400 kB a second, and sends SIGINT after the first 200 kB. */
+const interruptSlowly = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
+  const { exitCode, pid, stderr, stdout } = yield* spawn(Stream.empty, { args })
+  let rows = ""
+  const read = Effect.fnUntraced(function* (chunk: string) {
+    if (rows.length < 200_000 && rows.length + chunk.length >= 200_000) process.kill(pid, "SIGINT")
+    rows += chunk
+    yield* Effect.sleep(chunk.length / 400)
+  })
+  const [log] = yield* Effect.all([text(stderr), Stream.runForEach(Stream.decodeText(stdout), read)], {
+    concurrency: 2
+  })
+  assert.strictEqual(Number(yield* exitCode), 130)
+  return { log, rows }
+})
+
+it.live("spread waits for a slow reader, which after Ctrl-C gets every finished value in whole rows", () =>
+  live(
+    Effect.gen(function* () {
+      const { log, rows } = yield* interruptSlowly(spread("--node-count 3 --values 1000000 --json"))
+      const lines = rows.split("\n")
+      assert.strictEqual(lines.pop(), "")
+      const { values } = JSON.parse(lines.pop() ?? "").summary
+      assert.lengthOf(lines, values)
+      assert.isBelow(values, 20_000)
+      assertMentions(log, "interrupted")
+    })
+  )
+)
+
+it.live("after Ctrl-C, a slow reader of simulate gets every finished run, and the summary", () =>
+  live(
+    Effect.gen(function* () {
+      const { rows } = yield* interruptSlowly("simulate --time-limit 0.2 --runs 5000 --json".split(" "))
+      assert.isTrue(rows.endsWith("\n"))
+      assert.property(JSON.parse(rows.trimEnd().split("\n").at(-1) ?? ""), "summary")
+    })
+  )
+)
+
 it.live("on a terminal, spread shows how much of long work is done", () =>
   live(
     Effect.gen(function* () {
       const execArgv = ["--import", "data:text/javascript,process.stderr.isTTY = true"]
       const { stderr } = yield* spawn(Stream.empty, { execArgv, args: spread("--values 1000000 --node-count 100") })
-      const advanced = Stream.filter(Stream.decodeText(stderr), (text) => /[1-9] %/.test(text))
+      const advanced = Stream.filter(Stream.decodeText(stderr), (line) => /[1-9] %/.test(line))
       assert.isTrue(Option.isSome(yield* Stream.runHead(advanced)))
     })
   )
 )
 
 it.live.each([
-  ...["total", "line", "grid", "random"].map((topology) => `--topology ${topology} --values 2 --node-count 10000000`),
+  ...["total", "line", "grid", "random"].map((topology) => `--topology ${topology} --values 1 --node-count 10000000`),
   "--values 1 --fanout 14 --latency-dist exponential --latency 100000 --node-count 10000000",
-  "--node-count 3 --vary fanout=1,2,3 --csv --values 1000000"
+  "--values 1 --mode push-pull --node-count 10000000",
+  "--node-count 3 --vary fanout=1,2,3 --csv --values 1000000",
+  "--node-count 10 --mode push --latency-dist uniform --latency 33.3 --vary fanout=1,2,3,4 --jobs 4 --values 1000000"
 ])("spread %s is refused with a small heap, and the largest such run that it accepts fits that heap", (flags) =>
   live(
     Effect.gen(function* () {

@@ -1,12 +1,17 @@
 /**
- * `spread`: follows values through a large cluster, by forwarding alone.
+ * `spread`: follows values through a large cluster, by forwarding or in rounds.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
+import * as Struct from "effect/Struct"
 import * as Command from "effect/cli/Command"
-import { defaultFanout, defaults, ranges, topologies } from "../../harness/epidemic/Options.ts"
+import * as Figures from "../../harness/epidemic/Figures.ts"
+import * as Memory from "../../harness/epidemic/Memory.ts"
+import { defaultFanout, defaults, modes, ranges, topologies } from "../../harness/epidemic/Options.ts"
+import { maxActiveRounds } from "../../harness/epidemic/Resolved.ts"
 import * as Validation from "../../harness/epidemic/Validation.ts"
+import type { InvalidOptions } from "../../harness/world/ClusterError.ts"
 import { flagOf } from "../../node/text/FlagNames.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as Flags from "../flags/Flags.ts"
@@ -14,6 +19,7 @@ import * as OutputFlags from "../flags/OutputFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as Vary from "../flags/Vary.ts"
 import * as Folder from "../output/Folder.ts"
+import * as RunFiles from "../output/RunFiles.ts"
 import * as Process from "../Process.ts"
 import * as Spreads from "../runs/Spreads.ts"
 
@@ -26,11 +32,35 @@ const numeric = (name: keyof typeof ranges & keyof typeof defaults, description:
 export const described = {
   node_count: numeric("node_count", "The number of nodes"),
   values: numeric("values", "How many values are sent, one after another, each from a random live node"),
+  mode: ScenarioFlags.choice(
+    "mode",
+    modes,
+    defaults.mode,
+    "With forward, a node forwards a new value once. The other modes run in rounds: active nodes push the value, nodes that lack it pull it, or both"
+  ),
   fanout: ScenarioFlags.optionalNumeric(
     "fanout",
-    "K, the number of peers to which a node forwards a new value. A fraction is a mean: with 2.3, K is 3 with a probability of 0.3, and else 2",
+    "K, the number of peers that a node chooses for a new value, or in each round. A fraction is a mean: with 2.3, K is 3 with a probability of 0.3, and else 2",
     ranges.fanout,
-    `${defaultFanout}; on a graph, all neighbours`
+    `${defaultFanout}; with forward on a graph, all neighbours`
+  ),
+  round_ms: ScenarioFlags.optionalNumeric(
+    "round_ms",
+    "The length of a round in ms; not for forward",
+    ranges.round_ms,
+    String(defaults.round_ms)
+  ),
+  rounds: ScenarioFlags.optionalNumeric(
+    "rounds",
+    "For how many rounds a node is active; not for forward",
+    ranges.rounds,
+    `until the value ends, at most ${Range.format(maxActiveRounds)}`
+  ),
+  stop_after: ScenarioFlags.optionalNumeric(
+    "stop_after",
+    "With --mode push: a node stops after this many pushes in a row to peers that have the value",
+    ranges.stop_after,
+    "never"
   ),
   latency: numeric("latency", shared.latency.description),
   latency_dist: shared.latency_dist,
@@ -56,50 +86,68 @@ export const described = {
   seed: shared.seed,
   vary: Vary.described("a flag without its dashes"),
   jobs: Flags.numeric("jobs", "How many variants run in parallel, one per core", Range.integer(1, 256), 1),
-  out: ScenarioFlags.out(`a page with the infection curves, and the CSV as ${Spreads.csvFile},`),
+  out: ScenarioFlags.out(
+    `a page with the infection curves, their points as ${RunFiles.curveFile}, and the CSV as ${RunFiles.spreadFile},`
+  ),
   force: shared.force,
   json: Flags.toggle("json", "Prints one JSON object per value, and then a summary object for each variant"),
-  csv: Flags.toggle("csv", "Prints CSV with a row for each value, instead of the table")
+  csv: Flags.toggle("csv", "Prints CSV with a row for each value, instead of the table"),
+  show: Flags.describe(
+    "--show KEY,KEY",
+    `The figures of the table or the CSV, among ${Figures.definitions.map(({ key }) => key).join(", ")}`,
+    OutputFlags.showFlag(Figures.parse)
+  )
 }
 
 const flags = Flags.parsers(described)
 
 type ParsedFlags = Command.Command.Config.Infer<typeof flags>
 
-/** Validates the flags of one variant. `--degree` may be meant for another variant. */
+/** The message of an invalid option begins with its name, which becomes the name of its flag. */
+const toUsageError = ({ message }: InvalidOptions): Process.UsageError =>
+  Process.usage(message.replace(/^\w+/, (name) => `--${flagOf(name)}`))
+
+/** Validates the flags of one variant. A flag that it does not use, such as `--degree`, may be for another variant. */
 const plan = Effect.fnUntraced(function* (given: ParsedFlags) {
-  const { dead, degree, fanout, latency, latency_dist, loss, node_count, seed, topology, values } = given
+  const present = Validation.conditionals.filter(({ name }) => given[name] !== undefined)
+  const used = present.filter(({ isUsed }) => isUsed(given))
   const options = yield* Validation.resolve({
-    dead,
-    latency,
-    latency_dist,
-    loss,
-    node_count,
-    seed,
-    topology,
-    values,
+    ...Struct.pick(given, [
+      "dead",
+      "latency",
+      "latency_dist",
+      "loss",
+      "mode",
+      "node_count",
+      "seed",
+      "topology",
+      "values"
+    ]),
     ...(yield* ScenarioFlags.zonesOf(given)),
-    ...(fanout !== undefined && { fanout }),
-    ...(degree !== undefined && topology === "random" && { degree })
-  }).pipe(Effect.mapError(({ message }) => Process.usage(message.replace(/^\w+/, (name) => `--${flagOf(name)}`))))
-  return { options, hasDegree: degree !== undefined }
+    ...(given.fanout !== undefined && { fanout: given.fanout }),
+    ...Object.fromEntries(used.map(({ name }) => [name, given[name]]))
+  }).pipe(Effect.mapError(toUsageError))
+  return { options, provided: {}, unused: present.filter((flag) => !used.includes(flag)) }
 })
 
 const docs = Object.values(described)
 
 const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
-  const { force, jobs, vary } = given
+  const { force, jobs, show, vary } = given
   const format = yield* OutputFlags.formatOf(given)
+  if (show !== undefined && format === "json") {
+    return yield* Process.usage("--show: chooses the columns of the table or of --csv; --json always has all figures")
+  }
   const folder = Option.getOrUndefined(given.out)
   const { all, origin } = yield* Vary.plan(
     { command: "spread", config: flags, docs, given, vary, args: [], runs: 1, folder },
     plan
   )
-  if (all.every(({ hasDegree, options }) => hasDegree && options.topology !== "random")) {
-    return yield* Process.usage(`--degree: ${Validation.degreeNeedsRandom}`)
-  }
-  if (folder !== undefined) yield* Folder.prepare(folder, force, Spreads.csvFile)
-  yield* Spreads.execute(all, { folder, format, jobs, origin })
+  const needless = Validation.conditionals.find((flag) => all.every(({ unused }) => unused.includes(flag)))
+  if (needless !== undefined) return yield* toUsageError(Validation.refuse(needless.name, needless.reason))
+  yield* Effect.mapError(Memory.check(all, { keptCount: jobs }), toUsageError)
+  if (folder !== undefined) yield* Folder.prepare(folder, force, RunFiles.spreadFile)
+  yield* Spreads.execute(all, { folder, format, jobs, origin, show })
 })
 
 /** The subcommand. */
@@ -109,13 +157,17 @@ export const spread = Command.make("spread", flags, (given) =>
   )
 ).pipe(
   Command.withDescription(
-    "Sends values through a cluster by forwarding alone, and measures how far they get. " +
+    "Sends values through a cluster by forwarding or in rounds, and measures how far they get. " +
       "It has no clients, meetings, repair or verdict, so the exit code is 0 even if a value dies out."
   ),
   Command.withExamples([
     {
       command: `${Process.executablePath()} spread --node-count 100000 --values 10 --vary fanout=1,1.5,2,3,5,14`,
       description: "The coverage for six values of K"
+    },
+    {
+      command: `${Process.executablePath()} spread --node-count 100000 --values 10 --fanout 1 --vary mode=push,pull,push-pull`,
+      description: "The rounds that push, pull and push-pull need"
     },
     {
       command: `${Process.executablePath()} spread --fanout 3 --vary loss=0,0.3,0.6 --out run`,

@@ -2,6 +2,7 @@
  * The flags that choose how runs are printed: `--json`, `--csv` and `--show`.
  */
 import * as Effect from "effect/Effect"
+import type * as Result from "effect/Result"
 import * as Flag from "effect/cli/Flag"
 import { parse } from "../../harness/report/Column.ts"
 import type { Column } from "../../harness/report/Figure.ts"
@@ -11,16 +12,20 @@ import * as Flags from "./Flags.ts"
 /** What goes to standard output. */
 export type Format = "text" | "json" | "csv"
 
-const show: Flag.Flag<ReadonlyArray<Column> | undefined> = Flag.atLeast(Flag.String("show"), 1).pipe(
-  Flag.withMetavar("keys"),
-  Flag.mapEffect((texts) =>
-    Effect.mapError(
-      Effect.fromResult(parse(texts.flatMap((text) => text.split(",")).map((key) => key.trim()))),
-      (why) => Flags.invalid("show", why)
-    )
-  ),
-  Flag.withDefault(undefined)
-)
+/** The parser of `--show`. `parseKeys` finds the command's figures, or fails with the reason. */
+export const showFlag = <Figure>(
+  parseKeys: (keys: ReadonlyArray<string>) => Result.Result<ReadonlyArray<Figure>, string>
+): Flag.Flag<ReadonlyArray<Figure> | undefined> =>
+  Flag.atLeast(Flag.String("show"), 1).pipe(
+    Flag.withMetavar("keys"),
+    Flag.mapEffect((texts) =>
+      Effect.mapError(
+        Effect.fromResult(parseKeys(texts.flatMap((text) => text.split(",")).map((key) => key.trim()))),
+        (why) => Flags.invalid("show", why)
+      )
+    ),
+    Flag.withDefault(undefined)
+  )
 
 /** The flags of `simulate` and `test`. */
 export const described = {
@@ -30,12 +35,12 @@ export const described = {
   ),
   csv: Flags.toggle(
     "csv",
-    "Prints CSV with a row for each run: the varied flags, seed, valid, complete and the figures"
+    "Prints CSV with a row for each run: the varied flags, seed, valid, complete, the figures and aborted"
   ),
   show: Flags.describe(
     "--show KEY,KEY",
     "With --runs, --vary or --csv: the figures to show, such as bytes_between_nodes,redundancy,hops. --csv alone prints all keys",
-    show
+    showFlag(parse)
   )
 }
 

@@ -66,7 +66,8 @@ export const prepare = Effect.fnUntraced(function* (folder: string, isForced: bo
     Effect.andThen(fs.readDirectory(folder)),
     Effect.mapError((error) => notWritten(folder, error))
   )
-  if (!present.some((name) => isSubfolder(name) || ["index.html", RunFiles.scriptFile, dataFile].includes(name))) return
+  const ownFiles = new Set(["index.html", RunFiles.scriptFile, RunFiles.curveFile, dataFile])
+  if (!present.some((name) => isSubfolder(name) || ownFiles.has(name))) return
   if (!isForced) {
     return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
   }

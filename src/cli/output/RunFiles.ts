@@ -10,6 +10,9 @@ import * as Stream from "effect/Stream"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
 import { isAbortedEarly } from "../../harness/checker/Failures.ts"
+import * as CurveCsv from "../../harness/comparison/CurveCsv.ts"
+import * as ComparisonPage from "../../harness/comparison/Page.ts"
+import type { Comparison } from "../../harness/comparison/Rows.ts"
 import type { History } from "../../harness/history/History.ts"
 import * as Pending from "../../harness/history/Pending.ts"
 import type { Parent } from "../../harness/report/page/Html.ts"
@@ -57,7 +60,11 @@ const markerFile = "results.json"
 const [plainMessages, zippedMessages] = ["messages.jsonl", "messages.jsonl.gz"]
 /** The file that holds a run as a script. */
 export const scriptFile = "script.json"
-const files = ["index.html", scriptFile, "operations.jsonl", plainMessages, zippedMessages, markerFile]
+/** The CSV of `spread`, with a row for each value. */
+export const spreadFile = "spread.csv"
+/** The infection curves of a comparison. */
+export const curveFile = "curve.csv"
+const files = ["index.html", scriptFile, curveFile, "operations.jsonl", plainMessages, zippedMessages, markerFile]
 
 /** Writes the files of a run into a folder, and returns their names and sizes. `command` reproduces the run. */
 export const write = Effect.fnUntraced(function* (
@@ -116,4 +123,19 @@ export const writeIndex = Effect.fnUntraced(function* (folder: string, html: str
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   yield* fs.writeFileString(path.join(folder, "index.html"), html)
+})
+
+/** Writes the page of a comparison, and its infection curves if it has any. Returns the names of these files. */
+export const writeComparison = Effect.fnUntraced(function* (
+  folder: string,
+  comparison: Comparison,
+  origin: ComparisonPage.Origin
+) {
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  yield* writeIndex(folder, ComparisonPage.render(comparison, origin))
+  const curves = CurveCsv.format(comparison)
+  if (curves === undefined) return ["index.html"]
+  yield* fs.writeFileString(path.join(folder, curveFile), curves)
+  return ["index.html", curveFile]
 })

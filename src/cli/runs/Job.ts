@@ -19,7 +19,7 @@ import type { Value } from "../../node/protocol/Value.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import type * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
 import type { Slice } from "../../harness/epidemic/Cluster.ts"
-import type { Resolved } from "../../harness/epidemic/Options.ts"
+import type { Resolved } from "../../harness/epidemic/Resolved.ts"
 import * as Folder from "../output/Folder.ts"
 import type * as Node from "../node/Node.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
@@ -122,9 +122,9 @@ export class Simulator extends Context.Service<
       count: number
     ) => Effect.Effect<(job: Job) => Effect.Effect<Outcome, NotFinished | Folder.NotWritten>, never, Scope.Scope>
     /** Runs one variant of `spread` on a worker of its own. */
-    readonly spread: (
+    readonly spread: <E, R>(
       options: Resolved,
-      onSlice: (slice: Slice) => Effect.Effect<void>
-    ) => Effect.Effect<void, NotFinished>
+      onSlice: (slice: Slice) => Effect.Effect<void, E, R>
+    ) => Effect.Effect<void, E | NotFinished, R>
   }
 >()("maelstrom-gossip/cli/Simulator") {}

@@ -8,7 +8,6 @@ import * as Effect from "effect/Effect"
 import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as StormWarning from "../../harness/checker/storm/StormWarning.ts"
 import * as Csv from "../../harness/comparison/Csv.ts"
-import * as ComparisonPage from "../../harness/comparison/Page.ts"
 import * as Rows from "../../harness/comparison/Rows.ts"
 import * as Compared from "../../harness/comparison/Runs.ts"
 import { table } from "../../harness/comparison/Table.ts"
@@ -89,7 +88,8 @@ export const addWarnings = (
   { descriptions }: Vary.Origin,
   plannedCount: number
 ): Rows.Comparison => {
-  const [count, { of = "runs" }] = [Rows.countRuns(comparison), comparison]
+  const count = Rows.countRuns(comparison)
+  const { of = "runs" } = comparison
   const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${of}`
   return Rows.withWarnings(comparison, [
     ...Rows.findIneffective(comparison, descriptions),
@@ -222,7 +222,7 @@ const writePages = Effect.fnUntraced(function* (
   yield* Effect.forEach(all, (series) => writeOverview(options, series))
   if (all[0].variant === undefined) return
   const pageOf = (index: number): string => `${Folder.nameOfVariant(index)}/index.html`
-  yield* RunFiles.writeIndex(folder, ComparisonPage.render(comparison, { ...options.origin, pageOf }))
+  yield* RunFiles.writeComparison(folder, comparison, { ...options.origin, pageOf })
 })
 
 /** Sums up the runs that have finished, which are in the order of their series, and says which files were written. */

@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import * as Runtime from "effect/Runtime"
 import * as Stream from "effect/Stream"
+import * as PacedOutput from "../output/PacedOutput.ts"
 import * as RunFiles from "../output/RunFiles.ts"
 import * as Process from "../Process.ts"
 import type { OnProgress, Result, Spec } from "./Job.ts"
@@ -83,6 +84,7 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
     const report = options.showsFirstFailure === true ? done.report : undefined
     const one: Printer.PrintedRun = { outline, figures, curve, command, files, hasDiverged, report }
     yield* Ref.update(printedSoFar, (printed) => [...printed, one])
+    yield* PacedOutput.awaitReader
   })
   const startedCount = yield* Ref.make(0)
   const discardUnfinished = Effect.gen(function* () {
@@ -118,4 +120,4 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
   )
   yield* summary
   yield* conclude(yield* Ref.get(printedSoFar), isOnly, options.time)
-})
+}, PacedOutput.provide)

@@ -1,33 +1,29 @@
 /**
- * Executes the variants of `spread`, and prints them in order.
+ * Executes the variants of `spread`, and prints their values in order, as soon as they are finished.
  */
-import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as Latch from "effect/Latch"
 import * as Num from "effect/Number"
-import type { PlatformError } from "effect/PlatformError"
-import * as Stream from "effect/Stream"
 import * as Csv from "../../harness/comparison/Csv.ts"
-import * as Page from "../../harness/comparison/Page.ts"
-import type * as Rows from "../../harness/comparison/Rows.ts"
 import type { Variant } from "../../harness/comparison/Variant.ts"
 import type { Slice } from "../../harness/epidemic/Cluster.ts"
-import type { Resolved } from "../../harness/epidemic/Options.ts"
+import type { Definition } from "../../harness/epidemic/Figures.ts"
+import type { Resolved } from "../../harness/epidemic/Resolved.ts"
 import * as Outcome from "../../harness/epidemic/Outcome.ts"
+import * as Summary from "../../harness/epidemic/Summary.ts"
 import { number } from "../../node/text/Words.ts"
 import type { Format } from "../flags/OutputFlags.ts"
 import type * as Vary from "../flags/Vary.ts"
 import * as Folder from "../output/Folder.ts"
+import * as PacedOutput from "../output/PacedOutput.ts"
 import * as RunFiles from "../output/RunFiles.ts"
 import * as Process from "../Process.ts"
 import { Simulator } from "./Job.ts"
 import * as Printer from "./Printer.ts"
 import * as Progress from "./Progress.ts"
-
-/** The CSV in the folder of `--out`. */
-export const csvFile = "spread.csv"
 
 /** A variant to run. */
 export interface Planned {
@@ -40,66 +36,92 @@ export interface Planned {
 export interface Options {
   readonly jobs: number
   readonly format: Format
+  /** The figures of `--show`; undefined for the usual ones. */
+  readonly show: ReadonlyArray<Definition> | undefined
   /** The output folder; undefined if no files are wanted. */
   readonly folder: string | undefined
   readonly origin: Vary.Origin
 }
 
-/** A variant, with the slices that have not been printed yet. Once they are printed, only their `row` is kept. */
+/** A variant with its slices. Once all of them are printed, only their `summary` is kept. */
 interface Running extends Planned {
   readonly slices: Array<Slice>
+  printedCount: number
   progress: number
-  row?: Rows.Row
+  summary?: Summary.Summary
+  /** Opens when the variant is printed, so that the next one may print. */
+  readonly printed: Latch.Latch
 }
 
-/** Lines are formatted in chunks, because the text of a million values would take more memory than the values. */
-const linesPerChunk = 10_000
+/** Formats values as CSV, with the header if they are the first of the command. */
+const toCsv = (
+  variant: Variant,
+  outcomes: ReadonlyArray<Outcome.Outcome>,
+  isFirst: boolean,
+  fields?: ReadonlyArray<Outcome.Field>
+): string =>
+  Csv.format([...(isFirst ? [Outcome.headerLine(variant, fields)] : []), ...Outcome.toLines(variant, outcomes, fields)])
 
 /** Prints or writes a line for each of these values. */
 const writeLines = Effect.fnUntraced(function* (
-  { folder, format }: Options,
+  { folder, format, show }: Options,
   variant: Variant | undefined,
   outcomes: ReadonlyArray<Outcome.Outcome>,
   isFirst: boolean
 ) {
   if (format === "json") yield* Printer.print(outcomes.map((outcome) => JSON.stringify({ variant, ...outcome })))
-  if (format !== "csv" && folder === undefined) return
-  const header = isFirst ? [Outcome.headerLine(variant ?? {})] : []
-  const csv = Csv.format([...header, ...Outcome.toLines(variant ?? {}, outcomes)])
-  if (format === "csv") yield* Console.log(csv.slice(0, -1))
+  if (format === "csv") yield* Console.log(toCsv(variant ?? {}, outcomes, isFirst, show).slice(0, -1))
   if (folder === undefined) return
-  yield* FileSystem.FileSystem.use((fs) =>
-    fs.writeFileString(`${folder}/${csvFile}`, csv, { flag: isFirst ? "w" : "a" })
+  const fs = yield* FileSystem.FileSystem
+  const csv = toCsv(variant ?? {}, outcomes, isFirst)
+  yield* Effect.mapError(
+    fs.writeFileString(`${folder}/${RunFiles.spreadFile}`, csv, { flag: isFirst ? "w" : "a" }),
+    (error) => Folder.notWritten(folder, error)
   )
 })
 
-/** Sums up the finished values of a variant, and prints or writes them. */
-const flush = Effect.fnUntraced(function* (options: Options, running: Running, isFirst: boolean) {
-  const { variant } = running
-  const slices = running.slices.splice(0).filter(({ outcomes }) => outcomes.length > 0)
-  if (!Arr.isArrayNonEmpty(slices)) return
-  const outcomes = slices.flatMap((slice) => slice.outcomes)
-  running.row = Outcome.toRow(variant ?? {}, outcomes, Arr.lastNonEmpty(slices).curve)
-  yield* Effect.forEach(Arr.chunksOf(outcomes, linesPerChunk), (chunk, index) =>
-    writeLines(options, variant, chunk, isFirst && index === 0)
-  )
-}, Effect.uninterruptible)
+/** Prints the slices of a variant that are not printed yet. After each, it runs `pause`. */
+const printSlices = Effect.fnUntraced(function* (
+  options: Options,
+  all: ReadonlyArray<Running>,
+  running: Running,
+  pause: Effect.Effect<void>
+) {
+  for (const { outcomes } of running.slices.slice(running.printedCount)) {
+    const isFirst = all.every(({ printedCount }) => printedCount === 0)
+    const count = Effect.sync(() => void running.printedCount++)
+    yield* Effect.uninterruptible(Effect.andThen(writeLines(options, running.variant, outcomes, isFirst), count))
+    yield* pause
+  }
+})
 
-const summarize = Effect.fnUntraced(function* ({ folder, format, origin }: Options, all: ReadonlyArray<Running>) {
-  const rows = all.flatMap(({ row }) => row ?? [])
-  if (rows.length === 0) return yield* Console.error("interrupted before the first value had finished")
-  const planned = all.map(({ options }) => options)
+/** Replaces the slices of a variant by their summary. */
+const sumUp = (running: Running): void => {
+  const slices = running.slices.splice(0)
+  const last = slices.at(-1)
+  if (last === undefined) return
+  const outcomes = slices.flatMap((slice) => slice.outcomes)
+  running.summary = Summary.make(running.variant ?? {}, outcomes, last)
+}
+
+const printSummaries = Effect.fnUntraced(function* (options: Options, all: ReadonlyArray<Running>) {
+  const { folder, format, origin, show } = options
+  const summaries = all.flatMap(({ summary }) => summary ?? [])
+  if (summaries.length === 0) return yield* Console.error("interrupted before the first value had finished")
+  const planned = all.map((running) => running.options)
   const valueCount = Num.sumAll(planned.map(({ values }) => values))
-  const comparison = Printer.addWarnings(Outcome.toComparison(planned, rows), origin, valueCount)
+  const comparison = Printer.addWarnings(Summary.toComparison(planned, summaries, show), origin, valueCount)
   if (format === "json") {
-    yield* Printer.print(
-      all.flatMap(({ row, variant }) => (row ? JSON.stringify({ variant, summary: Outcome.toJsonSummary(row) }) : []))
-    )
+    const toLine = ({ summary, variant }: Running): ReadonlyArray<string> =>
+      summary === undefined ? [] : [JSON.stringify({ variant, summary: Summary.toJson(summary) })]
+    yield* Printer.print(all.flatMap(toLine))
   }
   yield* Printer.printComparison(format, comparison)
   if (folder === undefined) return
-  yield* RunFiles.writeIndex(folder, Page.render(comparison, origin))
-  yield* Console.error(`written to ${folder}: index.html, ${csvFile}`)
+  const written = yield* Effect.mapError(RunFiles.writeComparison(folder, comparison, origin), (error) =>
+    Folder.notWritten(folder, error)
+  )
+  yield* Console.error(`written to ${folder}: ${[...written, RunFiles.spreadFile].join(", ")}`)
 })
 
 /** The share of all work that is done. A variant's work grows with its nodes and its values. */
@@ -108,35 +130,58 @@ const shareDone = (all: ReadonlyArray<Running>): number => {
   return Num.sumAll(all.map((one) => one.progress * workOf(one))) / Num.sumAll(all.map(workOf))
 }
 
+/**
+ * Runs and prints the variants. A variant keeps its place among the `jobs` until it is printed, so at most `jobs`
+ * variants have their values in memory.
+ */
+const runAll = Effect.fnUntraced(function* (options: Options, all: ReadonlyArray<Running>) {
+  const { spread } = yield* Simulator
+  const startedMs = yield* Clock.currentTimeMillis
+  const { clear } = yield* Progress.showLine(
+    Effect.map(Clock.currentTimeMillis, (nowMs) => {
+      const share = shareDone(all)
+      return `${number(100 * share)} % done${Progress.formatTimeLeft(nowMs - startedMs, share)}`
+    })
+  )
+  const makeRoom = options.format === "text" ? Effect.void : clear
+  const runOne = Effect.fnUntraced(function* (running: Running, index: number) {
+    const turn = all[index - 1]?.printed ?? Latch.makeUnsafe(true)
+    const print = Effect.andThen(makeRoom, printSlices(options, all, running, PacedOutput.awaitReader))
+    yield* spread(running.options, (slice) =>
+      Effect.suspend(() => {
+        running.progress = slice.progress
+        if (slice.outcomes.length === 0) return Effect.void
+        running.slices.push(slice)
+        return turn.isOpen() ? print : Effect.void
+      })
+    )
+    yield* turn.await
+    yield* print
+    sumUp(running)
+    yield* running.printed.open
+  })
+  yield* Effect.forEach(all, runOne, { concurrency: options.jobs, discard: true })
+}, Effect.scoped)
+
 /** Executes and prints the variants. On an interrupt, or when stdout is closed, it sums up the finished values. */
 export const execute = Effect.fnUntraced(function* (planned: ReadonlyArray<Planned>, options: Options) {
-  const { spread } = yield* Simulator
-  const all = planned.map((one): Running => ({ ...one, slices: [], progress: 0 }))
-  const toNotWritten = Effect.mapError((error: PlatformError) => Folder.notWritten(options.folder ?? "", error))
-  const print = (running: Running) =>
-    Effect.suspend(() => toNotWritten(flush(options, running, !all.some(({ row }) => row !== undefined))))
-  const finish = Effect.andThen(Effect.forEach(all, print), toNotWritten(summarize(options, all)))
-  const startedMs = yield* Clock.currentTimeMillis
-  const line = Effect.map(Clock.currentTimeMillis, (nowMs) => {
-    const share = shareDone(all)
-    return `${number(100 * share)} % done${Progress.formatTimeLeft(nowMs - startedMs, share)}`
+  const all = planned.map((one): Running => ({
+    ...one,
+    slices: [],
+    printedCount: 0,
+    progress: 0,
+    printed: Latch.makeUnsafe()
+  }))
+  const finish = Effect.gen(function* () {
+    for (const running of all) {
+      yield* printSlices(options, all, running, Effect.void)
+      sumUp(running)
+    }
+    yield* printSummaries(options, all)
   })
-  const run = (running: Running) =>
-    spread(running.options, (slice) =>
-      Effect.sync(() => {
-        running.slices.push(slice)
-        running.progress = slice.progress
-      })
-    ).pipe(Effect.as(running))
-  yield* Effect.flatMap(Progress.showLine(line), ({ clear }) =>
-    Stream.fromIterable(all).pipe(
-      Stream.mapEffect(run, { concurrency: options.jobs }),
-      Stream.runForEach((running) => Effect.andThen(clear, print(running)))
-    )
-  ).pipe(
-    Effect.scoped,
+  yield* runAll(options, all).pipe(
     Effect.raceFirst(Process.outputClosed),
     Effect.onInterrupt(() => finish)
   )
   yield* finish
-})
+}, PacedOutput.provide)

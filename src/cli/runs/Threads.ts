@@ -10,7 +10,7 @@ import * as Queue from "effect/Queue"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import type { Slice } from "../../harness/epidemic/Cluster.ts"
-import type { Resolved } from "../../harness/epidemic/Options.ts"
+import type { Resolved } from "../../harness/epidemic/Resolved.ts"
 import { describeHeapShortage } from "../../harness/readers/HeapGuard.ts"
 import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import * as Folder from "../output/Folder.ts"
@@ -36,19 +36,30 @@ const thread = spawn("Thread.cjs", 96)
 const describeCrash = (error: Error): string =>
   HeapLimit.isWorkerOutOfMemory(error) ? describeHeapShortage("the run") : error.message
 
-/** The slices of one variant of `spread`. */
-const slicesOf = (options: Resolved): Stream.Stream<Slice, Job.NotFinished> =>
-  Stream.callback<Slice, Job.NotFinished>((queue) => {
-    const fail = (why: string) =>
-      Queue.failCauseUnsafe(queue, Cause.fail(new Job.NotFinished({ message: `a run did not finish: ${why}` })))
-    // Hardly an object outlives its event, so a larger young generation would only take more memory.
-    return Effect.map(spawn("SpreadThread.cjs", 12, options), (worker) =>
-      worker
-        .on("message", (slice: Slice) => Queue.offerUnsafe(queue, slice))
-        .on("error", (error: Error) => fail(describeCrash(error)))
-        .on("exit", () => fail("its thread ended"))
-    )
-  }).pipe(Stream.takeUntil(({ progress }) => progress === 1))
+/** Runs one variant of `spread`. The worker computes one slice ahead, and then waits until `onSlice` has returned. */
+const spread = Effect.fnUntraced(function* <E, R>(
+  options: Resolved,
+  onSlice: (slice: Slice) => Effect.Effect<void, E, R>
+) {
+  const slices = yield* Queue.unbounded<Slice, Job.NotFinished>()
+  const fail = (why: string) =>
+    Queue.failCauseUnsafe(slices, Cause.fail(new Job.NotFinished({ message: `a run did not finish: ${why}` })))
+  // Hardly an object outlives its event, so a larger young generation would only take more memory.
+  const worker = yield* spawn("SpreadThread.cjs", 12, options)
+  worker
+    .on("message", (slice: Slice) => Queue.offerUnsafe(slices, slice))
+    .on("error", (error: Error) => fail(describeCrash(error)))
+    .on("exit", () => fail("its thread ended"))
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
+  const requestSlice = (): void => worker.postMessage(undefined)
+  requestSlice()
+  while (true) {
+    const slice = yield* Queue.take(slices)
+    if (slice.progress === 1) return yield* onSlice(slice)
+    requestSlice()
+    yield* onSlice(slice)
+  }
+}, Effect.scoped)
 
 /**
  * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so it must not get
@@ -109,5 +120,5 @@ export const layer = Layer.succeed(Job.Simulator, {
       return (yield* Effect.orDie(Effect.fromOption(tried))).outcome
     }, Effect.scoped)
   }),
-  spread: (options, onSlice) => Stream.runForEach(slicesOf(options), onSlice)
+  spread
 })

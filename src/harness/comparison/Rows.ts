@@ -1,6 +1,6 @@
 /**
  * A comparison: one row for each variant, with the mean of each figure. Runs.ts makes it of the runs of `simulate` and
- * `test`, and `epidemic/Outcome.ts` of the values of `spread`. This module has what its table and its page share.
+ * `test`, and `epidemic/Summary.ts` of the values of `spread`. This module has what its table and its page share.
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
@@ -116,25 +116,37 @@ export const formatMeasure = (row: Row, { key, unit }: Column): readonly [mean: 
   // The interval repeats no unit that the mean has.
   const suffix = / \S+$/.exec(mean)?.[0] ?? ""
   const bare = (value: number, decimals?: number): string => withUnit(value, decimals).replace(suffix, "")
-  if (measure.standardError !== undefined)
-    return [mean, `± ${bare(2 * measure.standardError, decimalsOf(measure.mean))}`]
-  const [min, max] = [bare(measure.min), bare(measure.max)]
-  return [mean, `${min === max ? "" : `(${min}–${max})`}${isStarred(measure, row.runs) ? "*" : ""}`]
+  const star = isStarred(measure, row.runs) ? "*" : ""
+  if (measure.standardError !== undefined) {
+    return [mean, `± ${bare(2 * measure.standardError, decimalsOf(measure.mean))}${star}`]
+  }
+  const min = bare(measure.min)
+  const max = bare(measure.max)
+  return [mean, `${min === max ? "" : `(${min}–${max})`}${star}`]
 }
+
+const arrivalsLegend =
+  "Times and rounds count only the nodes that a value reached, so a value that dies out looks quick."
 
 /** Explains the cells of these columns. */
 export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>): string => {
   const hasMeans = rows.some(({ runs }) => runs > 1)
-  if (of === "values") {
-    const means = hasMeans ? "Figures are means over the values, ± two standard errors. " : ""
-    const arrivals = "Arrival times count only the nodes that a value reached, so a value that dies out looks quick."
-    return `${means}Coverage and messages are per live node. ${arrivals}`
-  }
   const isAny = (holds: (measure: Measure | undefined, runs: number) => boolean): boolean =>
     rows.some(({ figures, runs }) => columns.some(({ key }) => holds(figures[key], runs)))
+  const hasDash = isAny((measure) => measure === undefined)
+  if (of === "values") {
+    const hasArrivals = columns.some(({ key }) => key.startsWith("arrival") || key === "last_round")
+    return [
+      ...(hasMeans ? ["Figures are means over the values, ± two standard errors."] : []),
+      "Coverage and messages are per live node.",
+      ...(hasArrivals ? [arrivalsLegend] : []),
+      ...(hasDash ? ["A dash means that no value has the figure."] : []),
+      ...(isAny(isStarred) ? ["A star means that only some values have the figure."] : [])
+    ].join(" ")
+  }
   return [
     ...(hasMeans ? ["Figures are means over the runs, with their ranges."] : []),
-    ...(isAny((measure) => measure === undefined) ? ["A dash means that no run counts for the figure."] : []),
+    ...(hasDash ? ["A dash means that no run counts for the figure."] : []),
     ...(isAny(isStarred) ? [starLegend] : []),
     ...explain(columns)
   ].join(" ")

@@ -1,28 +1,33 @@
 /**
- * Follows values through a large cluster, by forwarding alone, as the command `spread` does.
+ * Follows values through a large cluster, by forwarding or in rounds, as the command `spread` does.
  *
- * It runs the node's own `Peers` and `Forwarding`, and nothing else: there are no clients, meetings, repair or verdict.
- * Both services are optional. On a graph, the default is `Peers.layerTopology`, and a `Peers` gets the graph through
- * `withTopology`. The same options always give the same result.
+ * There are no clients, meetings, repair or verdict. A node chooses its peers uniformly at random, unless you provide a
+ * `Peers`, which gets the graph through `withTopology`. You may also provide a `Forwarding` policy, and `Settings` for
+ * K. The same options always give the same result.
  *
  * @module
  * @since 0.12.0
  */
 import * as Effect from "effect/Effect"
-import type * as Layer from "effect/Layer"
+import * as Layer from "effect/Layer"
 import * as EngineCheck from "../../node/runtime/setup/EngineCheck.ts"
 import type { Curve } from "../checker/propagation/Curve.ts"
 import * as Rows from "../comparison/Rows.ts"
 import * as Variant from "../comparison/Variant.ts"
 import type { Measure } from "../report/Statistics.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
-import type { Options, Resolved } from "./Options.ts"
-import { headerLine, type Outcome, toComparison, toLines, toRow } from "./Outcome.ts"
+import type { Slice } from "./Cluster.ts"
+import * as Figures from "./Figures.ts"
+import * as Memory from "./Memory.ts"
+import type { Options } from "./Options.ts"
+import { headerLine, type Outcome, toLines } from "./Outcome.ts"
+import * as Provided from "./Provided.ts"
 import { run } from "./Run.ts"
+import * as Summary from "./Summary.ts"
 import { resolve } from "./Validation.ts"
 
 export { csv, page, table } from "../comparison/Comparison.ts"
-export type { Options } from "./Options.ts"
+export type { Options, OwnGraph } from "./Options.ts"
 export type { Outcome } from "./Outcome.ts"
 
 /**
@@ -36,23 +41,36 @@ export interface Result {
   readonly outcomes: ReadonlyArray<Outcome>
   /**
    * The figures over all values: `coverage`, `coverage_median`, `reached_all`, `messages_per_node`, `arrival_mean`,
-   * `arrival_last` and `hops`. `coverage_median` is one number, which stands in its `mean`, `min` and `max`.
+   * `arrival_last`, `hops`, `last_round`, `to_50_ms`, `to_99_ms` and `to_99_9_ms`. A figure that no value has is absent.
+   * `coverage_median` is one number, which stands in its `mean`, `min` and `max`.
    */
   readonly figures: Readonly<Record<string, Measure>>
   readonly curve: Curve
+  /**
+   * How many values have ended only because, without the option `rounds`, a node is active for 1,000 rounds at most.
+   *
+   * @since 0.13.0
+   */
+  readonly cappedCount: number
 }
 
-const collect = Effect.fnUntraced(function* (options: Resolved) {
+const plan = Effect.fnUntraced(function* (given: Options) {
+  const provided = yield* Provided.find
+  return { options: yield* resolve(given, provided), provided }
+})
+
+const collect = Effect.fnUntraced(function* ({ options, provided }: Memory.Run) {
   yield* EngineCheck.check
   const slices: Array<ReadonlyArray<Outcome>> = []
-  const curve = yield* run(options, ({ outcomes }) => Effect.sync(() => void slices.push(outcomes)))
-  return { outcomes: slices.flat(), curve }
+  const keep = ({ outcomes }: Slice): Effect.Effect<void> => Effect.sync(() => void slices.push(outcomes))
+  const { cappedCount, curve } = yield* run(options, keep, Provided.toAdapter(options, provided))
+  return { outcomes: slices.flat(), curve, cappedCount }
 })
 
 /**
  * Sends values through a cluster, one after another, each from a random live node. A value that dies out is a result,
- * and no error. It fails if an option is invalid, or if the cluster cannot fit the heap. If the policy throws, the run
- * dies with that exception.
+ * and no error. It fails if an option is invalid, if the run cannot fit the heap, or if a mode with rounds gets a
+ * `Forwarding` policy. If the policy throws, the run dies with that exception.
  *
  * @example
  * ```ts
@@ -78,8 +96,10 @@ const collect = Effect.fnUntraced(function* (options: Resolved) {
 export const spread: (options?: Options) => Effect.Effect<Result, InvalidOptions> = Effect.fnUntraced(function* (
   options: Options = {}
 ) {
-  const { curve, outcomes } = yield* collect(yield* resolve(options))
-  return { outcomes, figures: toRow({}, outcomes, curve).figures, curve }
+  const planned = yield* plan(options)
+  yield* Memory.check([planned], { keptCount: 1 })
+  const { cappedCount, curve, outcomes } = yield* collect(planned)
+  return { outcomes, figures: Figures.measure(outcomes), curve, cappedCount }
 })
 
 /**
@@ -89,8 +109,14 @@ export const spread: (options?: Options) => Effect.Effect<Result, InvalidOptions
  * @since 0.12.0
  */
 export interface CompareOptions<E, R> extends Options {
-  /** Layers of `Forwarding`, `Peers` or both, by name. `Layer.empty` stands for plain fanout. */
+  /** Layers of `Forwarding`, `Peers` or `Settings`, by name. `Layer.empty` stands for plain fanout. */
   readonly layers: Readonly<Record<string, Layer.Layer<never, E, R>>>
+  /**
+   * The keys of the figures that the table and the CSV show, such as `to_99_9_ms`. Default: the usual figures.
+   *
+   * @since 0.13.0
+   */
+  readonly show?: ReadonlyArray<string>
 }
 
 /**
@@ -103,9 +129,15 @@ export const compare: <E = never, R = never>(
   options: CompareOptions<E, R>
 ) => Effect.Effect<Rows.Detailed, E | InvalidOptions, R> = Effect.fnUntraced(function* <E, R>({
   layers,
+  show,
   ...given
 }: CompareOptions<E, R>) {
-  const options = yield* resolve(given)
+  const chosen =
+    show &&
+    (yield* Effect.mapError(
+      Effect.fromResult(Figures.parse(show)),
+      (reason) => new InvalidOptions({ message: `show: ${reason}` })
+    ))
   const variants = Variant.grid([Variant.named("layer", layers ?? {})]).flatMap(({ texts, variant }) => {
     const layer = layers[texts.get("layer") ?? ""]
     return layer === undefined ? [] : [{ layer, variant }]
@@ -113,18 +145,27 @@ export const compare: <E = never, R = never>(
   if (variants[0] === undefined) {
     return yield* new InvalidOptions({ message: "layers: name the layers to compare, as in layers: { plain, mine }" })
   }
-  const results = yield* Effect.forEach(variants, ({ layer, variant }) =>
-    Effect.map(Effect.provide(collect(options), layer), ({ curve, outcomes }) => ({
-      row: toRow(variant, outcomes, curve),
-      lines: toLines(variant, outcomes)
+  // All layers are built first, so that an invalid variant is refused before the first run.
+  const runs = yield* Effect.forEach(variants, ({ layer, variant }) =>
+    Layer.build(layer).pipe(
+      Effect.flatMap((services) => Effect.provideContext(plan(given), services)),
+      Effect.map((planned) => ({ ...planned, variant }))
+    )
+  )
+  yield* Memory.check(runs, { keptCount: runs.length })
+  const results = yield* Effect.forEach(runs, (one) =>
+    Effect.map(collect(one), ({ outcomes, ...totals }) => ({
+      summary: Summary.make(one.variant, outcomes, totals),
+      lines: toLines(one.variant, outcomes, chosen)
     }))
   )
   const comparison = {
-    ...toComparison(
-      [options],
-      results.map(({ row }) => row)
+    ...Summary.toComparison(
+      runs.map(({ options }) => options),
+      results.map(({ summary }) => summary),
+      chosen
     ),
-    lines: [headerLine(variants[0].variant), ...results.flatMap(({ lines }) => lines)]
+    lines: [headerLine(variants[0].variant, chosen), ...results.flatMap(({ lines }) => lines)]
   }
   return Rows.withWarnings(comparison, Rows.findIneffective(comparison))
-})
+}, Effect.scoped)

@@ -1,65 +1,111 @@
 /**
- * The nodes of a run of `spread`, and the links between them.
+ * The links between the nodes of `spread`, in two typed arrays (compressed sparse rows). A node is an index.
  */
 import * as NodeIndex from "../../node/gossip/data/NodeIndex.ts"
 import * as Sample from "../../node/gossip/data/Sample.ts"
 import type { Topology } from "../../node/gossip/Peers.ts"
-import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Topologies from "../world/network/Topology.ts"
-import * as NodeNames from "../world/nodes/NodeNames.ts"
 import { FastRng } from "../world/Rng.ts"
-import type { Resolved } from "./Options.ts"
+import type { Resolved } from "./Resolved.ts"
 
-/** The nodes of a cluster. */
-export interface Nodes {
-  readonly names: ReadonlyArray<NodeId>
-  /** The index of a name in `names`. Throws if it is not there. */
-  readonly indexOf: (name: NodeId) => number
+/** A directed graph. No node is its own neighbour, and no node has a neighbour twice. */
+export interface Graph {
+  /** The neighbours of node i stand in `neighbours` from `offsets[i]` up to, but not including, `offsets[i + 1]`. */
+  readonly offsets: Int32Array
+  readonly neighbours: Int32Array
 }
 
-const throwUnknown = (name: NodeId): never => {
-  throw new TypeError(`Peers has chosen ${JSON.stringify(name)}, which is not a node; choose among env.nodes`)
-}
+/** Reports each link of a graph. It is called twice, and must report the same links each time. */
+type Links = (onLink: (from: number, to: number) => void) => void
 
-/** The nodes n0, n1, … `indexOf` parses the name: building a Map of a million names takes longer than a value does. */
-const numbered = (count: number): Nodes => {
-  // As in a real `init`, `JSON.parse` interns the names, so that comparing two names compares only pointers.
-  const names: ReadonlyArray<NodeId> = JSON.parse(JSON.stringify(NodeNames.numbered(count)))
-  const indexOf = (name: NodeId): number => {
-    let index = 0
-    for (let at = 1; at < name.length; at++) index = 10 * index + name.charCodeAt(at) - 48
-    return names[index] === name ? index : throwUnknown(name)
+/** Drops, in place, each node's links to itself and its repeated links. */
+const deduplicate = ({ neighbours, offsets }: Graph): Graph => {
+  const nodeCount = offsets.length - 1
+  const lastLinkedFrom = new Int32Array(nodeCount).fill(Sample.noIndex)
+  let keptCount = 0
+  for (let node = 0; node < nodeCount; node++) {
+    const start = offsets[node] ?? 0
+    const end = offsets[node + 1] ?? 0
+    offsets[node] = keptCount
+    for (let at = start; at < end; at++) {
+      const neighbour = neighbours[at] ?? 0
+      if (neighbour === node || lastLinkedFrom[neighbour] === node) continue
+      lastLinkedFrom[neighbour] = node
+      neighbours[keptCount++] = neighbour
+    }
   }
-  return { names, indexOf }
+  offsets[nodeCount] = keptCount
+  return { offsets, neighbours: neighbours.subarray(0, keptCount) }
 }
 
-/** The keys of the user's own graph, or else n0, n1, … */
-export const nodesOf = ({ node_count, topology }: Resolved): Nodes => {
-  if (typeof topology === "string") return numbered(node_count)
-  const names = Object.keys(topology)
-  const indices = NodeIndex.of(names)
-  return { names, indexOf: (name) => indices.get(name) ?? throwUnknown(name) }
+/** Sorts the links by the node that they leave, with a counting sort. */
+const build = (nodeCount: number, links: Links): Graph => {
+  const offsets = new Int32Array(nodeCount + 1)
+  links((from) => {
+    offsets[from + 1] = (offsets[from + 1] ?? 0) + 1
+  })
+  for (let node = 0; node < nodeCount; node++) offsets[node + 1] = (offsets[node + 1] ?? 0) + (offsets[node] ?? 0)
+  const neighbours = new Int32Array(offsets[nodeCount] ?? 0)
+  const nextFree = offsets.slice()
+  links((from, to) => {
+    const at = nextFree[from] ?? 0
+    neighbours[at] = to
+    nextFree[from] = at + 1
+  })
+  return deduplicate({ offsets, neighbours })
 }
 
 /** Each node links to `degree / 2` distinct others, and they link back. Two nodes may choose each other. */
-const random = ({ degree, seed }: Resolved, { indexOf, names }: Nodes): Topology => {
-  const rng = new FastRng(seed, "graph")
-  const lists = names.map((): Array<NodeId> => [])
-  names.forEach((self, index) => {
-    const own = lists[index] ?? []
-    for (const other of Sample.take(names, self, degree / 2, undefined, rng)) {
-      if (own.includes(other)) continue
-      own.push(other)
-      lists[indexOf(other)]?.push(self)
+const randomLinks =
+  ({ degree, node_count, seed }: Resolved): Links =>
+  (onLink) => {
+    const random = new FastRng(seed, "graph")
+    const others: Array<number> = []
+    for (let node = 0; node < node_count; node++) {
+      Sample.drawIndices(random, node_count, degree / 2, node, Sample.noIndex, others)
+      for (const other of others) {
+        onLink(node, other)
+        onLink(other, node)
+      }
     }
-  })
-  return Object.fromEntries(names.values().map((name, index) => [name, lists[index]?.slice() ?? []]))
+  }
+
+const shapeLinks =
+  (shape: Topologies.Shape, nodeCount: number): Links =>
+  (onLink) => {
+    for (let node = 0; node < nodeCount; node++) {
+      for (const other of Topologies.neighbourIndices(shape, node, nodeCount)) onLink(node, other)
+    }
+  }
+
+/** The nodes of a user's own graph are its keys, in their order. */
+const ownLinks = (topology: Topology): Links => {
+  const indices = NodeIndex.of(Object.keys(topology))
+  return (onLink) => {
+    for (const [name, node] of indices) {
+      for (const other of topology[name] ?? []) onLink(node, indices.get(other) ?? node)
+    }
+  }
 }
 
-/** Each node's neighbours. Undefined for `total`, whose lists would have N² entries. */
-export const topologyOf = (options: Resolved, nodes: Nodes): Topology | undefined => {
-  const { topology } = options
-  if (typeof topology !== "string") return topology
+/** The graph of a run. Undefined for `total`, which would have N² links. */
+export const of = (options: Resolved): Graph | undefined => {
+  const { node_count, topology } = options
   if (topology === "total") return undefined
-  return topology === "random" ? random(options, nodes) : Topologies.neighbours(topology, nodes.names)
+  if (topology === "random") return build(node_count, randomLinks(options))
+  return build(node_count, typeof topology === "string" ? shapeLinks(topology, node_count) : ownLinks(topology))
+}
+
+/** The neighbours of a node, as a view of the graph. */
+export const neighboursOf = ({ neighbours, offsets }: Graph, node: number): Int32Array =>
+  neighbours.subarray(offsets[node], offsets[node + 1])
+
+/** The graph in which every link points the other way. */
+export const reverse = (graph: Graph): Graph => {
+  const nodeCount = graph.offsets.length - 1
+  return build(nodeCount, (onLink) => {
+    for (let node = 0; node < nodeCount; node++) {
+      for (const other of neighboursOf(graph, node)) onLink(other, node)
+    }
+  })
 }

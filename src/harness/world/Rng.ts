@@ -89,6 +89,11 @@ export class FastRng implements Random.Random {
     return (output >>> 0) / 2 ** 32
   }
 
+  /** True with this probability. It draws nothing if the probability is 0. */
+  flipCoin(probability: number): boolean {
+    return probability > 0 && this.nextDoubleUnsafe() < probability
+  }
+
   nextIntUnsafe(): number {
     return Math.floor(this.nextDoubleUnsafe() * 2 ** 21 - 2 ** 20) * 2 ** 32 + this.nextDoubleUnsafe() * 2 ** 32
   }

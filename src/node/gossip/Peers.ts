@@ -81,6 +81,8 @@ class RingSelection implements Selection {
   readonly candidates: ReadonlyArray<NodeId> | undefined
   /** Undefined until the first choice, and permanently if there are too many peers. */
   readonly ring: Ring.Ring | undefined
+  /** How many peers have been chosen without a ring. The next sample is rotated by as many places. */
+  readonly sampledCount: number
   readonly followsTopology: boolean
   /** The topology's neighbours; undefined before there is a topology, or if it is ignored. */
   readonly neighbours: ReadonlyArray<NodeId> | undefined
@@ -90,10 +92,12 @@ class RingSelection implements Selection {
     followsTopology: boolean,
     neighbours?: ReadonlyArray<NodeId>,
     candidates?: ReadonlyArray<NodeId>,
-    ring?: Ring.Ring
+    ring?: Ring.Ring,
+    sampledCount = 0
   ) {
     this.candidates = candidates
     this.ring = ring
+    this.sampledCount = sampledCount
     this.followsTopology = followsTopology
     this.neighbours = neighbours
     // A node that may send only to its neighbours cannot take part in meetings, which need all-to-all links.
@@ -103,7 +107,10 @@ class RingSelection implements Selection {
   take(count: number, except: NodeId | undefined, env: Env) {
     const { candidates = env.nodes } = this
     if (this.ring === undefined && candidates.length - 1 > maxShuffledPeers) {
-      return [Sample.take(candidates, env.self, count, except, env.random), this] as const
+      const sample = Sample.take(candidates, env.self, count, except, env.random, this.sampledCount)
+      const sampledCount = this.sampledCount + sample.length
+      const next = new RingSelection(this.followsTopology, this.neighbours, this.candidates, undefined, sampledCount)
+      return [sample, next] as const
     }
     const [peers, ring] = Ring.take(this.ring ?? Ring.make(candidates, env.self), count, except, env.random)
     return [peers, new RingSelection(this.followsTopology, this.neighbours, undefined, ring)] as const

@@ -12,6 +12,8 @@ const spread = (flags: string) => run(["spread", ...flags.split(" ")])
 
 const small = "--node-count 200 --values 4"
 
+const fields = "value,live,reached,messages,mean_ms,last_ms,hops,last_round,to_50_ms,to_99_ms,to_99_9_ms"
+
 it.live("the table, the CSV and the JSON of spread have the same figures, and a value that dies out exits with 0", () =>
   live(
     Effect.gen(function* () {
@@ -25,20 +27,20 @@ it.live("the table, the CSV and the JSON of spread have the same figures, and a 
       const objects = json.lines.map((line) => JSON.parse(line))
       const values = objects.slice(0, 8)
       assert.deepStrictEqual(csv.lines, [
-        "fanout,value,live,reached,messages,mean_ms,last_ms,hops",
-        ...values.map(({ variant, ...outcome }) => [variant.fanout, ...Object.values(outcome)].join())
+        `fanout,${fields}`,
+        ...values.map((outcome) => [outcome.variant.fanout, ...fields.split(",").map((key) => outcome[key])].join())
       ])
       const shares = values.slice(4).map(({ reached }) => reached / 200)
       const mean = shares.reduce((sum, share) => sum + share) / 4
       const error = Math.sqrt(shares.reduce((sum, share) => sum + (share - mean) ** 2, 0) / 3 / 4)
-      const [, second = 0, third = 0] = shares.toSorted((a, b) => a - b)
-      const [shown, twoErrors, median] = [mean, 2 * error, (second + third) / 2].map((x) => (100 * x).toFixed(1))
+      const [, second = 0] = shares.toSorted((a, b) => a - b)
+      const [shown, twoErrors, median] = [mean, 2 * error, second].map((x) => (100 * x).toFixed(1))
       assertMentions(text.stdout, "20 % loss", "2.5", "0/4", `${shown} % ± ${twoErrors}`, `${median} %`)
       assert.deepStrictEqual(objects[9].variant, { fanout: 2.5 })
       const { coverage, coverage_median } = objects[9].summary
       assert.closeTo(coverage.mean, mean, 1e-12)
       assert.closeTo(coverage.standard_error, error, 1e-12)
-      assert.closeTo(coverage_median, (second + third) / 2, 1e-12)
+      assert.closeTo(coverage_median, second, 1e-12)
     })
   )
 )
@@ -52,6 +54,35 @@ it.live("--degree applies to the variants whose graph is random", () =>
         lines.slice(5),
         alone.lines.slice(1).map((line) => `random,${line}`)
       )
+    })
+  )
+)
+
+it.live("a flag of rounds applies to the variants that have rounds, whose figures replace those of arrival", () =>
+  live(
+    Effect.gen(function* () {
+      const flags = `${small} --fanout 1 --rounds 30 --stop-after 9 --vary mode=forward,push,pull`
+      const { exitCode, stdout } = yield* spread(flags)
+      assert.strictEqual(exitCode, 0)
+      assert.match(stdout, /round +99 %\nforward .* — +—\n/)
+      assert.notInclude(stdout, "arrival,")
+      const { lines } = yield* spread(`${flags} --csv --show last_round,coverage`)
+      assert.strictEqual(lines[0], "mode,value,last_round,coverage")
+      assert.match(lines[9] ?? "", /^pull,0,\d+,1$/)
+    })
+  )
+)
+
+it.live("--out writes each infection curve at its own resolution, whatever stands beside it", () =>
+  live(
+    Effect.gen(function* () {
+      const curveOf = Effect.fnUntraced(function* (latencies: string) {
+        const folder = yield* emptyFolder
+        yield* spread(`--node-count 4 --values 1 --fanout 3 --vary latency=${latencies} --out ${folder}`)
+        return (yield* file(folder, "curve.csv")).split("\n").slice(0, 4)
+      })
+      const expected = ["latency,ms,coverage", "2,0,0.25", "2,1,0.25", "2,2,1"]
+      assert.deepStrictEqual([yield* curveOf("2,3"), yield* curveOf("2,60000")], [expected, expected])
     })
   )
 )
@@ -100,6 +131,12 @@ it.live.each([
   ["--degree 8", "--degree"],
   ["--degree 4 --vary topology=line,grid", "--degree"],
   ["--degree 3 --topology random", "--degree"],
+  ["--rounds 3", "--rounds"],
+  ["--vary round-ms=50,100", "--round-ms"],
+  ["--stop-after 2 --vary mode=pull,push-pull", "--stop-after"],
+  ["--mode push --round-ms 0", "--round-ms"],
+  ["--show residue", "to_99_ms"],
+  ["--show hops --json", "--show"],
   ["--zones 3", "--zone-latency"],
   ["--vary seed=1,2", "--seed"],
   ["--csv --json", "--csv"]

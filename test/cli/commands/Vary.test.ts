@@ -47,6 +47,16 @@ describe("simulate", () => {
     )
   )
 
+  it.live("--out writes the infection curves of a comparison as CSV", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* emptyFolder
+        yield* simulate(`${plain} --vary fanout=6,7 --out ${folder}`)
+        assert.match(yield* file(folder, "curve.csv"), /^fanout,ms,coverage\n6,0,0\.\d+\n.*\n7,\d+,1\n$/s)
+      })
+    )
+  )
+
   it.live("--csv has a row for each run with the figures of its JSON, also for a single run", () =>
     live(
       Effect.gen(function* () {
@@ -54,9 +64,9 @@ describe("simulate", () => {
         const { exitCode, lines } = yield* simulate(`${flags} --csv --show coverage,hops`)
         const runs = parse(yield* simulate(`${flags} --json`)).slice(0, 4)
         assert.deepStrictEqual(lines, [
-          "fanout,seed,valid,complete,coverage,hops",
+          "fanout,seed,valid,complete,coverage,hops,aborted",
           ...runs.map((one) =>
-            [one.variant.fanout, one.seed, one.valid, one.complete, one.spread.coverage, one.spread.ldh].join()
+            [one.variant.fanout, one.seed, one.valid, one.complete, one.spread.coverage, one.spread.ldh, false].join()
           )
         ])
         assert.strictEqual(exitCode, 1)

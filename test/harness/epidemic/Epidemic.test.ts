@@ -11,6 +11,7 @@ import { hopLimit } from "../../../docs/examples/hop-limit.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { simulate } from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { compare, csv, type Options, page, spread, table } from "../../../src/harness/epidemic/Epidemic.ts"
+import * as Memory from "../../../src/harness/epidemic/Memory.ts"
 import { resolve } from "../../../src/harness/epidemic/Validation.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Forwarding, type Policy } from "../../../src/node/gossip/Forwarding.ts"
@@ -77,7 +78,8 @@ describe("the network", () => {
     Effect.map(spread({ node_count, values: 1 }), ({ outcomes }) => {
       const hops = node_count - 1
       const expected = { live: node_count, reached: node_count, messages: hops, hops, last_ms: 100 * hops }
-      assert.deepStrictEqual(outcomes, [{ value: 0, mean_ms: 50 * hops, ...expected }])
+      const times = { mean_ms: 50 * hops, to_50_ms: 0, to_99_ms: 100 * hops, to_99_9_ms: 100 * hops }
+      assert.deepStrictEqual(outcomes, [{ value: 0, ...times, ...expected }])
     })
   )
 
@@ -127,10 +129,10 @@ describe("the network", () => {
   )
 
   it.effect("a value that takes several slices has one outcome", () =>
-    Effect.map(spread({ node_count: 1500, values: 1, fanout: 600 }), ({ outcomes }) =>
+    Effect.map(spread({ node_count: 2000, values: 1, fanout: 600 }), ({ outcomes }) =>
       assert.deepStrictEqual(
         outcomes.map(({ messages, reached }) => [reached, messages]),
-        [[1500, 900_000]]
+        [[2000, 1_200_000]]
       )
     )
   )
@@ -149,6 +151,22 @@ describe("graphs", () => {
       for (const one of (yield* spread(options)).outcomes) assert.deepInclude(one, { reached: 100, messages: 360 - 99 })
       for (const one of (yield* spread({ ...options, fanout: 1 })).outcomes)
         assert.strictEqual(one.messages, one.reached)
+    })
+  )
+
+  it.effect("on a graph, the values of a run are independent trials: many values reach as far as first values do", () =>
+    Effect.gen(function* () {
+      const options = { topology: "tree3", node_count: 121, fanout: 2 } as const
+      const seeds = Array.from({ length: 300 }, (_, seed) => seed)
+      const firsts = yield* Effect.forEach(seeds, (seed) => meanOf("coverage", { ...options, seed, values: 1 }))
+      const firstMean = firsts.reduce((sum, share) => sum + share) / firsts.length
+      assert.closeTo(yield* meanOf("coverage", { ...options, values: 2000 }), firstMean, 0.03)
+    })
+  )
+
+  it.effect("a user's graph may name its nodes by integers, and its loops and repeated links carry no message", () =>
+    Effect.map(spread({ topology: { 0: [0, 1, "1"], 1: [0] }, values: 10 }), ({ outcomes }) => {
+      for (const outcome of outcomes) assert.deepInclude(outcome, { reached: 2, messages: 1 })
     })
   )
 
@@ -233,6 +251,20 @@ describe("the node's services", () => {
     })
   )
 
+  it.effect.each<{ why: string; options: Options; layer: Layer.Layer<never>; fanout: number }>([
+    { why: "Settings", options: {}, layer: Settings.layer({ fanout: 5 }), fanout: 5 },
+    { why: "the option, not Settings", options: { fanout: 3 }, layer: Settings.layer({ fanout: 5 }), fanout: 3 },
+    { why: "Peers without hosts", options: {}, layer: Peers.layerTopology, fanout: 9 },
+    { why: "Peers with hosts, on a graph", options: { topology: "line" }, layer: Peers.layer, fanout: 2 },
+    { why: "rounds", options: { mode: "push", rounds: 1 }, layer: Peers.layerTopology, fanout: 2 }
+  ])("K is $fanout, because of $why", ({ fanout, layer, options }) =>
+    Effect.gen(function* () {
+      // All messages are lost, so only the first node sends.
+      const { rows } = yield* compare({ ...options, node_count: 10, loss: 1, layers: { layer } })
+      assert.closeTo(10 * (rows[0]?.figures["messages_per_node"]?.mean ?? NaN), fanout, 1e-9)
+    })
+  )
+
   const stranger: Selection = { take: () => [["n77"], stranger], withTopology: () => stranger }
 
   it.effect.each([
@@ -260,6 +292,11 @@ describe("options", () => {
     [{ nodeCount: 5 }, "nodeCount"],
     [{ degree: 4 }, "degree", "random"],
     [{ degree: 5, topology: "random" }, "degree", "even"],
+    [{ mode: "gossip" }, "mode"],
+    [{ rounds: 3 }, "rounds", "push"],
+    [{ round_ms: 50 }, "round_ms", "push"],
+    [{ mode: "pull", stop_after: 2 }, "stop_after", "push"],
+    [{ topology: { 0: [1.5] } }, "topology"],
     [{ zones: 2 }, "zone_latency"],
     [{ topology: "ring" }, "topology"],
     [{ topology: {} }, "topology"],
@@ -271,17 +308,20 @@ describe("options", () => {
 
   it.effect("a cluster that cannot fit the heap is refused, with a size of the heap that is enough", () =>
     Effect.gen(function* () {
-      const options = { node_count: 10_000_000, topology: "grid" } as const
-      const { message } = yield* Effect.flip(resolve(options, 2 ** 32))
-      yield* resolve(options, Number(/max-old-space-size=(\d+)/.exec(message)?.[1]) * 2 ** 20)
-      assert.strictEqual((yield* resolve({ node_count: 10_000_000 }, 2 ** 31)).values, 100)
+      const options = yield* resolve({ node_count: 10_000_000, topology: "grid" })
+      const check = (provided: object, heapBytes: number) =>
+        Memory.check([{ options, provided }], { keptCount: 1, heapBytes })
+      const { message } = yield* Effect.flip(check({ peers: yield* Effect.provide(Peers, Peers.layer) }, 2 ** 32))
+      yield* check({ peers: {} }, Number(/max-old-space-size=(\d+)/.exec(message)?.[1]) * 2 ** 20)
+      // Without a user's Peers, the graph is not on the heap.
+      yield* check({}, 2 ** 29)
     })
   )
 })
 
 it.effect("a chart's bar never goes below 0, however few values there are", () =>
   Effect.gen(function* () {
-    const comparison = yield* compare({ values: 5, loss: 0.5, layers: { plain: Layer.empty } })
+    const comparison = yield* compare({ values: 5, loss: 0.5, seed: 3, layers: { plain: Layer.empty } })
     const { mean, standardError = 0 } = comparison.rows[0]?.figures["arrival_last"] ?? assert.fail()
     assert.isBelow(mean, 2 * standardError + 1e-9)
     assert.notInclude(page(comparison), '"low":-')
@@ -298,11 +338,25 @@ it.effect("a comparison of layers has a table without a verdict, a CSV line for 
     const lines = csv(comparison).split("\n")
     assert.deepStrictEqual(
       [lines[0], lines[5], lines.length],
-      ["layer,value,live,reached,messages,mean_ms,last_ms,hops", "'=hop<b>,0,200,4,3,75,100,1", 10]
+      [
+        "layer,value,live,reached,messages,mean_ms,last_ms,hops,last_round,to_50_ms,to_99_ms,to_99_9_ms",
+        "'=hop<b>,0,200,4,3,75,100,1,,,,",
+        10
+      ]
     )
     const body = page(comparison).replaceAll(/<(script|style).*?<\/\1>/gs, "")
     assertMentions(body, "Infection curve")
     assert.notMatch(text + body, /\b(valid|complete)\b|hop<b>.*<\/td>/)
     assert.strictEqual((yield* Effect.flip(compare({ layers: {} })))._tag, "InvalidOptions")
+  })
+)
+
+it.effect("the median coverage is one that some value had, although half of the values die out", () =>
+  Effect.gen(function* () {
+    for (const seed of [1, 2, 3, 4, 5, 6]) {
+      const { figures, outcomes } = yield* spread({ node_count: 500, values: 4, loss: 0.4, seed })
+      const shares = outcomes.map(({ live, reached }) => reached / live)
+      assert.include(shares, figures["coverage_median"]?.mean)
+    }
   })
 )

@@ -101,6 +101,22 @@ describe("Peers", () => {
     }).pipe(Effect.provide(Peers.layer))
   )
 
+  it.effect.each([0, 0.5, 0.999].flatMap((draw) => [1, 2, 3].map((count) => ({ draw, count }))))(
+    "among 2,000 nodes, a Random that always draws $draw gets other peers in each of 300 choices of $count",
+    ({ count, draw }) =>
+      Effect.gen(function* () {
+        const env = envOf("n1", names(2000), { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => draw })
+        let selection = yield* Peers
+        const seen = new Set<string>()
+        for (let choice = 0; choice < 300; choice++) {
+          const [peers, next] = selection.take(count, undefined, env)
+          selection = next
+          for (const peer of peers) seen.add(peer)
+        }
+        assert.isAtLeast(seen.size, 0.95 * 300 * count)
+      }).pipe(Effect.provide(Peers.layer))
+  )
+
   it.effect("a peer that is named twice counts once", () =>
     Effect.gen(function* () {
       const env = envOf("n1", ["n1", "n2", "n3", "n2"], yield* seeded(1))

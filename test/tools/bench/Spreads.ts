@@ -7,7 +7,7 @@ import { ChildFailed } from "./Children.ts"
 import type { Figure } from "./Figure.ts"
 
 /** Forwards to K random peers, with a uniform latency of 0 to 100 ms. Its arguments are the nodes, the values and K. */
-const python = `
+const forward = `
 import heapq, random, sys
 nodes, values, fanout = map(int, sys.argv[1:])
 rng = random.Random(1)
@@ -20,6 +20,27 @@ for _ in range(values):
         for peer in [p for p in rng.sample(range(nodes), fanout + 2) if p != node and p != sender][:fanout]:
             heapq.heappush(queue, (now + int(rng.random() * 101), peer, node))
 `
+
+/** Push-pull in rounds, with the same arguments. */
+const pushPull = `
+import random, sys
+nodes, values, fanout = map(int, sys.argv[1:])
+rng = random.Random(1)
+for _ in range(values):
+    reached = {rng.randrange(nodes)}
+    while len(reached) < nodes:
+        active = set(reached)
+        for node in range(nodes):
+            for _ in range(fanout):
+                peer = (node + 1 + rng.randrange(nodes - 1)) % nodes
+                if node in active: reached.add(peer)
+                elif peer in active: reached.add(node)
+`
+
+const modes = {
+  forward: { python: forward, fanout: 3, flags: "--latency 50 --latency-dist uniform" },
+  "push-pull": { python: pushPull, fanout: 1, flags: "--mode push-pull" }
+}
 
 /** The user and system time of a command in ms, over all its threads. */
 const cpuMs = (...args: ReadonlyArray<string>) =>
@@ -34,22 +55,25 @@ const cpuMs = (...args: ReadonlyArray<string>) =>
 
 /** Python sends only `sampled` of the values, and its time is scaled up. */
 const rows = [
-  { nodes: 10_000, values: 300, sampled: 30, limit: 0.06 },
-  { nodes: 1_000_000, values: 1, sampled: 1, limit: 0.16 }
-]
+  { mode: "forward", nodes: 10_000, values: 1000, sampled: 30, limit: 0.03 },
+  { mode: "forward", nodes: 1_000_000, values: 1, sampled: 1, limit: 0.07 },
+  { mode: "push-pull", nodes: 10_000, values: 1000, sampled: 30, limit: 0.04 },
+  { mode: "push-pull", nodes: 1_000_000, values: 1, sampled: 1, limit: 0.11 }
+] as const
 
-/** Both figures, for this executable. */
+/** All figures, for this executable. */
 export const figures = (executable: string): ReadonlyArray<Figure<ChildFailed>> =>
-  rows.map(({ limit, nodes, sampled, values }) => {
-    const flags = `--node-count ${nodes} --values ${values} --fanout 3 --latency 50 --latency-dist uniform`
+  rows.map(({ limit, mode, nodes, sampled, values }) => {
+    const { fanout, python } = modes[mode]
+    const flags = `--node-count ${nodes} --values ${values} --fanout ${fanout} ${modes[mode].flags}`
     return {
-      name: `spread, ${values} × ${nodes.toLocaleString("en-US")} nodes, beside Python`,
+      name: `spread, ${mode}, ${values} × ${nodes.toLocaleString("en-US")} nodes, beside Python`,
       unit: "CPU ms",
       limit,
       runs: 5,
       ours: cpuMs(process.execPath, executable, "spread", ...flags.split(" ")),
       baseline: Effect.map(
-        cpuMs("python3", "-c", python, `${nodes}`, `${sampled}`, "3"),
+        cpuMs("python3", "-c", python, `${nodes}`, `${sampled}`, `${fanout}`),
         (ms) => (ms * values) / sampled
       )
     }

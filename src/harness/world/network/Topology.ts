@@ -30,14 +30,16 @@ const links: Record<Shape, Links> = {
   }
 }
 
+/** The indices of the neighbours of one among `size` nodes, ascending. */
+export const neighbourIndices = (shape: Shape, index: number, size: number): ReadonlyArray<number> =>
+  links[shape](index, size).filter((other) => other >= 0 && other < size)
+
 /** The neighbours of each node in a topology of this shape. */
 export const neighbours = (
   shape: Shape,
   nodes: ReadonlyArray<NodeId>
 ): Readonly<Record<NodeId, ReadonlyArray<NodeId>>> => {
   const neighboursOf = (index: number): ReadonlyArray<NodeId> =>
-    links[shape](index, nodes.length)
-      .filter((other) => other >= 0 && other < nodes.length)
-      .map((other) => nodes[other] ?? "")
+    neighbourIndices(shape, index, nodes.length).map((other) => nodes[other] ?? "")
   return Object.fromEntries(nodes.values().map((node, index) => [node, neighboursOf(index)]))
 }

@@ -41,6 +41,12 @@ export class EventQueue<Event> {
     return this.#heap[0]?.time
   }
 
+  /** The next event, which stays in the queue; undefined if there is none. */
+  get nextEvent(): Event | undefined {
+    const bucket = this.#heap[0]
+    return bucket?.events[bucket.head]
+  }
+
   /** Adds an event. */
   push(time: number, event: Event): void {
     const bucket = this.#slots[slotOf(time)]

@@ -12,7 +12,7 @@ export interface PeerSet {
 }
 
 /** Up to this many peers, scanning the list is faster than building an index. */
-const maxScanned = 32
+export const maxScanned = 32
 
 /** An empty set. */
 export const make = (capacity: number): PeerSet => ({

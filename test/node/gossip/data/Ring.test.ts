@@ -243,6 +243,20 @@ describe("Sample", () => {
       })
   )
 
+  it.effect(
+    "the 6 ordered samples of 2 among 3 eligible indices are equally frequent: χ² below its 99.9 % quantile",
+    () =>
+      Effect.gen(function* () {
+        const random = yield* seeded(9)
+        const samples = repeat(6000, 2).map((count) => {
+          const indices: Array<number> = []
+          Sample.drawIndices(random, 5, count, 3, 1, indices)
+          return indices.join("")
+        })
+        assert.isBelow(chiSquare(["02", "04", "20", "24", "40", "42"], samples), quantile[5])
+      })
+  )
+
   it.effect("a sample of 3,000 nodes has all parts equally often: χ² of 9,000 peers below its 99.9 % quantile", () =>
     Effect.gen(function* () {
       const [peers, random] = [names(3000), yield* seeded(8)]

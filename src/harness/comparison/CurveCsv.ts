@@ -1,0 +1,15 @@
+/**
+ * The infection curves of a comparison as CSV, for a chart of one's own.
+ */
+import * as Csv from "./Csv.ts"
+import * as Rows from "./Rows.ts"
+
+/** Has a line for each point of each curve, at the curve's own resolution. Undefined if no variant has a curve. */
+export const format = (comparison: Rows.Comparison): string | undefined => {
+  const lines = comparison.rows.flatMap(({ curve, variant }) =>
+    curve === undefined
+      ? []
+      : curve.shares.map((share, step) => [...Object.values(variant), step * curve.stepMs, share])
+  )
+  return lines.length === 0 ? undefined : Csv.format([[...Rows.namesOf(comparison), "ms", "coverage"], ...lines])
+}

@@ -1,0 +1,99 @@
+/**
+ * Refuses a run of `spread` that would not fit into memory, before anything is built.
+ *
+ * The nodes and the graph are typed arrays, which lie outside V8's heap. The heap holds the outcomes of the values, the
+ * messages in flight, and the names for a user's `Peers` or policy.
+ */
+import * as Effect from "effect/Effect"
+import * as Num from "effect/Number"
+import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
+import { number, plural, size } from "../../node/text/Words.ts"
+import { maxLatency } from "../history/Zones.ts"
+import type { InvalidOptions } from "../world/ClusterError.ts"
+import type { Resolved } from "./Resolved.ts"
+import type { Provided } from "./Provided.ts"
+import { refuse } from "./Validation.ts"
+
+/** A run that is about to start. */
+export interface Run {
+  readonly options: Resolved
+  readonly provided: Provided
+}
+
+/** A graph of this size takes 2 GB. */
+const maxNeighbours = 500_000_000
+
+/** Bytes of the heap, measured with `--max-old-space-size`. */
+const bytesPer = {
+  thread: 16 * 2 ** 20,
+  value: 400,
+  /** A message in flight, and what it adds if no other message is due in the same ms. */
+  message: 16,
+  loneMessage: 250,
+  /** With a user's `Peers` or policy, and what a `Peers` adds on a graph. */
+  namedNode: 150,
+  nodeOnGraph: 440,
+  neighbour: 40
+}
+
+const countNeighbours = ({ degree, node_count, topology }: Resolved): number => {
+  if (topology === "total") return 0
+  if (typeof topology !== "string") return Num.sumAll(Object.values(topology).map(({ length }) => length))
+  return node_count * Math.min(node_count - 1, topology === "random" ? degree : topology === "grid" ? 4 : 2)
+}
+
+/** With equal latencies, only a node's first message is queued. Otherwise, each one that overtakes it is queued too. */
+const estimateQueueBytes = (options: Resolved): number => {
+  const { latency_dist, node_count, zones } = options
+  if (latency_dist === "constant") return node_count * bytesPer.message * (zones === undefined ? 1 : 2)
+  // Few messages share their ms if the latencies are many ms apart.
+  const loneShare = Math.min(1, maxLatency(options) / 1000)
+  return node_count * (3 * bytesPer.message + loneShare * bytesPer.loneMessage)
+}
+
+/** A policy's headers, and the state of a user's own `Peers`, are not counted. */
+const estimateNameBytes = ({ options, provided: { peers, policy } }: Run): number => {
+  if (peers === undefined && policy === undefined) return 0
+  return peers === undefined || options.topology === "total"
+    ? bytesPer.namedNode * options.node_count
+    : bytesPer.nodeOnGraph * options.node_count + bytesPer.neighbour * countNeighbours(options)
+}
+
+const estimateClusterBytes = (run: Run): number => estimateQueueBytes(run.options) + estimateNameBytes(run)
+
+/** What {@link check} needs to know besides the runs. */
+export interface Options {
+  /** Of how many runs the values are kept at the same time. */
+  readonly keptCount: number
+  /** Default: the limit of this thread. */
+  readonly heapBytes?: number
+}
+
+/** Fails if a graph is too large, or if the largest cluster and the values that are kept exceed the heap. */
+export const check: (runs: ReadonlyArray<Run>, options: Options) => Effect.Effect<void, InvalidOptions> =
+  Effect.fnUntraced(function* (runs, { heapBytes = HeapLimit.current().oldBytes, keptCount }) {
+    const [largest] = runs.toSorted((a, b) => estimateClusterBytes(b) - estimateClusterBytes(a))
+    const neighbourCount = runs.reduce((most, { options }) => Math.max(most, countNeighbours(options)), 0)
+    if (neighbourCount > maxNeighbours) {
+      return yield* refuse(
+        "node_count",
+        `the nodes would have ${number(neighbourCount)} neighbours in all, but the limit is ${number(maxNeighbours)}; ` +
+          "use fewer nodes, or a lower degree"
+      )
+    }
+    if (largest === undefined) return
+    const valueCounts = runs.map(({ options }) => options.values).toSorted((a, b) => b - a)
+    const keptValues = Num.sumAll(valueCounts.slice(0, keptCount))
+    const valueBytes = bytesPer.value * keptValues
+    const neededBytes = Math.ceil(bytesPer.thread + valueBytes + estimateClusterBytes(largest))
+    if (neededBytes <= heapBytes) return
+    const enoughMebibytes = Math.ceil((1.5 * neededBytes) / 2 ** 20)
+    const nodes = plural(largest.options.node_count, "node", "nodes")
+    const variantCount = Math.min(keptCount, runs.length)
+    const values = plural(keptValues, "value", "values") + (variantCount > 1 ? ` of ${variantCount} variants` : "")
+    return yield* refuse(
+      valueBytes > neededBytes / 2 ? "values" : "node_count",
+      `${nodes} and ${values} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; use fewer ` +
+        `nodes or values, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
+    )
+  })
