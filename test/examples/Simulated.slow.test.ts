@@ -15,6 +15,7 @@ import * as KvCounter from "../../docs/examples/kv-counter.ts"
 import * as LinKv from "../../docs/examples/lin-kv.ts"
 import * as Membership from "../../docs/examples/membership.ts"
 import * as Peers from "../../docs/examples/peers.ts"
+import * as Rounds from "../../docs/examples/rounds.ts"
 import * as TxnListAppend from "../../docs/examples/txn-list-append.ts"
 import * as TxnRwRegister from "../../docs/examples/txn-rw-register.ts"
 import * as UniqueIds from "../../docs/examples/unique-ids.ts"
@@ -131,6 +132,9 @@ describe("the examples survive the faults that they name", () => {
     survives(HopLimit.parts, broadcast, [...oneWay, "crash", "clock"])
   )
 
+  it.effect("the example rounds survives faults of the network, pauses and clock faults", () =>
+    survives(Rounds.parts, broadcast, [...oneWay, "clock"])
+  )
   it.effect("the example peers survives all but amnesia", () =>
     survives(Peers.parts, broadcast, [...oneWay, "crash", "clock"])
   )
