@@ -60,9 +60,10 @@ const randomLinks =
   ({ degree, node_count, seed }: Resolved): Links =>
   (onLink) => {
     const random = new FastRng(seed, "graph")
+    const scratch = new Int32Array(node_count)
     const others: Array<number> = []
     for (let node = 0; node < node_count; node++) {
-      Sample.drawIndices(random, node_count, degree / 2, node, Sample.noIndex, others)
+      Sample.drawIndices(random, node_count, degree / 2, node, Sample.noIndex, others, scratch)
       for (const other of others) {
         onLink(node, other)
         onLink(other, node)

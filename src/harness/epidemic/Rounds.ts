@@ -4,7 +4,7 @@
  * A node's status changes only between two rounds. So all messages of a round see the same statuses, whichever node
  * comes first in a loop, and nothing travels two hops in one round.
  */
-import { noIndex } from "../../node/gossip/data/Sample.ts"
+import { Contacts, type StatusSet, statusSetOf } from "./Contacts.ts"
 import type { Infection } from "./Infection.ts"
 import type { Mode, PeerChoice } from "./Mode.ts"
 import { maxActiveRounds, type Resolved } from "./Resolved.ts"
@@ -16,12 +16,18 @@ const lacking = 0
 const active = 1
 const stopped = 2
 
+/** The nodes that send a request, and the peers that answer it. */
+const pulling = statusSetOf(lacking)
+const answering = statusSetOf(active)
+
 /** In each round, the active nodes push the value, the nodes that lack it pull it, or both. */
 export class Rounds implements Mode {
   cappedCount = 0
   readonly #options: Resolved
   readonly #infection: Infection
-  readonly #choice: PeerChoice
+  readonly #contacts: Contacts
+  /** The peers to which a push can matter. Without a counter, those are only the peers that lack the value. */
+  readonly #pushedStatuses: StatusSet
   /** Undefined if the nodes have a rule of their own for stopping. */
   readonly #reachable: Reachable | undefined
 
@@ -31,7 +37,7 @@ export class Rounds implements Mode {
   readonly #stopRounds: Float64Array
   readonly #uselessPushes: Int32Array
   #activeCount = 0
-  /** The live nodes that lacked the value in the last round. Empty in the mode `push`. */
+  /** The live nodes that lack the value. Empty in the mode `push`. */
   readonly #pullers: Int32Array
   #pullerCount = 0
 
@@ -46,9 +52,11 @@ export class Rounds implements Mode {
     const { node_count } = options
     this.#options = options
     this.#infection = infection
-    this.#choice = choice
     this.#reachable = reachable
     this.#statuses = new Uint8Array(node_count)
+    this.#contacts = new Contacts(choice, this.#statuses)
+    this.#pushedStatuses =
+      options.stop_after === undefined ? statusSetOf(lacking) : statusSetOf(lacking, active, stopped)
     this.#activeNodes = new Int32Array(node_count)
     this.#stopRounds = new Float64Array(node_count)
     this.#uselessPushes = new Int32Array(node_count)
@@ -107,42 +115,51 @@ export class Rounds implements Mode {
 
   #push(): void {
     const nowMs = this.#nowMs()
-    const { peers } = this.#choice
-    for (let position = 0; position < this.#activeCount; position++) {
-      const node = this.#activeNodes[position] ?? 0
-      const peerCount = this.#choice.choose(node, noIndex, nowMs)
-      let uselessPushes = this.#uselessPushes[position] ?? 0
-      for (let at = 0; at < peerCount; at++) {
-        const peer = peers[at] ?? 0
-        const isDelivered = this.#infection.send(node, peer, nowMs)
-        if (isDelivered) uselessPushes = this.#statuses[peer] === lacking ? 0 : uselessPushes + 1
+    const contacts = this.#contacts
+    const senders = this.#activeNodes.subarray(0, this.#activeCount)
+    for (let start = 0; start < senders.length;) {
+      start = contacts.fill(senders, start, this.#pushedStatuses, nowMs)
+      this.#messages += contacts.messages
+      for (let at = 0; at < contacts.count; at++) {
+        const position = contacts.positions[at] ?? 0
+        const peer = contacts.peers[at] ?? 0
+        const isDelivered = this.#infection.send(senders[position] ?? 0, peer, nowMs)
+        if (!isDelivered) continue
+        this.#uselessPushes[position] = this.#statuses[peer] === lacking ? 0 : (this.#uselessPushes[position] ?? 0) + 1
       }
-      this.#uselessPushes[position] = uselessPushes
-      this.#messages += peerCount
     }
   }
 
   #pull(): void {
     const nowMs = this.#nowMs()
-    const { peers } = this.#choice
+    const contacts = this.#contacts
+    const senders = this.#pullers.subarray(0, this.#pullerCount)
+    for (let start = 0; start < senders.length;) {
+      start = contacts.fill(senders, start, answering, nowMs)
+      this.#messages += contacts.messages
+      for (let at = 0; at < contacts.count; at++) {
+        this.#answer(senders[contacts.positions[at] ?? 0] ?? 0, contacts.peers[at] ?? 0, nowMs)
+      }
+    }
+  }
+
+  /** An active peer answers the request of this node, unless the request is lost. */
+  #answer(node: number, peer: number, nowMs: number): void {
+    const infection = this.#infection
+    if (infection.drawLoss()) return
+    infection.send(peer, node, nowMs + infection.drawLatencyMs(node, peer))
+    this.#messages++
+  }
+
+  /** Removes the pullers that have the value now. */
+  #prunePullers(): void {
     let keptCount = 0
     for (let position = 0; position < this.#pullerCount; position++) {
       const node = this.#pullers[position] ?? 0
-      if (this.#statuses[node] !== lacking) continue
-      this.#pullers[keptCount++] = node
-      const peerCount = this.#choice.choose(node, noIndex, nowMs)
-      for (let at = 0; at < peerCount; at++) this.#request(node, peers[at] ?? 0, nowMs)
-      this.#messages += peerCount
+      this.#pullers[keptCount] = node
+      keptCount += (pulling >> (this.#statuses[node] ?? 0)) & 1
     }
     this.#pullerCount = keptCount
-  }
-
-  /** Sends one pull request, and the answer if the request gets to an active peer. */
-  #request(node: number, peer: number, nowMs: number): void {
-    const infection = this.#infection
-    if (this.#statuses[peer] !== active || infection.drawLoss()) return
-    infection.send(peer, node, nowMs + infection.drawLatencyMs(node, peer))
-    this.#messages++
   }
 
   /** It skips the rounds in which no node would send. They are many if the latency is much longer than a round. */
@@ -155,6 +172,8 @@ export class Rounds implements Mode {
   /** Removes the active nodes whose rounds are used up, or whose counter has reached its limit. */
   #stopNodes(): void {
     const { rounds, stop_after = Infinity } = this.#options
+    // The oldest active node stands first, so its rounds are used up first.
+    if (stop_after === Infinity && this.#round < (this.#stopRounds[0] ?? 0)) return
     let keptCount = 0
     for (let position = 0; position < this.#activeCount; position++) {
       const node = this.#activeNodes[position] ?? 0
@@ -183,6 +202,7 @@ export class Rounds implements Mode {
       this.#reachable?.remove(node)
       this.#lastRound = this.#round
     }
+    this.#prunePullers()
   }
 
   #setActive(position: number, node: number, stopRound: number, uselessPushes: number): void {

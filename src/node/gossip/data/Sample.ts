@@ -12,8 +12,11 @@ import { maxScanned } from "./PeerSet.ts"
 /** Stands for no index, where an index may be excluded. */
 export const noIndex = -1
 
-/** 1 if `a < b`, and else 0. Without a branch, which the processor would mispredict for every second random index. */
-const isBelow = (a: number, b: number): number => (a - b) >>> 31
+/**
+ * Turns an index that was drawn as if `excluded` were not there into the real index. It has no branch, which the
+ * processor would mispredict for every second random index.
+ */
+const skip = (index: number, excluded: number): number => index + ((excluded - 1 - index) >>> 31)
 
 /** The position of `index` among the first `count` elements; undefined if it is not there. */
 const scan = (indices: ReadonlyArray<number>, count: number, index: number): number | undefined => {
@@ -23,26 +26,28 @@ const scan = (indices: ReadonlyArray<number>, count: number, index: number): num
   return undefined
 }
 
-/** Floyd's algorithm, in the variant that also makes every order equally likely. It draws exactly `count` numbers. */
-const drawDistinct = (random: Random.Random, size: number, count: number, into: Array<number>): void => {
-  const positions = count > maxScanned ? new Map<number, number>() : undefined
-  for (let position = 0; position < count; position++) {
-    const largest = size - count + position
-    const drawn = randomIndex(random, largest + 1)
-    const earlier = positions === undefined ? scan(into, position, drawn) : positions.get(drawn)
-    if (earlier !== undefined) {
-      into[earlier] = largest
-      positions?.set(largest, earlier)
-    }
-    into[position] = drawn
-    positions?.set(drawn, position)
-  }
+/** Like {@link scan}, in constant time. `positions` may have stale entries, as in Briggs and Torczon's sparse set. */
+const lookUp = (
+  indices: ReadonlyArray<number>,
+  count: number,
+  index: number,
+  positions: Int32Array
+): number | undefined => {
+  const position = positions[index] ?? count
+  return position < count && indices[position] === index ? position : undefined
 }
+
+/** Chooses one index below `size` other than `self`. It is {@link drawIndices} for the common case of one peer. */
+export const drawOther = (random: Random.Random, size: number, self: number): number =>
+  skip(randomIndex(random, size - 1), self)
 
 /**
  * Chooses `count` distinct indices below `size`, but neither `self` nor `except`, each of which may be {@link noIndex}.
  * It writes them to the start of `into`, and returns how many there are: fewer than `count` only if there are no
  * others. A fraction is rounded up, and a negative count or NaN chooses none.
+ *
+ * This is Floyd's algorithm, in the variant that also makes every order equally likely. It draws one number an index.
+ * A large sample needs `size` integers of scratch space, whose contents do not matter. A frequent caller passes its own.
  */
 export const drawIndices = (
   random: Random.Random,
@@ -50,19 +55,28 @@ export const drawIndices = (
   count: number,
   self: number,
   except: number,
-  into: Array<number>
+  into: Array<number>,
+  scratch?: Int32Array
 ): number => {
   const first = self === noIndex ? size : self
   const second = except === noIndex || except === self ? size : except
-  const eligibleCount = size - isBelow(first, size) - isBelow(second, size)
-  const wanted = count > 0 ? Math.min(Math.ceil(count), eligibleCount) | 0 : 0
-  drawDistinct(random, eligibleCount, wanted, into)
-  // An index is drawn as if the excluded ones were not there, and then moves up past each of them in turn.
-  const secondWithoutFirst = second - isBelow(first, second)
+  // The place of `second` in the list without `first`.
+  const secondAmongRest = second - ((first - second) >>> 31)
+  const eligibleCount = size - Number(first < size) - Number(second < size)
+  const wanted = count > 0 ? Math.min(Math.ceil(count), eligibleCount) : 0
+  const positions = wanted > maxScanned ? (scratch ?? new Int32Array(size)) : undefined
   for (let position = 0; position < wanted; position++) {
-    const drawn = into[position] ?? 0
-    const pastSecond = drawn + 1 - isBelow(drawn, secondWithoutFirst)
-    into[position] = pastSecond + 1 - isBelow(pastSecond, first)
+    const rangeSize = eligibleCount - wanted + position + 1
+    const drawn = skip(skip(randomIndex(random, rangeSize), secondAmongRest), first)
+    const earlier = positions === undefined ? scan(into, position, drawn) : lookUp(into, position, drawn, positions)
+    if (earlier !== undefined) {
+      // No earlier draw had the largest index in its range.
+      const largest = skip(skip(rangeSize - 1, secondAmongRest), first)
+      into[earlier] = largest
+      if (positions !== undefined) positions[largest] = earlier
+    }
+    into[position] = drawn
+    if (positions !== undefined) positions[drawn] = position
   }
   return wanted
 }

@@ -1,0 +1,62 @@
+/**
+ * The messages of a round that can have an effect, a block at a time.
+ *
+ * Most messages have none: a push goes to a peer that has the value, or a request to a peer that lacks it. Dropping
+ * those in a loop of its own, without a branch on the peer's status, makes a round about twice as fast: the processor
+ * mispredicts nothing, and loads many statuses at once.
+ */
+import { noIndex } from "../../node/gossip/data/Sample.ts"
+import type { PeerChoice } from "./Mode.ts"
+
+/** A block stays within the processor's cache. */
+const contactsPerBlock = 2048
+
+/** A set of statuses, which are small integers: bit s stands for the status s. */
+export type StatusSet = number
+
+/** The set of these statuses. */
+export const statusSetOf = (...statuses: ReadonlyArray<number>): StatusSet =>
+  statuses.reduce((set, status) => set | (1 << status), 0)
+
+/** A block of contacts, in the order in which they were chosen. */
+export class Contacts {
+  /** For each contact: the position of its sender in the list of senders, and its peer. */
+  readonly positions: Array<number> = []
+  readonly peers: Array<number> = []
+  count = 0
+  /** How many messages the block's senders have sent, including those that were dropped. */
+  messages = 0
+  readonly #choice: PeerChoice
+  readonly #statuses: Uint8Array
+
+  constructor(choice: PeerChoice, statuses: Uint8Array) {
+    this.#choice = choice
+    this.#statuses = statuses
+  }
+
+  /**
+   * Chooses peers for `senders` from the position `start` on, and keeps the peers whose status is `wanted`. Returns the
+   * position at which the next block starts.
+   */
+  fill(senders: Int32Array, start: number, wanted: StatusSet, nowMs: number): number {
+    const { peers, positions } = this
+    const choice = this.#choice
+    const statuses = this.#statuses
+    let count = 0
+    let messages = 0
+    let position = start
+    for (; position < senders.length && count < contactsPerBlock; position++) {
+      const peerCount = choice.choose(senders[position] ?? 0, noIndex, nowMs)
+      for (let at = 0; at < peerCount; at++) {
+        const peer = choice.peers[at] ?? 0
+        positions[count] = position
+        peers[count] = peer
+        count += (wanted >> (statuses[peer] ?? 0)) & 1
+      }
+      messages += peerCount
+    }
+    this.count = count
+    this.messages = messages
+    return position
+  }
+}
