@@ -81,12 +81,12 @@ const chooseModels = Effect.fnUntraced(function* (
  * Builds a history from saved operations. If they do not name their nodes, each client that makes a final request is
  * treated as a node.
  */
-const toHistory = (loaded: Operations.Loaded): History & ExpectedErrors.Policy & ExpectedErrors.SavedCodes => {
-  const { errors, mustSucceed, operations, pending, run } = loaded
+const toHistory = (loaded: Operations.Loaded): History & ExpectedErrors.Policy => {
+  const { mustSucceed, operations, pending, run } = loaded
   const named = [...operations, ...pending].filter(({ client, final, node }) => final || node !== client)
   // Without its folder, only the open requests show that a run was aborted.
   const isKnownEarly = run?.isAbortedEarly ?? (pending.length > 0 ? true : undefined)
-  const history: History = {
+  return {
     nodes: [...new Set(named.map(({ node }) => node))],
     operations,
     pending,
@@ -96,10 +96,9 @@ const toHistory = (loaded: Operations.Loaded): History & ExpectedErrors.Policy &
     transmissions: [],
     faults: [],
     defects: run?.defects ?? [],
-    lastRequestsAt: 0
+    lastRequestsAt: 0,
+    mustSucceed
   }
-  // Only such a run has saved the codes of all its expected errors.
-  return isAbortedEarly(history) ? { ...history, mustSucceed, errorCodes: errors } : history
 }
 
 /**
@@ -152,16 +151,12 @@ const verdicts = new Map<Verdict.Judgement["valid"], string>([
 ])
 
 /** The text report: statistics, problems, the operations that prove the first of them, and the verdict. */
-const formatReport = (
-  history: History,
-  verdict: Verdict.Judgement,
-  { errors }: Operations.Loaded
-): ReadonlyArray<string> => {
+const formatReport = (history: History, verdict: Verdict.Judgement): ReadonlyArray<string> => {
   const shown = ProblemText.selectEvidence(history, verdict)
   return [
     ...Figures.formatLines(Figures.checkerEntries(verdict)),
     ...ProblemText.formatNotChecked(verdict),
-    ...ErrorSummary.format(history, errors),
+    ...ErrorSummary.format(history),
     ...ProblemText.format(ProblemText.select(verdict, shown, (finding) => isAnomaly(verdict, finding))),
     ...EvidenceText.format(shown),
     "",
@@ -200,7 +195,7 @@ export const make = Effect.fnUntraced(function* (
           "workload      ",
           isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
         ),
-        ...formatReport(history, verdict, loaded),
+        ...formatReport(history, verdict),
         ...(comparesModels ? formatSatisfied(satisfies) : [])
       ].join("\n")
   const report: Report = {

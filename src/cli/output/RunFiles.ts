@@ -8,12 +8,9 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as Stream from "effect/Stream"
 import { byteLength } from "../../node/protocol/JsonText.ts"
-import * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
-import { isAbortedEarly } from "../../harness/checker/Failures.ts"
 import * as CurveCsv from "../../harness/comparison/CurveCsv.ts"
 import * as ComparisonPage from "../../harness/comparison/Page.ts"
 import type { Comparison } from "../../harness/comparison/Rows.ts"
-import type { History } from "../../harness/history/History.ts"
 import * as Pending from "../../harness/history/Pending.ts"
 import type { Parent } from "../../harness/report/page/Html.ts"
 import { page } from "../../harness/report/page/Page.ts"
@@ -32,17 +29,6 @@ const lines = (values: ReadonlyArray<unknown>): Stream.Stream<Uint8Array> =>
     Stream.mapArray((chunk) => [chunk.map((value) => `${JSON.stringify(value)}\n`).join("")]),
     Stream.encodeText
   )
-
-/**
- * The lines of `operations.jsonl`. In a run that was aborted early, an expected error gets its code, because `judge`
- * must not count such an error against its type of request.
- */
-const savedOperations = (history: History): ReadonlyArray<object> => {
-  const operations = Pending.allOperations(history)
-  if (!isAbortedEarly(history)) return operations
-  const codes = ExpectedErrors.find(history)
-  return operations.map((one) => (codes.has(one) ? { ...one, errorCode: codes.get(one) } : one))
-}
 
 /** Messages are gzipped from this size on. They make up nearly all of a long run's output. */
 const gzipThresholdBytes = 10_000_000
@@ -90,7 +76,7 @@ export const write = Effect.fnUntraced(function* (
   return yield* Effect.all([
     save("index.html", page(pageData(result, command), parent)),
     ...(hasScript ? [save(scriptFile, Script.format(Script.fromReport(result)))] : []),
-    saveBytes("operations.jsonl", lines(savedOperations(result.history))),
+    saveBytes("operations.jsonl", lines(Pending.allOperations(result.history))),
     shouldCompress(transmissions)
       ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))
       : saveBytes(plainMessages, lines(transmissions)),

@@ -71,7 +71,7 @@ interface Attempt<Op extends Operation> {
 }
 
 const isAnswered = <Op extends Operation>(policy: ExpectedErrors.Policy, { operation, reply }: Attempt<Op>): boolean =>
-  reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(policy, operation, reply["code"]))
+  reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(policy, operation))
 
 const isRefused = <Op extends Operation>({ reply }: Attempt<Op>): boolean =>
   reply?.["code"] === ErrorCode.temporarilyUnavailable

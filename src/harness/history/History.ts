@@ -71,12 +71,21 @@ export type Outcome<Reply> =
       readonly reason: undefined
       /** Never set by a run, and ignored. It is allowed so that a copy of any operation can be given this ending. */
       readonly cause?: OperationCause | undefined
+      /** Never set by a run, like `cause`. */
+      readonly errorCode?: number | null
     }
   | {
       readonly ending: Exclude<Ending, "ok">
       readonly reply: undefined
       readonly reason: string
       readonly cause?: OperationCause | undefined
+      /**
+       * The `code` of the node's error, or null if the error had no integer `code`. Absent if the node sent no error,
+       * or if a saved history does not record the code.
+       *
+       * @since 0.13.0
+       */
+      readonly errorCode?: number | null
     }
 
 /**

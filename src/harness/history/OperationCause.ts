@@ -27,6 +27,10 @@ export const reasonOfError = ({ code, text }: RawBody): string => {
   return code === undefined ? "no code and no text" : `code ${print(code)}`
 }
 
+/** The code of an error reply; null if it has none, or one that is not an integer, such as `"20"`. */
+export const codeOfError = ({ code }: RawBody): number | null =>
+  typeof code === "number" && Number.isInteger(code) ? code : null
+
 const definiteCodes: ReadonlySet<unknown> = new Set(Object.values(ErrorCode).filter((code) => isDefinite[code]))
 
 /** Whether an error with this code says that its request had no effect. */

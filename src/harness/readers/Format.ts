@@ -13,8 +13,8 @@ export interface Recorded {
   readonly at: Location
   /** Where its completion is, if that is recorded separately. */
   readonly completedAt?: Location
-  /** The code of the error that it got, if the file has the code. */
-  readonly error?: number | undefined
+  /** The code of the error that it got, if the file has the code; null if the error had no integer code. */
+  readonly error?: number | null | undefined
   /** Converts the operation to a request and a reply of this workload, or fails with the reason why it does not fit. */
   readonly toSaved: (workload: Workloads.Name) => Result.Result<Saved, string>
 }

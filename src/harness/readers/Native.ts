@@ -63,12 +63,13 @@ export const decode = (fields: unknown, readTime = Numbers.makeTimeReader()): Re
 }
 
 /**
- * The code of an operation's error. A run saves only the error's text, unless the error has none. An aborted run also
- * saves the code of an expected error, as `errorCode`.
+ * The code of an operation's error. Before 0.13.0, a run saved `errorCode` only if it was aborted, so the code is often
+ * known only for an error without a text.
  */
-const errorCodeOf = (fields: unknown, { reason = "", reply }: Saved): number | undefined =>
-  [reply?.["code"], Predicate.hasProperty(fields, "errorCode") && fields.errorCode].find(Predicate.isNumber) ??
-  codeInReason(reason)
+const errorCodeOf = (fields: unknown, { reason = "", reply }: Saved): Recorded["error"] => {
+  const saved = Predicate.hasProperty(fields, "errorCode") ? fields.errorCode : undefined
+  return [reply?.["code"], saved].find(Predicate.isNumber) ?? (saved === null ? null : codeInReason(reason))
+}
 
 /** Makes a collector for one file. */
 export const makeCollector = (): Collector => {

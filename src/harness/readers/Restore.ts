@@ -21,8 +21,6 @@ export interface Restored extends Policy {
   readonly operations: ReadonlyArray<Operation>
   /** The requests that were open when the run was aborted. */
   readonly pending: ReadonlyArray<Operation>
-  /** The code of each operation's error, as far as the file has the codes. */
-  readonly errors: ReadonlyMap<Operation, number>
   /** Whether the workload's runs end with a read of every node. */
   readonly hasFinalRead: boolean
   readonly check: (options: Workloads.Options, rest: Omit<History, "operations" | "pending">) => Judgement
@@ -48,18 +46,13 @@ const explainSeal = (saved: Saved, reason: string): string =>
 const deltaOf = ({ request }: Operation): number =>
   "delta" in request && Predicate.isNumber(request.delta) ? request.delta : 0
 
-interface Decoded<Op extends Operation> extends Pick<Restored, "errors"> {
-  readonly operations: ReadonlyArray<Op>
-}
-
 /** Decodes all operations, or finds the first that does not fit. */
 const decodeAll = <Op extends Operation>(
   operations: ReadonlyArray<Recorded>,
   name: Workloads.Name,
   workload: Pick<Workload<Op>, "restore">
-): Result.Result<Decoded<Op>, Mismatch> => {
+): Result.Result<ReadonlyArray<Op>, Mismatch> => {
   const decoded: Array<Op> = []
-  const errors = new Map<Operation, number>()
   let sumBound = 0
   for (const [index, recorded] of operations.entries()) {
     const mismatch = (reason: string) => Result.fail({ workload: name, index, recorded, reason })
@@ -71,16 +64,15 @@ const decodeAll = <Op extends Operation>(
     if (!Number.isSafeInteger(sumBound)) {
       return mismatch("request.delta: the additions up to here exceed 2^53 − 1, so their sums would be rounded")
     }
-    decoded.push(operation.success)
-    if (recorded.error !== undefined) errors.set(operation.success, recorded.error)
+    decoded.push(recorded.error === undefined ? operation.success : { ...operation.success, errorCode: recorded.error })
   }
-  return Result.succeed({ operations: decoded.toSorted((a, b) => a.invoked - b.invoked), errors })
+  return Result.succeed(decoded.toSorted((a, b) => a.invoked - b.invoked))
 }
 
 const toRestored = <Op extends Operation>(
   workload: Workloads.Name,
   make: (options?: Workloads.Options) => Workload<Op>,
-  { errors, operations: all }: Decoded<Op>
+  all: ReadonlyArray<Op>
 ): Restored => {
   const [operations, pending] = [all.filter((one) => !isPending(one)), all.filter(isPending)]
   const { final, mustSucceed } = make()
@@ -88,7 +80,6 @@ const toRestored = <Op extends Operation>(
     workload,
     operations,
     pending,
-    errors,
     mustSucceed,
     hasFinalRead: final !== undefined,
     check: (options, rest) => make(options).check({ ...rest, operations, pending })

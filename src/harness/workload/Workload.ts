@@ -31,7 +31,7 @@ import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { recordSchema } from "../history/JsonBodies.ts"
 import * as MessageType from "../history/MessageType.ts"
-import { isDefiniteCode, reasonOfError, timedOut } from "../history/OperationCause.ts"
+import { codeOfError, isDefiniteCode, reasonOfError, timedOut } from "../history/OperationCause.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
@@ -231,7 +231,9 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   const malformed = (reason: string): Outcome<Reply> => failed("malformed-reply", reason)
   const outcome = (raw: RawBody | undefined): Outcome<Reply> => {
     if (raw === undefined) return failed("timeout", timedOut)
-    if (raw["type"] === "error") return failed("error", reasonOfError(raw), raw["code"])
+    if (raw["type"] === "error") {
+      return { ...failed("error", reasonOfError(raw), raw["code"]), errorCode: codeOfError(raw) }
+    }
     if (raw["type"] !== replyType) {
       return malformed(`answered with ${MessageType.describe(String(raw["type"] ?? ""))} instead of ${replyType}`)
     }
@@ -260,8 +262,9 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
         const second = begun.ending === "ok" ? follow(begun.reply) : undefined
         if (second === undefined) return undefined
         return asked(second.body, (answer, context) => {
-          const { cause, ending, reason } = second.conclude(context, answer)
-          return ending === "ok" ? begun : { ending, reply: undefined, reason, cause }
+          const { cause, ending, errorCode, reason } = second.conclude(context, answer)
+          if (ending === "ok") return begun
+          return { ending, reply: undefined, reason, cause, ...(errorCode !== undefined && { errorCode }) }
         })
       }
     }
