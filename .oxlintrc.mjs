@@ -30,7 +30,7 @@ const layers = {
   "harness/checker": ["history", "faults", "map", "api", "protocol", "text", "collections"],
   "harness/world": ["history", "faults", "journal", "nats", "kv", "runtime", "protocol", "text"],
   "harness/workload": ["checker", "world", "history", "map", "api", "protocol", "text"],
-  "harness/readers": ["workload", "checker", "history", "runtime", "protocol", "text"],
+  "harness/readers": ["workload", "checker", "history", "faults", "runtime", "protocol", "text"],
   "harness/drivers": [
     "workload",
     "checker",

@@ -46,21 +46,21 @@ export const judge = Command.make(
   flags,
   Effect.fnUntraced(function* ({ consistencyModels, file, json, workload }) {
     const input = yield* Operations.open(file)
-    const { isValid, output, warnings } = yield* Thread.makeReport(input, {
+    const { hasPassed, output, warnings } = yield* Thread.makeReport(input, {
       consistencyModels: Option.getOrUndefined(consistencyModels),
       json,
       workload: Option.getOrUndefined(workload)
     })
     for (const warning of warnings) yield* Console.error(`maelstrom-gossip: ${input.source}: warning: ${warning}`)
     yield* Console.log(output)
-    if (!isValid) return yield* new RunFailed({ message: "the history is not valid" })
+    if (!hasPassed) return yield* new RunFailed({ message: "the history is not valid, or its run is not complete" })
   }, Process.withDefaultSignals)
 ).pipe(
   Command.withDescription(
     "Checks a saved history with its workload's checker, and shows the operations that prove each anomaly. " +
       "It reads a folder that --out wrote, Maelstrom's store or one of its runs, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
       "a file may be gzipped. " +
-      "Exit code 0 if the history is valid, 1 if not, 2 if it cannot be read."
+      "Exit code 0 if the history is valid and, for a folder of --out, complete; 1 if not; 2 if it cannot be read."
   ),
   Command.withExamples([
     {

@@ -6,6 +6,8 @@ import * as Effect from "effect/Effect"
 import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import type * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
 import { isAbortedEarly } from "../../harness/checker/Failures.ts"
+import * as Inconclusive from "../../harness/checker/Inconclusive.ts"
+import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import { hasGarbageRead } from "../../harness/checker/txn/Transactions.ts"
 import * as NodeFailures from "../../harness/checker/NodeFailures.ts"
@@ -17,12 +19,15 @@ import * as EvidenceText from "../../harness/report/EvidenceText.ts"
 import * as Figures from "../../harness/report/Figures.ts"
 import * as ProblemText from "../../harness/report/ProblemText.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
+import { verdictOf } from "../../harness/report/TextReport.ts"
 import * as Words from "../../node/text/Words.ts"
 import type * as Workloads from "../../harness/workload/Workloads.ts"
+import { survivors } from "../../harness/faults/Fault.ts"
 import type { History } from "../../harness/history/History.ts"
 import * as Numbers from "../../harness/history/Numbers.ts"
 import * as JepsenCrash from "../../harness/readers/JepsenCrash.ts"
 import type { Run } from "../../harness/readers/RunFolder.ts"
+import * as SavedRun from "../../harness/readers/SavedRun.ts"
 import * as Operations from "../input/Operations.ts"
 import * as Process from "../Process.ts"
 
@@ -35,7 +40,8 @@ export interface Options {
 
 /** The result of `judge`. `output` is for stdout, and `warnings` are for stderr. */
 export interface Report {
-  readonly isValid: boolean
+  /** Whether the history is valid. A folder of `--out` must also be complete, as its run had to be. */
+  readonly hasPassed: boolean
   readonly output: string
   readonly warnings: ReadonlyArray<string>
 }
@@ -87,7 +93,8 @@ const toHistory = (loaded: Operations.Loaded): History & ExpectedErrors.Policy =
   // Without its folder, only the open requests show that a run was aborted.
   const isKnownEarly = run?.isAbortedEarly ?? (pending.length > 0 ? true : undefined)
   return {
-    nodes: [...new Set(named.map(({ node }) => node))],
+    // A node that a fault has stopped for good makes no final read.
+    nodes: survivors([...new Set(named.map(({ node }) => node))], run?.saved?.faults ?? []),
     operations,
     pending,
     failures: run?.failures ?? [],
@@ -141,7 +148,11 @@ const decide = (history: History, judgement: Verdict.Judgement, run: Run | undef
       ? { causes: [], checked: Diagnosis.ofChecker(history, judgement), others: [] }
       : Diagnosis.ofRun(history, judgement, run.availability)
   const causes = [...findSavedFailures(history, run), ...diagnosis.causes]
-  return Diagnosis.decide(judgement, { ...diagnosis, causes }, run?.isUnsupported === true)
+  const { allowsInconclusive = false, findings = [] } = run?.saved ?? {}
+  const whole = SavedRun.addFindings({ ...diagnosis, causes }, findings)
+  const strict = Diagnosis.decide(judgement, whole, run?.isUnsupported === true)
+  const verdict = allowsInconclusive ? Inconclusive.allow(strict) : strict
+  return (history.failures ?? []).length > 0 ? { ...verdict, complete: false } : verdict
 }
 
 const verdicts = new Map<Verdict.Judgement["valid"], string>([
@@ -151,7 +162,8 @@ const verdicts = new Map<Verdict.Judgement["valid"], string>([
 ])
 
 /** The text report: statistics, problems, the operations that prove the first of them, and the verdict. */
-const formatReport = (history: History, verdict: Verdict.Judgement): ReadonlyArray<string> => {
+const formatReport = (history: History, verdict: Verdict.Judgement, isOfOut: boolean): ReadonlyArray<string> => {
+  const outcome = isOfOut ? verdictOf(verdict.valid, verdict.complete) : verdicts.get(verdict.valid)
   const shown = ProblemText.selectEvidence(history, verdict)
   return [
     ...Figures.formatLines(Figures.checkerEntries(verdict)),
@@ -160,7 +172,7 @@ const formatReport = (history: History, verdict: Verdict.Judgement): ReadonlyArr
     ...ProblemText.format(ProblemText.select(verdict, shown, (finding) => isAnomaly(verdict, finding))),
     ...EvidenceText.format(shown),
     "",
-    ...Terminal.entry("verdict       ", `${verdicts.get(verdict.valid)}${ProblemText.whyUnknown(verdict, shown)}`)
+    ...Terminal.entry("verdict       ", `${outcome}${ProblemText.whyUnknown(verdict, shown)}`)
   ]
 }
 
@@ -181,6 +193,7 @@ export const make = Effect.fnUntraced(function* (
   const history = toHistory(loaded)
   const judgement = check(loaded, history, models)
   const verdict = decide(history, judgement, run)
+  const isOfOut = run?.saved !== undefined
   // For a history without its run these problems are only warnings, because it may be an excerpt, or written by hand.
   const notes = run === undefined ? Verdict.troubles(history, 0).map((one) => `this would fail a run: ${one}`) : []
   const satisfies = (model: Models.Name): boolean =>
@@ -195,11 +208,11 @@ export const make = Effect.fnUntraced(function* (
           "workload      ",
           isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
         ),
-        ...formatReport(history, verdict),
+        ...formatReport(history, verdict, isOfOut),
         ...(comparesModels ? formatSatisfied(satisfies) : [])
       ].join("\n")
   const report: Report = {
-    isValid: verdict.valid === true,
+    hasPassed: isOfOut ? isPassed(verdict) : verdict.valid === true,
     output: Numbers.unseal(output),
     warnings: [...modelWarnings, ...warnings, ...notes].map(Numbers.unseal)
   }

@@ -68,12 +68,14 @@ export interface Diagnosis {
   readonly causes: ReadonlyArray<Finding.Finding>
   /** The findings of the checker. */
   readonly checked: ReadonlyArray<Finding.Finding>
+  /** The findings of rules that Maelstrom lacks. They keep the run from being complete, but not from being valid. */
+  readonly incomplete: ReadonlyArray<Finding.Finding>
   /** The other findings that all workloads have in common. */
   readonly others: ReadonlyArray<Finding.Finding>
 }
 
-/** Diagnoses a run. The fraction `demanded` of its requests must succeed. */
-export const ofRun = (history: History, result: Judgement, demanded: number): Diagnosis => {
+/** Diagnoses a run, apart from the rules for `incomplete`. The fraction `demanded` of its requests must succeed. */
+export const ofRun = (history: History, result: Judgement, demanded: number): Omit<Diagnosis, "incomplete"> => {
   const { operations } = history
   const failures = [...NodeFailures.findFailures(history), ...Defects.find(history)]
   const all = ofChecker(history, result)
@@ -113,16 +115,18 @@ export const signatureOf = (findings: ReadonlyArray<Finding.Finding>): ReadonlyA
  */
 export const decide = <Judged extends Judgement>(
   result: Judged,
-  { causes, checked, others }: Diagnosis,
+  { causes, checked, incomplete, others }: Diagnosis,
   isUnsupported: boolean
 ): Judged & { readonly signature: ReadonlyArray<string> } => {
-  const findings = [...causes, ...checked, ...others].toSorted((a, b) => Number(b.fails) - Number(a.fails))
+  const marked = incomplete.map((finding) => ({ ...finding, leaves_valid: true }))
+  const findings = [...causes, ...checked, ...marked, ...others].toSorted((a, b) => Number(b.fails) - Number(a.fails))
   const problemsOf = (some: Diagnosis["causes"]) => Problems.of({ ...result, findings: some })
   return Unknown.withReason({
     ...result,
     ...([...causes, ...others].some(isFailing) && { valid: false }),
+    ...(incomplete.length > 0 && { complete: false }),
     ...(isUnsupported && { valid: "unknown", unknown_reason: Unknown.unsupported }),
-    problems: [...problemsOf(causes), ...result.problems, ...problemsOf(others)],
+    problems: [...problemsOf(causes), ...result.problems, ...problemsOf([...incomplete, ...others])],
     findings,
     signature: signatureOf(findings)
   })

@@ -22,7 +22,7 @@ export type OperationRef = Pick<Operation, "client" | "node" | "f" | "invoked" |
  * - `safety`: something happened that never may, such as a duplicate id, or a sum above all additions. No delay
  *   explains it.
  * - `convergence`: the final reads lack an update.
- * - `liveness`: a node does not answer at the end of the run, although the faults are over.
+ * - `liveness`: a node does not answer at the end of the run, although no fault is active.
  * - `availability`: too many requests failed, or a process did not start in time or was killed.
  * - `crash`: a process exited.
  * - `message-limit`: the nodes exceeded the scenario's `max_messages`, or flooded the network with a message storm.
@@ -79,6 +79,12 @@ export interface Finding {
   readonly summary?: string
   /** Whether it keeps the run from being valid and complete. Otherwise it is a warning. */
   readonly fails: boolean
+  /**
+   * True if it fails the run by a rule that Maelstrom lacks. The run is then not complete, but may be valid.
+   *
+   * @since 0.13.0
+   */
+  readonly leaves_valid?: boolean
   /** The value that it is about, such as the one that was lost. */
   readonly value?: Value
   /** The node and the time in ms, if it is an event at a node, such as a defect. */

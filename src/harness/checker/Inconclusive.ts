@@ -4,22 +4,24 @@
  */
 import { signatureOf } from "./Diagnosis.ts"
 import { asWarning, type Finding } from "./Finding.ts"
+import type { Judgement } from "./Judgement.ts"
+import * as Problems from "./Problems.ts"
 import * as Unknown from "./Unknown.ts"
-import type { Judgement, Verdict } from "./Verdict.ts"
 
 const isInconclusive = ({ category }: Finding): boolean => category === "inconclusive"
 
 /** Turns the inconclusive findings of a verdict into warnings. It passes if no other finding fails it. */
-export const allow = <Judged extends Judgement>(verdict: Verdict<Judged>): Verdict<Judged> => {
+export const allow = <Judged extends Judgement>(verdict: Judged): Judged => {
   const { findings: strict = [] } = verdict
   if (!strict.some((finding) => finding.fails && isInconclusive(finding))) return verdict
   const excused = strict.map((finding) => (isInconclusive(finding) ? asWarning(finding) : finding))
   const findings = excused.toSorted((a, b) => Number(b.fails) - Number(a.fails))
-  const signature = signatureOf(findings)
+  const failing = findings.filter(({ fails }) => fails)
+  const isValid = failing.every(({ leaves_valid }) => leaves_valid === true)
   return Unknown.withReason({
     ...verdict,
     findings,
-    signature,
-    ...(signature.length === 0 && { valid: true, problems: [] })
+    signature: signatureOf(findings),
+    ...(isValid && { valid: true, problems: Problems.of({ findings: failing }) })
   })
 }

@@ -11,6 +11,7 @@ import * as Availability from "./Availability.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
 import type { Finding } from "./Finding.ts"
+import * as HungNodes from "./HungNodes.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import type { Checker, Judgement } from "./Judgement.ts"
 import * as Problems from "./Problems.ts"
@@ -217,10 +218,10 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
   const diagnosis = Diagnosis.ofRun(ExpectedErrors.withPolicy(history, checker), judgement, demanded)
+  const incomplete = [...(checker.findIncomplete?.(history) ?? []), ...HungNodes.find(history)]
   return {
-    ...Diagnosis.decide(judgement, diagnosis, isUnsupported),
-    complete: judgement.complete && failures.length === 0,
-    ...(failures.length === 0 ? {} : { failures }),
+    ...Diagnosis.decide(judgement, { ...diagnosis, incomplete }, isUnsupported),
+    ...(failures.length === 0 ? {} : { complete: false, failures }),
     ...logsOf(history),
     defect_count: defects.length,
     defects: deduplicate(defects),

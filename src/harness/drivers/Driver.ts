@@ -68,7 +68,7 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start" | "ha
   /** What the backend adds to the history. */
   readonly diagnostics?: () => Pick<
     History,
-    "crashes" | "crashTimes" | "descriptions" | "failures" | "logs" | "readiness" | "unended"
+    "crashes" | "crashTimes" | "descriptions" | "failures" | "isSimulated" | "logs" | "readiness" | "unended"
   >
   /**
    * Called with the nodes that failed setup, at the start or after a restart. The callback must abort the run: after a

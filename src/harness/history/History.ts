@@ -338,6 +338,12 @@ export interface Recovery {
    * that a node still answers. Probes are not among the operations of the history.
    */
   readonly hanging: ReadonlyArray<Operation>
+  /**
+   * Whether the run has a `liveness_timeout`, so that probes decide whether its nodes still answer. Default: false.
+   *
+   * @since 0.13.0
+   */
+  readonly hasProbes?: boolean
 }
 
 /**
@@ -455,6 +461,12 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.8.12
    */
   readonly stormWarning?: string
+  /**
+   * Whether the nodes were layers in the simulator's own process. Default: false, as for executables.
+   *
+   * @since 0.13.0
+   */
+  readonly isSimulated?: boolean
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

@@ -3,6 +3,7 @@
  */
 import { print } from "../../node/protocol/JsonText.ts"
 import { keepDigits } from "../../node/protocol/Literals.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { History, Operation, Silence, Transmission } from "./History.ts"
 import { isTimedOut } from "./OperationCause.ts"
 import { bodyOf } from "./Transmissions.ts"
@@ -73,6 +74,24 @@ export const explainOperation = (
     ({ sent, src, type }) => src === client && type === f && sent >= invoked && sent <= completed
   )
   return request === undefined ? undefined : explainRequest(history, request, completed)
+}
+
+/**
+ * When each client of these operations last got a reply to one of its requests, from any node, and however late. A
+ * client that never got one is left out.
+ */
+export const lastReplyTimes = (
+  { transmissions }: Pick<History, "transmissions">,
+  operations: ReadonlyArray<Operation>
+): ReadonlyMap<NodeId, number> => {
+  const requestIds = new Map(operations.map(({ client }) => [client, new Set<unknown>()]))
+  const times = new Map<NodeId, number>()
+  for (const message of transmissions) {
+    const { dest, sent, src } = message
+    requestIds.get(src)?.add(exactBodyOf(message)["msg_id"])
+    if (requestIds.get(dest)?.has(exactBodyOf(message)["in_reply_to"]) === true) times.set(dest, sent)
+  }
+  return times
 }
 
 /** The first reply that was sent after its client had timed out, and the matching request. */

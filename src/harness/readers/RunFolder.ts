@@ -19,6 +19,7 @@ import * as Edn from "./Edn.ts"
 import type { Cluster } from "./Jepsen.ts"
 import * as JepsenCrash from "./JepsenCrash.ts"
 import * as JepsenLog from "./JepsenLog.ts"
+import * as SavedRun from "./SavedRun.ts"
 import * as Store from "./Store.ts"
 
 /** A folder holds no run that can be read. The message begins with the path. */
@@ -42,6 +43,8 @@ export interface Run {
   readonly defectCount: number
   /** The first occurrence of each distinct defect. */
   readonly defects: ReadonlyArray<Defect>
+  /** What only a folder of `--out` has. Undefined for a run of Maelstrom. */
+  readonly saved: SavedRun.SavedRun | undefined
 }
 
 const toWorkload = (name: unknown): Workloads.Name | undefined => Workloads.names.find((one) => one === name)
@@ -51,7 +54,14 @@ const decodeResults = Schema.decodeUnknownResult(
     Schema.Struct({
       workload: Schema.String,
       consistency_models: Schema.optionalKey(Schema.Array(Schema.String)),
-      scenario: Schema.optionalKey(Schema.Struct({ availability: Schema.optionalKey(Schema.Finite) })),
+      scenario: Schema.optionalKey(
+        Schema.Struct({
+          availability: Schema.optionalKey(Schema.Finite),
+          allow_inconclusive: Schema.optionalKey(Schema.Boolean)
+        })
+      ),
+      faults: Schema.optionalKey(Schema.Array(Schema.Unknown)),
+      findings: Schema.optionalKey(Schema.Array(Schema.Unknown)),
       failures: Schema.optionalKey(
         Schema.Array(
           Schema.Struct({
@@ -92,6 +102,8 @@ const parseResults = (text: string): Result.Result<Run, string> => {
       defect_count = 0,
       defects = [],
       failures = [],
+      faults = [],
+      findings = [],
       scenario,
       workload
     }): Run => ({
@@ -104,7 +116,12 @@ const parseResults = (text: string): Result.Result<Run, string> => {
       crash: undefined,
       isUnsupported: failures.length > 0 && failures.every(({ isUnsupported }) => isUnsupported === true),
       defectCount: defect_count,
-      defects: defects.map((defect) => ({ ...defect, from: undefined }))
+      defects: defects.map((defect) => ({ ...defect, from: undefined })),
+      saved: {
+        allowsInconclusive: scenario?.allow_inconclusive === true,
+        faults: faults.filter(SavedRun.isFault),
+        findings: findings.filter(SavedRun.isFinding)
+      }
     })
   })
 }
@@ -157,7 +174,8 @@ const parseLog = (head: string, crash: JepsenCrash.Crash | undefined): Run | und
     crash,
     isUnsupported: false,
     defectCount: 0,
-    defects: []
+    defects: [],
+    saved: undefined
   }
 }
 

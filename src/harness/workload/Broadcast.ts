@@ -6,12 +6,20 @@
  * @since 0.1.0
  */
 import * as SetFull from "../checker/set/SetFull.ts"
+import * as SharedState from "../checker/set/SharedState.ts"
+import type { BroadcastOperation } from "../checker/Report.ts"
 import { Broadcast, BroadcastOk, Read } from "../../node/protocol/Broadcast.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { listIn } from "../history/Replies.ts"
 import { withLateReplies } from "./MaelstromClient.ts"
 import { SetContents } from "./SetContents.ts"
 import * as Workload from "./Workload.ts"
+
+const asSet: SetFull.SetOperations<BroadcastOperation> = {
+  added: (operation) => (operation.f === "broadcast" ? operation.request.message : undefined),
+  shown: (operation) =>
+    operation.f === "read" && operation.ending === "ok" ? listIn(operation.reply, "messages") : undefined
+}
 
 /**
  * Maelstrom's `broadcast`: valid if no value is lost, complete if the final read of every node shows every known value
@@ -34,10 +42,6 @@ export const broadcast = Workload.make({
   },
   final: { type: "read" },
   topology: true,
-  check: (history) =>
-    SetFull.check(history, {
-      added: (operation) => (operation.f === "broadcast" ? operation.request.message : undefined),
-      shown: (operation) =>
-        operation.f === "read" && operation.ending === "ok" ? listIn(operation.reply, "messages") : undefined
-    })
+  check: (history) => SetFull.check(history, asSet),
+  findIncomplete: (history) => SharedState.find(history, asSet)
 })

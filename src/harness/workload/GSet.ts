@@ -6,8 +6,10 @@
  * @since 0.1.0
  */
 import * as SetFull from "../checker/set/SetFull.ts"
+import * as SharedState from "../checker/set/SharedState.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value, Values } from "../../node/protocol/Value.ts"
+import type { Operation } from "../history/History.ts"
 import { listIn } from "../history/Replies.ts"
 import { SetContents } from "./SetContents.ts"
 import * as Workload from "./Workload.ts"
@@ -42,6 +44,14 @@ export const Read = Message.body("read", {})
  */
 export const ReadOk = Message.body("read_ok", { value: Values })
 
+type GSetOperation = Operation<typeof Add.Type, typeof AddOk.Type> | Operation<typeof Read.Type, typeof ReadOk.Type>
+
+const asSet: SetFull.SetOperations<GSetOperation> = {
+  added: (operation) => (operation.f === "add" ? operation.request.element : undefined),
+  shown: (operation) =>
+    operation.f === "read" && operation.ending === "ok" ? listIn(operation.reply, "value") : undefined
+}
+
 /**
  * Maelstrom's `g-set`: valid if no element is lost, complete if the final read of every node shows every known element
  * once.
@@ -59,10 +69,6 @@ export const gSet = Workload.make({
     }
   },
   final: { type: "read" },
-  check: (history) =>
-    SetFull.check(history, {
-      added: (operation) => (operation.f === "add" ? operation.request.element : undefined),
-      shown: (operation) =>
-        operation.f === "read" && operation.ending === "ok" ? listIn(operation.reply, "value") : undefined
-    })
+  check: (history) => SetFull.check(history, asSet),
+  findIncomplete: (history) => SharedState.find(history, asSet)
 })

@@ -24,7 +24,7 @@ import {
 } from "../history/History.ts"
 import type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 import * as Aborted from "../checker/Aborted.ts"
-import type { Checker, Judgement } from "../checker/Verdict.ts"
+import type { Checker, Finding, Judgement } from "../checker/Verdict.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Message from "../../node/protocol/Message.ts"
@@ -452,6 +452,12 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * own `check` drops the findings that more time could have cleared, such as a lost value that was still on its way.
    */
   readonly check: (history: History<Ops[number]>) => Judged
+  /**
+   * Applies rules whose findings make the verdict not complete, and do not change whether it is valid. Default: none.
+   *
+   * @since 0.13.0
+   */
+  readonly findIncomplete?: (history: History<Ops[number]>) => ReadonlyArray<Finding>
 }): Workload<Ops[number], Judged> => {
   const { calls, check, final, name, poolSize, requests, takesLateAnswers = false, timeout, topology = false } = options
   const ask = (request: Ops[number]["request"]): Asked<Ops[number]> => {
@@ -482,6 +488,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     ...(timeout === undefined ? {} : { timeout }),
     ...(poolSize === undefined ? {} : { poolSize }),
     ...(options.simplify === undefined ? {} : { simplify: options.simplify }),
+    ...(options.findIncomplete === undefined ? {} : { findIncomplete: options.findIncomplete }),
     topology,
     check(history: History<Ops[number]>): Judged {
       // A user's `check` may be a method that reads the workload as `this`.

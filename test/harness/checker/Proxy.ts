@@ -137,8 +137,8 @@ export const staleReads: NonNullable<Options["bug"]> = (reply, node) =>
     ? reply
     : { ...reply, ...("messages" in reply ? { messages: [] } : { value: [] }) }
 
-/** A bug of lin-kv: every cas gets this error, or finds no key. Reads find no key, so they contradict nothing. */
+/** A bug of lin-kv: every cas gets this error, or finds no key. Reads get a conflict, so they contradict nothing. */
 export const refuseCas =
   (code: number): NonNullable<Options["bug"]> =>
   (reply) =>
-    reply.type === "cas_ok" || reply.code === 22 ? error(code) : reply.type === "read_ok" ? error(20) : reply
+    reply.type === "cas_ok" || reply.code === 22 ? error(code) : reply.type === "read_ok" ? error(30) : reply

@@ -56,6 +56,15 @@ it("of many kinds of error, one of each group is quoted, and the others are only
   assert.notMatch(sentences.join(), /client 1[02]/)
 })
 
+it.each([{}, { code: "20" }, { code: null }, { code: 20.5 }])(
+  "an error with %j is said to lack an integer code",
+  (fields) => {
+    const bad = { type: "error", text: "no such key", ...fields }
+    const script = new Script().ask("n0", add, bad, [10, 11]).ask("n1", add, bad, [20, 21])
+    assertEachMentions(summarize(script.history()), ["2 requests", "integer", "code", "add", "n0", "no such key"])
+  }
+)
+
 it.each([0, 11, 14, 20, 22, 30, 1000])("error %i adds no line to a report", (code) => {
   const script = new Script().ask("n0", add, error(code, "no"), [10, 11]).call("n1", "n0", passOn, error(code), 30)
   assert.isEmpty(summarize(script.history()))

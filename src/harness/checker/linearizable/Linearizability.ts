@@ -55,7 +55,7 @@ const toSteps = (request: RegisterOperation): ReadonlyArray<RequestStep> => {
 }
 
 /** The value that an operation writes if it succeeds. */
-const written = ({ request }: RegisterOperation): string | undefined =>
+export const written = ({ request }: RegisterOperation): string | undefined =>
   request.type === "read" ? undefined : canonical(request.type === "write" ? request.value : request.to)
 
 /** The value that a successful read or compare-and-set found in its register. */

@@ -105,7 +105,11 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     diagnostics: () => {
       checkInitial()
       const { descriptions } = inspector
-      return { ...(scenario.publish === true && { readiness }), ...(descriptions.length > 0 && { descriptions }) }
+      return {
+        isSimulated: true,
+        ...(scenario.publish === true && { readiness }),
+        ...(descriptions.length > 0 && { descriptions })
+      }
     },
     failure: Effect.raceFirst(failure, realWork.failure)
   }
