@@ -24,6 +24,7 @@ import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Swarm from "../../harness/search/Swarm.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
+import * as FaultFlags from "../flags/FaultFlags.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
@@ -83,10 +84,24 @@ const programFlags = [
   "max_writes_per_key"
 ] as const
 
+/** The numeric flags that fix a setting for all runs. */
+const numberFlags = [
+  "node_count",
+  "rate",
+  "time_limit",
+  "latency",
+  "nemesis_interval",
+  "loss_rate",
+  "duplicate_rate",
+  "availability"
+] as const
+
 /** Fails if flags contradict each other. */
 const checkFlags = Effect.fnUntraced(function* (given: ParsedFlags) {
   const { args, bin, nemesis, node_count, publish } = given
   yield* checkFaults(nemesis, bin !== undefined)
+  const pinned = numberFlags.filter((name) => given[name] !== undefined)
+  yield* FaultFlags.check(pinned, nemesis)
   const [unsupported] = nemesis.flatMap((kind) => unsupportedReason(kind, { publish }) ?? [])
   if (unsupported !== undefined) return yield* Process.usage(`--nemesis: ${unsupported}`)
   const clients = given.concurrency === undefined ? undefined : TestFlags.parseConcurrency(given.concurrency)
@@ -106,18 +121,6 @@ const checkFlags = Effect.fnUntraced(function* (given: ParsedFlags) {
   }
   yield* refuseNodeFlags(given.node)
 })
-
-/** The numeric flags that fix a setting for all runs. */
-const numberFlags = [
-  "node_count",
-  "rate",
-  "time_limit",
-  "latency",
-  "nemesis_interval",
-  "loss_rate",
-  "duplicate_rate",
-  "availability"
-] as const
 
 /** The space of scenarios that the search chooses from, given the settings that the flags fix. */
 const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {

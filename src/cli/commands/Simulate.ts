@@ -19,6 +19,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
+import * as FaultFlags from "../flags/FaultFlags.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as OutputFlags from "../flags/OutputFlags.ts"
@@ -141,7 +142,7 @@ const flagsOf = (
   const given = { workload, ...scenario, nemesis: scenario.nemesis.join() }
   const scenarioDefaults: Record<string, unknown> = { workload: "broadcast", ...defaults, nemesis: "" }
   const words = ScenarioFlags.nonDefault(given, scenarioDefaults).filter(([name]) => name !== "seed")
-  return [...words, ...nodeFlagsOf(node, localDefaults), ["seed", scenario.seed]]
+  return [...FaultFlags.omitIdle(words, scenario.nemesis), ...nodeFlagsOf(node, localDefaults), ["seed", scenario.seed]]
 }
 
 /** The command that reproduces a run; see {@link flagsOf}. */
@@ -292,6 +293,7 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
     { command: "simulate", config: flags, docs, given, vary, args: [], runs, folder },
     plan
   )
+  yield* FaultFlags.checkVariants(vary, all)
   const { jobOf, note } = Arr.getUnsafe(all, 0)
   if (folder !== undefined) yield* Folder.prepare(folder, force)
   const { node, workload } = jobOf(0)

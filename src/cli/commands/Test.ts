@@ -18,6 +18,7 @@ import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
+import * as FaultFlags from "../flags/FaultFlags.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeNameFlags from "../flags/NodeNameFlags.ts"
 import * as OutputFlags from "../flags/OutputFlags.ts"
@@ -93,7 +94,7 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Prog
   const { flags: nodeFlags, names: nodes } = yield* NodeNameFlags.resolve(given)
   const settings = yield* ScenarioFlags.changed(TestFlags.described, Struct.pick(given, settingFlags))
   const commandOf = (...more: ScenarioFlags.FlagValues) =>
-    Program.formatCommand(program, [...settings, ...nodeFlags, ...more])
+    Program.formatCommand(program, [...FaultFlags.omitIdle(settings, given.nemesis), ...nodeFlags, ...more])
   const { workload } = given
   const { count, isPerNode } = TestFlags.parseConcurrency(given.concurrency)
   const scenario = {
@@ -268,6 +269,7 @@ const execute = Effect.fnUntraced(function* (
     { command: "test", config: flags, docs, given, vary, args, runs, folder },
     plan
   )
+  yield* FaultFlags.checkVariants(vary, all)
   const programs = all.map(({ jobOf }) => jobOf(0).program)
   if (vary.texts.length > 0) yield* Effect.forEach(programs, checkExists)
   if (folder !== undefined) yield* Folder.prepare(folder, given.force)

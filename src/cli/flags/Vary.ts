@@ -23,6 +23,10 @@ export interface Vary {
   readonly written: Param.Flags
 }
 
+/** The names of the flags that the command line has. */
+export const writtenNames = ({ written }: Vary): ReadonlyArray<string> =>
+  Object.keys(written).filter((name) => written[name]?.length !== 0)
+
 const occurrences = Flag.String("vary").pipe(Flag.withMetavar("name=values"), Flag.atLeast(0))
 
 /** `--vary`. `names` says what can be varied. */
@@ -93,11 +97,10 @@ const namesOf = (docs: ReadonlyArray<Flags.Doc>): ReadonlyArray<string> =>
   docs.flatMap(({ flag }) => Array.from(flag.matchAll(/(?<=--)[\w-]+/g), ([name]) => name))
 
 /** Why a parameter cannot vary; undefined if it can. */
-const whyInvalid = (name: string, { args, command, docs, vary: { written } }: CommandLine): string | undefined => {
+const whyInvalid = (name: string, { args, command, docs, vary }: CommandLine): string | undefined => {
   const names = namesOf(docs)
   if (names.includes(name) && fixedFlags.has(name)) return `--${name} is the same for all variants, and cannot vary`
-  if (Object.hasOwn(written, name) && written[name]?.length !== 0)
-    return `--${name} is given too; leave out one of the two`
+  if (writtenNames(vary).includes(name)) return `--${name} is given too; leave out one of the two`
   if (names.includes(name) || args.some((arg) => arg.includes(`{${name}}`))) return undefined
   const dashed = flagOf(name)
   if (names.includes(dashed)) return `write it as its flag, ${dashed}`

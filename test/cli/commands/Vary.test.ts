@@ -88,7 +88,6 @@ describe("simulate", () => {
   )
 
   it.live.each([
-    ["loss-rate=0,0.5", "--nemesis loss"],
     ["topology=line,total", "--peers topology"],
     ["nemesis-interval=1,2", "--nemesis"]
   ])("--vary %s changes no figure, so a warning names %s, on standard error beside JSON", ([vary, flag = ""]) =>
