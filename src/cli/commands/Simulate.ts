@@ -19,6 +19,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
+import * as ChallengeFlag from "../flags/ChallengeFlag.ts"
 import * as FaultFlags from "../flags/FaultFlags.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
@@ -34,6 +35,7 @@ import * as Runs from "../runs/Runs.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as Searches from "../runs/Searches.ts"
 import * as SimulatedSubject from "../runs/SimulatedSubject.ts"
+import type { Challenge } from "../../harness/search/Challenges.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
 import * as NodeNames from "../../harness/world/nodes/NodeNames.ts"
@@ -50,6 +52,7 @@ const decodeJsonText = Schema.decodeUnknownEffect(Schema.fromJsonString(Value))
 /** The flags, apart from the node's own. */
 export const described = {
   workload: ScenarioFlags.workload(Programs.workloads, "broadcast"),
+  challenge: ChallengeFlag.described,
   node_count: ScenarioFlags.numeric("node_count", "The number of nodes"),
   random_names: Flags.toggle(
     "random-names",
@@ -151,10 +154,11 @@ export const reproCommand = (
   node: Node.Options,
   workload: Programs.WorkloadName = "broadcast",
   localDefaults = builtInNodeDefaults,
-  extraFlags: ScenarioFlags.FlagValues = []
+  extraFlags: ScenarioFlags.FlagValues = [],
+  challenge?: Challenge
 ): string =>
   ScenarioFlags.formatCommand(`${Process.executablePath()} simulate`, [
-    ...flagsOf(scenario, node, workload, localDefaults),
+    ...ChallengeFlag.abbreviate(flagsOf(scenario, node, workload, localDefaults), challenge),
     ...extraFlags
   ])
 
@@ -185,7 +189,20 @@ const subjectOf = ({ node, publish }: ParsedFlags, workload: Programs.WorkloadNa
 
 /** The flags that determine a run, apart from those of its nodes. */
 const settingsOf = (given: ParsedFlags) =>
-  Struct.omit(given, ["node", "vary", "jobs", "explain", "script", "shrink", "out", "force", "json", "csv", "show"])
+  Struct.omit(given, [
+    "node",
+    "challenge",
+    "vary",
+    "jobs",
+    "explain",
+    "script",
+    "shrink",
+    "out",
+    "force",
+    "json",
+    "csv",
+    "show"
+  ])
 
 /** The run of a JSON script. */
 const fromScript = Effect.fnUntraced(function* (
@@ -212,6 +229,7 @@ const fromScript = Effect.fnUntraced(function* (
 /** The runs that the flags describe, with consecutive seeds. `--script` may add a list of actions. */
 const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
   const { explain, node, script } = given
+  const [challenge] = given.challenge
   const { failure_timeout, publish, random_names, runs, workload, zone_latency, zones, ...settings } = settingsOf(given)
   if (Option.isSome(explain) && workload !== "broadcast") {
     return yield* Process.usage(`--explain: works only with the workload broadcast, not with ${workload}`)
@@ -223,6 +241,7 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
   const base: Scenario.Scenario = {
     ...settings,
     ...(yield* ScenarioFlags.zonesOf({ zones, zone_latency })),
+    ...(challenge && { concurrency: challenge.clientsPerNode * challenge.node_count }),
     ...(publish && { publish }),
     ...(random_names && { random_names }),
     ...(failure_timeout !== FailureTimeout.defaultMs && { failure_timeout }),
@@ -248,7 +267,8 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
       workload,
       scenario,
       node: publish ? { ...node, publish } : node,
-      command: reproCommand(scenario, node, workload, localDefaults, extraFlags),
+      challenge,
+      command: reproCommand(scenario, node, workload, localDefaults, extraFlags, challenge),
       explain: Option.toArray(explain),
       folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, scenario.seed)
     }
@@ -263,8 +283,27 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
   return planned
 })
 
+/** The flags of a challenge that only `test` has. */
+const isOnlyOfTest = (flag: string): boolean => /^--(?:concurrency|consistency-models) /.test(flag)
+
+/** The flags of a command line with those of its challenge. */
+const applyChallenge = Effect.fnUntraced(function* (given: ParsedFlags, challenge: Challenge) {
+  const { node_count } = challenge
+  yield* ChallengeFlag.check(challenge, {
+    written: Vary.writtenNames(given.vary),
+    given,
+    fixed: { node_count },
+    formatPlain: (words) =>
+      [`${Process.executablePath()} simulate`, ...words.filter((word) => !isOnlyOfTest(word))].join(" ")
+  })
+  const applied: ParsedFlags = { ...given, ...ChallengeFlag.settingsOf(challenge), node_count }
+  return applied
+})
+
 /** Validates a command line, and plans its runs. They write their files into `folder`. */
 const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
+  const [challenge] = given.challenge
+  if (challenge !== undefined) return yield* fromFlags(yield* applyChallenge(given, challenge), folder)
   const path = Option.getOrUndefined(given.script)
   const recorded = path === undefined ? undefined : yield* ScriptFile.readJson(path, Programs.workloads)
   return yield* path === undefined || recorded === undefined
@@ -289,8 +328,9 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
   const { force, jobs, json: isJson, runs, show, shrink, vary } = given
   const format = yield* OutputFlags.check(given)
   const folder = Option.getOrUndefined(given.out)
+  const implied = yield* ChallengeFlag.toParameters(given)
   const { all, origin } = yield* Vary.plan(
-    { command: "simulate", config: flags, docs, given, vary, args: [], runs, folder },
+    { command: "simulate", config: flags, docs, given, vary, implied, args: [], runs, folder },
     plan
   )
   yield* FaultFlags.checkVariants(vary, all)
@@ -324,7 +364,7 @@ export const simulate = Command.make("simulate", flags, (given) =>
 ).pipe(
   Command.withDescription(
     "Runs a cluster of nodes in one process in virtual time and checks it as Maelstrom does. " +
-      "Exit code 0 if every run is valid and complete, 1 if not, 3 if files cannot be written."
+      "Exit code 0 if every run is valid and complete and within the limits of its --challenge, 1 if not, 3 if files cannot be written."
   ),
   Command.withExamples([
     {

@@ -6,6 +6,7 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import type * as PlatformError from "effect/PlatformError"
+import * as Record from "effect/Record"
 import type { Scope } from "effect/Scope"
 import * as Struct from "effect/Struct"
 import * as Argument from "effect/cli/Argument"
@@ -15,9 +16,11 @@ import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
 import { isPassed } from "../../harness/checker/Judgement.ts"
+import type { Challenge } from "../../harness/search/Challenges.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
+import * as ChallengeFlag from "../flags/ChallengeFlag.ts"
 import * as FaultFlags from "../flags/FaultFlags.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeNameFlags from "../flags/NodeNameFlags.ts"
@@ -37,6 +40,7 @@ import * as Runs from "../runs/Runs.ts"
 import * as Searches from "../runs/Searches.ts"
 import * as Vary from "../flags/Vary.ts"
 import type * as Printer from "../runs/Printer.ts"
+import { flagOf } from "../../node/text/FlagNames.ts"
 import { quote } from "../../node/text/Shell.ts"
 
 const flags = {
@@ -93,10 +97,10 @@ interface Series {
 const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program) {
   const { flags: nodeFlags, names: nodes } = yield* NodeNameFlags.resolve(given)
   const settings = yield* ScenarioFlags.changed(TestFlags.described, Struct.pick(given, settingFlags))
+  const runFlags = [...FaultFlags.omitIdle(settings, given.nemesis), ...nodeFlags]
   const commandOf = (...more: ScenarioFlags.FlagValues) =>
-    Program.formatCommand(program, [...FaultFlags.omitIdle(settings, given.nemesis), ...nodeFlags, ...more])
+    Program.formatCommand(program, [...ChallengeFlag.abbreviate(runFlags, given.challenge[0]), ...more])
   const { workload } = given
-  const { count, isPerNode } = TestFlags.parseConcurrency(given.concurrency)
   const scenario = {
     ...Scenario.defaults,
     ...Struct.pick(given, scenarioFlags),
@@ -109,7 +113,7 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Prog
       workload,
       options: TestFlags.workloadOptionsOf(given),
       nodes,
-      clients: isPerNode ? count * nodes.length : count,
+      clients: TestFlags.countClients(given.concurrency, nodes.length),
       scenario: { ...scenario, seed: given.seed + index },
       command: commandOf(["seed", given.seed + index])
     }),
@@ -144,7 +148,7 @@ const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Pro
 })
 
 /** One run of a series, and what to show and keep of it. */
-interface ProgramJob extends Program.Run, Pick<Job.Spec, "command" | "folder"> {
+interface ProgramJob extends Program.Run, Pick<Job.Spec, "challenge" | "command" | "folder"> {
   readonly program: Program.Program
   /** Whether virtual time runs it twice, to check that the nodes are deterministic. */
   readonly isRepeated: boolean
@@ -168,7 +172,8 @@ const perform = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob
   // Judging blocks the event loop, so a signal handler could not run. Let a signal kill the process instead. The nodes
   // have already ended, so at worst the summary of earlier runs is missing, and unfinished files stay behind.
   const isLong = history.transmissions.length > maxQuicklyJudged
-  const report = yield* killableIf(isLong || (given.runs === 1 && given.vary.texts.length === 0), Effect.sync(assess))
+  const isOnly = given.runs === 1 && given.vary.texts.length === 0 && given.challenge.length <= 1
+  const report = yield* killableIf(isLong || isOnly, Effect.sync(assess))
   const done = yield* killableIf(isLong, Job.finish(report, { ...job, hasScript: true }, { evidence: true }))
   const files = [...done.files, ...(yield* toNotWritten(logs.written))]
   return divergence === undefined
@@ -206,8 +211,48 @@ const prepareProgram = Effect.fnUntraced(function* ({ args, bin, lockstep, nemes
   )
 })
 
+/** The flags of a command line with those of its challenge. The nodes may have any names, if their number is right. */
+const applyChallenge = Effect.fnUntraced(function* (given: ParsedFlags, challenge: Challenge) {
+  const { clientsPerNode, consistencyModels = given.consistency_models, node_count } = challenge
+  const written = Vary.writtenNames(given.vary)
+  const { names } = yield* NodeNameFlags.resolve(given)
+  const nodeFlags = Record.keys(NodeNameFlags.described)
+  const forNodeFlags = (count: number) => Record.fromIterableWith(nodeFlags, (name) => [name, count])
+  yield* ChallengeFlag.check(challenge, {
+    written,
+    given: {
+      ...given,
+      ...forNodeFlags(names.length),
+      concurrency: TestFlags.countClients(given.concurrency, node_count)
+    },
+    fixed: {
+      ...forNodeFlags(node_count),
+      concurrency: clientsPerNode * node_count,
+      consistency_models: consistencyModels
+    },
+    formatPlain: (words) =>
+      [
+        `${Process.executablePath()} test`,
+        ...words,
+        `--bin ${quote(given.bin ?? "FILE")}`,
+        ...(given.args.length === 0 ? [] : ["--", ...given.args.map(quote)])
+      ].join(" ")
+  })
+  const hasOwnNodes = nodeFlags.some((name) => written.includes(flagOf(name)))
+  const applied: ParsedFlags = {
+    ...given,
+    ...ChallengeFlag.settingsOf(challenge),
+    node_count: hasOwnNodes ? given.node_count : Option.some(node_count),
+    concurrency: `${clientsPerNode}n`,
+    consistency_models: consistencyModels
+  }
+  return applied
+})
+
 /** Validates a command line, and plans its runs. They write their files into `folder`. */
-const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
+const plan = Effect.fnUntraced(function* (parsed: ParsedFlags, folder: string | undefined) {
+  const [challenge] = parsed.challenge
+  const given = challenge === undefined ? parsed : yield* applyChallenge(parsed, challenge)
   const { runs, script, tries } = given
   if (tries > 1 && script === undefined) {
     return yield* Process.usage("--tries: is for --script; --runs tries several seeds")
@@ -221,6 +266,7 @@ const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | u
     return {
       ...run,
       program,
+      challenge,
       folder: folder && Folder.pathOfRun(folder, runs === 1, run.scenario.seed),
       isRepeated: index === 0
     }
@@ -265,13 +311,14 @@ const execute = Effect.fnUntraced(function* (
   const { args, runs, show, vary } = given
   const format = yield* OutputFlags.check(given)
   const folder = Option.getOrUndefined(given.out)
+  const implied = yield* ChallengeFlag.toParameters(given)
   const { all, origin } = yield* Vary.plan(
-    { command: "test", config: flags, docs, given, vary, args, runs, folder },
+    { command: "test", config: flags, docs, given, vary, implied, args, runs, folder },
     plan
   )
   yield* FaultFlags.checkVariants(vary, all)
   const programs = all.map(({ jobOf }) => jobOf(0).program)
-  if (vary.texts.length > 0) yield* Effect.forEach(programs, checkExists)
+  if (all[0]?.variant !== undefined) yield* Effect.forEach(programs, checkExists)
   if (folder !== undefined) yield* Folder.prepare(folder, given.force)
   if (given.shrink) yield* shrinkFirstFailure(given, Arr.getUnsafe(all, 0))
   let notStarted: Program.Program | undefined
@@ -306,10 +353,14 @@ export const test = Command.make("test", flags, (given) =>
 ).pipe(
   Command.withDescription(
     "Runs executables as the nodes of a cluster and checks them as Maelstrom does. " +
-      "Exit code 0 if every run is valid and complete, 1 if not, 3 if the nodes cannot be run or files cannot be written. " +
+      "Exit code 0 if every run is valid and complete and within the limits of its --challenge, 1 if not, 3 if the nodes cannot be run or files cannot be written. " +
       "In real time, two runs with one seed are similar; with --virtual-time, they are identical."
   ),
   Command.withExamples([
+    {
+      command: `${Process.executablePath()} test --challenge 3d --bin ./node.py`,
+      description: "A challenge of Gossip Glomers, with its limits"
+    },
     {
       command: `${Process.executablePath()} test -w echo --bin ./node.py --time-limit 5`,
       description: "Five nodes of your own, in any language"

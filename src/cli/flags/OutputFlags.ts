@@ -60,6 +60,7 @@ interface Given {
   readonly show: ReadonlyArray<Column> | undefined
   readonly runs: number
   readonly shrink: boolean
+  readonly challenge: ReadonlyArray<unknown>
   readonly vary: { readonly texts: ReadonlyArray<string> }
 }
 
@@ -67,7 +68,8 @@ interface Given {
 export const check = Effect.fnUntraced(function* (given: Given) {
   const format = yield* formatOf(given)
   if (given.csv && given.shrink) return yield* Process.usage("--csv and --shrink: a shrunk run has no row; use --json")
-  const hasTable = format === "text" && !given.shrink && (given.runs > 1 || given.vary.texts.length > 0)
+  const hasTable =
+    format === "text" && !given.shrink && (given.runs > 1 || given.vary.texts.length > 0 || given.challenge.length > 1)
   if (given.show === undefined || hasTable || given.csv) return format
   return yield* Process.usage(
     "--show: chooses the columns of --runs, --vary or --csv, and cannot be combined with --json or --shrink"

@@ -8,6 +8,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import { lockstepKinds } from "../../harness/faults/Fault.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Range from "../../node/text/Range.ts"
+import * as ChallengeFlag from "./ChallengeFlag.ts"
 import * as Flags from "./Flags.ts"
 import * as NodeNameFlags from "./NodeNameFlags.ts"
 import * as OutputFlags from "./OutputFlags.ts"
@@ -37,6 +38,12 @@ export const parseConcurrency = (text: string): Concurrency => ({
   count: Number.parseInt(text, 10),
   isPerNode: text.endsWith("n")
 })
+
+/** The number of clients that a valid `--concurrency` gives to this many nodes. */
+export const countClients = (text: string, nodeCount: number): number => {
+  const { count, isPerNode } = parseConcurrency(text)
+  return isPerNode ? count * nodeCount : count
+}
 
 /** `--concurrency`, with this default. */
 export const concurrency = <const Default extends string | undefined>(
@@ -101,6 +108,7 @@ const unlimited = Range.number(0, 1e9)
 /** The flags, as the documentation shows them. */
 export const described = {
   workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
+  challenge: ChallengeFlag.described,
   bin: Flags.describe("--bin FILE", "The program that each node runs; required", Flags.optionalText("bin", "file")),
   virtual_time: Flags.toggle(
     "virtual-time",

@@ -50,6 +50,7 @@ const fixedFlags = new Set(
     "test-count",
     "tries",
     "workload",
+    "challenge",
     "script",
     "shrink",
     "explain",
@@ -87,6 +88,8 @@ export interface Options<Config extends Command.Command.Config> {
   /** The parsed flags, and among them the value of `--vary`. */
   readonly given: Command.Command.Config.Infer<Config>
   readonly vary: Vary
+  /** The parameters that another flag varies, as `--challenge 3` does. They come first. Default: none. */
+  readonly implied?: ReadonlyArray<Variant.Parameter>
   /** The output folder; undefined if no files are wanted. */
   readonly folder: string | undefined
 }
@@ -126,7 +129,7 @@ const parseArguments = Effect.fnUntraced(function* <Config extends Command.Comma
 
 /** The parameters of all `--vary`. Fails if one of them is invalid, or if they make too many runs. */
 const parseParameters = Effect.fnUntraced(function* (line: CommandLine) {
-  const { runs, vary } = line
+  const { implied = [], runs, vary } = line
   if (vary.written["shrink"]?.at(-1) === "true") return yield* refuse("and --shrink: shrink one variant alone")
   const parameters = yield* Effect.forEach(vary.texts, parseParameter)
   const repeat = firstRepeat(parameters.map(({ name }) => name))
@@ -135,8 +138,9 @@ const parseParameters = Effect.fnUntraced(function* (line: CommandLine) {
     const reason = whyInvalid(name, line)
     if (reason !== undefined) return yield* refuse(`${name}: ${reason}`)
   }
-  const total = parameters.reduce((count, { values }) => count * values.length, runs)
-  if (total <= ScenarioFlags.maxRuns) return parameters
+  const all = [...implied, ...parameters]
+  const total = all.reduce((count, { values }) => count * values.length, runs)
+  if (total <= ScenarioFlags.maxRuns) return all
   return yield* refuse(
     `${runs === 1 ? "makes" : "and --runs make"} ${Words.number(total)} runs; the limit is ${Words.number(ScenarioFlags.maxRuns)}`
   )
@@ -180,18 +184,20 @@ export const plan = Effect.fnUntraced(function* <Config extends Command.Command.
   options: Options<Config>,
   planOne: (given: Command.Command.Config.Infer<Config>, folder: string | undefined) => Effect.Effect<Planned, E, R>
 ) {
-  const { folder, given, vary } = options
+  const { folder, given, implied = [], vary } = options
   const planVariant = (combination: Variant.Combination, index: number) =>
     parseArguments(options, argumentsOf(options, combination)).pipe(
       Effect.flatMap((parsed) => planOne(parsed, folder && `${folder}/${Folder.nameOfVariant(index)}`)),
       Effect.mapBoth({
         onSuccess: (planned) => ({ ...planned, variant: combination.variant }),
         onFailure: (error) =>
-          isRefusal(error) ? refuse(`${Variant.format(combination.variant)}: ${error.message}`) : error
+          isRefusal(error) && vary.texts.length > 0
+            ? refuse(`${Variant.format(combination.variant)}: ${error.message}`)
+            : error
       })
     )
   const all: ReadonlyArray<Planned & { readonly variant: Variant.Variant | undefined }> =
-    vary.texts.length === 0
+    vary.texts.length + implied.length === 0
       ? [{ ...(yield* planOne(given, folder)), variant: undefined }]
       : yield* Effect.forEach(Variant.grid(yield* parseParameters(options)), planVariant)
   return { all, origin: originOf(options) }

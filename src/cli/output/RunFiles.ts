@@ -12,6 +12,7 @@ import * as CurveCsv from "../../harness/comparison/CurveCsv.ts"
 import * as ComparisonPage from "../../harness/comparison/Page.ts"
 import type { Comparison } from "../../harness/comparison/Rows.ts"
 import * as Pending from "../../harness/history/Pending.ts"
+import type * as Challenge from "../../harness/report/Challenge.ts"
 import type { Parent } from "../../harness/report/page/Html.ts"
 import { page } from "../../harness/report/page/Page.ts"
 import { pageData } from "../../harness/report/page/PageData.ts"
@@ -58,7 +59,8 @@ export const write = Effect.fnUntraced(function* (
   result: Report<Told>,
   command: string,
   hasScript = false,
-  parent?: Parent
+  parent?: Parent,
+  challenge?: Challenge.Outcome
 ) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -74,13 +76,16 @@ export const write = Effect.fnUntraced(function* (
     Effect.andThen(Stream.run(bytes, fs.sink(path.join(folder, name))), written(name))
   yield* fs.writeFileString(path.join(folder, markerFile), "")
   return yield* Effect.all([
-    save("index.html", page(pageData(result, command), parent)),
+    save("index.html", page({ ...pageData(result, command), challenge }, parent)),
     ...(hasScript ? [save(scriptFile, Script.format(Script.fromReport(result)))] : []),
     saveBytes("operations.jsonl", lines(Pending.allOperations(result.history))),
     shouldCompress(transmissions)
       ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))
       : saveBytes(plainMessages, lines(transmissions)),
-    save(markerFile, `${JSON.stringify({ scenario: result.scenario, ...outline(result), faults }, null, 2)}\n`)
+    save(
+      markerFile,
+      `${JSON.stringify({ scenario: result.scenario, ...outline(result), challenge, faults }, null, 2)}\n`
+    )
   ])
 })
 

@@ -8,6 +8,7 @@ import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Runtime from "effect/Runtime"
 import type * as Scope from "effect/Scope"
+import * as Challenge from "../../harness/report/Challenge.ts"
 import * as TextReport from "../../harness/report/TextReport.ts"
 import { explain } from "../../harness/report/Explain.ts"
 import * as Report from "../../harness/checker/Report.ts"
@@ -38,6 +39,8 @@ export interface Spec {
   readonly hasScript?: boolean
   /** The comparison that the run belongs to, for its page. Default: none. */
   readonly parent?: Parent | undefined
+  /** The challenge that the run must pass. Default: none. */
+  readonly challenge?: Challenge.Goal | undefined
 }
 
 /** The specification of a simulated run. */
@@ -68,20 +71,26 @@ export type OnProgress = (progress: Simulation.Progress) => Effect.Effect<void>
 /** Formats the report of a run, and writes its files. Fails if they cannot be written. */
 export const finish = Effect.fnUntraced(function* (
   result: Report.Report<Scenario.Told>,
-  { command, folder, hasScript, parent }: Spec,
+  { challenge: goal, command, folder, hasScript, parent }: Spec,
   options: TextReport.Options,
   values: ReadonlyArray<Value> = []
 ) {
+  const challenge = goal && Challenge.assess(goal, result)
   const files =
     folder === undefined
       ? []
-      : yield* Effect.mapError(RunFiles.write(folder, result, command, hasScript, parent), (error) =>
+      : yield* Effect.mapError(RunFiles.write(folder, result, command, hasScript, parent, challenge), (error) =>
           Folder.notWritten(folder, error)
         )
   const traces = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
+  const run = Summary.runOf(result)
   const done: Result = {
-    ...Summary.runOf(result),
-    report: TextReport.account(result, { ...options, settingNames: "flags" }),
+    ...run,
+    outline: { ...run.outline, ...(challenge && { challenge }) },
+    report: [
+      ...TextReport.account(result, { ...options, settingNames: "flags" }),
+      ...(challenge === undefined ? [] : Challenge.formatLines(result.verdict, challenge))
+    ],
     explanation: traces.flatMap((sentence) => Terminal.paragraph(sentence)),
     files
   }

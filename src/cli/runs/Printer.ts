@@ -5,13 +5,13 @@
 import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as StormWarning from "../../harness/checker/storm/StormWarning.ts"
 import * as Csv from "../../harness/comparison/Csv.ts"
 import * as Rows from "../../harness/comparison/Rows.ts"
 import * as Compared from "../../harness/comparison/Runs.ts"
 import { table } from "../../harness/comparison/Table.ts"
 import * as Variant from "../../harness/comparison/Variant.ts"
+import { hasPassed } from "../../harness/report/Challenge.ts"
 import type { Column } from "../../harness/report/Figure.ts"
 import type { Parent } from "../../harness/report/page/Html.ts"
 import { overview } from "../../harness/report/page/Overview.ts"
@@ -51,8 +51,8 @@ export interface PrintedRun extends Run {
   readonly hasDiverged: boolean
 }
 
-/** Whether a run is not valid, or not complete. */
-export const isFailed = ({ outline }: Run): boolean => !isPassed(outline)
+/** Whether a run is not valid, is not complete, or has missed a limit of its challenge. */
+export const isFailed = ({ outline }: Run): boolean => !hasPassed(outline)
 
 /** How the runs are printed. */
 export interface Options {

@@ -15,7 +15,7 @@ import type { OnProgress, Result, Spec } from "./Job.ts"
 import * as Printer from "./Printer.ts"
 import * as Progress from "./Progress.ts"
 
-/** A run was invalid or incomplete, or `plan` has no settings that meet its limits: exit code 1. */
+/** A run was invalid or incomplete or failed its challenge, or `plan` has no settings that meet its limits: exit code 1. */
 export class RunFailed extends Data.TaggedError("RunFailed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 1
   /** The message has already been printed. */
@@ -37,10 +37,14 @@ const conclude = Effect.fnUntraced(function* (
   const failed = printed.filter(Printer.isFailed)
   const [first] = failed
   if (first === undefined) return
-  const which = isOnly ? "the run is" : `${failed.length} of ${printed.length} runs are`
+  const which = isOnly ? "the run" : `${failed.length} of ${printed.length} runs`
+  const fault =
+    first.outline.challenge === undefined
+      ? `${isOnly ? "is" : "are"} not valid and complete`
+      : "did not pass the challenge"
   const isRepeatable = time === "virtual" && !printed.some(({ hasDiverged }) => hasDiverged)
   const again = isRepeatable ? `repeats ${isOnly ? "it" : "the first"}` : "tries again"
-  const message = `${which} not valid and complete; this ${again}:\n  ${first.command}`
+  const message = `${which} ${fault}; this ${again}:\n  ${first.command}`
   yield* Console.error(message)
   const hasRun = printed.every(({ outline: { failures = [] } }) => failures.every((failure) => failure.hasRun))
   return yield* hasRun ? new RunFailed({ message }) : new NotRun({ message })

@@ -25,7 +25,8 @@ export interface Origin {
   readonly pageOf?: (index: number) => string
 }
 
-const hasPassedAllRuns = ({ complete, runs, valid }: Rows.Row): boolean => valid === runs && complete === runs
+const hasPassedAllRuns = ({ complete, runs, passed = runs, valid }: Rows.Row): boolean =>
+  valid === runs && complete === runs && passed === runs
 
 /** The values of a parameter in the order of a chart's axis: numbers ascending, and texts as they were given. */
 const valuesOf = (rows: ReadonlyArray<Rows.Row>, name: string): ReadonlyArray<string | number> => {
@@ -105,7 +106,8 @@ const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>, pa
 
 const verdictOf = ({ rows }: Rows.Comparison): string => {
   const count = Arr.countBy(rows, hasPassedAllRuns)
-  return `<span class="verdict">${badge(count === rows.length, `${count} of ${rows.length} valid and complete in every run`)}</span>`
+  const goal = rows[0]?.passed === undefined ? "valid and complete" : "passed"
+  return `<span class="verdict">${badge(count === rows.length, `${count} of ${rows.length} ${goal} in every run`)}</span>`
 }
 
 const curveSection = `<section><h2>Infection curve</h2>

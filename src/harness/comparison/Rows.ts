@@ -27,6 +27,12 @@ export interface Row {
   readonly valid: number
   readonly complete: number
   /**
+   * How many runs passed their challenge of Gossip Glomers. Absent without `--challenge`.
+   *
+   * @since 0.13.0
+   */
+  readonly passed?: number
+  /**
    * The figures for which at least one run counts, by key. A key is the figure's label on the page in snake case, such
    * as `coverage`, `messages_per_request` or `spread_time_median`. A checker's figure `lost` is `checker.lost`.
    */
@@ -79,14 +85,16 @@ export const namesOf = ({ rows }: Comparison): ReadonlyArray<string> => Object.k
 /** A column that counts the runs or values of a row that have some property. */
 export interface Count {
   readonly label: string
-  readonly field: "valid" | "complete"
+  readonly field: "valid" | "complete" | "passed"
 }
 
 /** The columns before the figures. */
-export const countsOf = ({ of }: Comparison): ReadonlyArray<Count> =>
+export const countsOf = ({ of, rows }: Comparison): ReadonlyArray<Count> =>
   of === "values"
     ? [{ label: "reached all", field: "complete" }]
-    : (["valid", "complete"] as const).map((field) => ({ label: field, field }))
+    : (["valid", "complete", "passed"] as const)
+        .filter((field) => field !== "passed" || rows[0]?.passed !== undefined)
+        .map((field) => ({ label: field, field }))
 
 /** How many runs or values all rows have. */
 export const countRuns = ({ rows }: Comparison): number => rows.reduce((sum, { runs }) => sum + runs, 0)
@@ -98,7 +106,7 @@ export const formatSize = (comparison: Comparison): string => {
 }
 
 /** Says how many runs of a variant have some property, as in `19/20`. */
-export const formatCount = (row: Row, { field }: Count): string => `${number(row[field])}/${number(row.runs)}`
+export const formatCount = (row: Row, { field }: Count): string => `${number(row[field] ?? 0)}/${number(row.runs)}`
 
 /** One decimal, or as many as tell a share from 0 % and 100 %: in a large cluster, 99.9999 % is a common coverage. */
 const decimalsOf = (share: number): number => {

@@ -3,6 +3,7 @@
  */
 import * as Arr from "effect/Array"
 import * as Curve from "../checker/propagation/Curve.ts"
+import { hasPassed } from "../report/Challenge.ts"
 import type { Column, Figure } from "../report/Figure.ts"
 import * as RunWarnings from "../report/RunWarnings.ts"
 import { valueOf } from "../report/RunTable.ts"
@@ -20,11 +21,14 @@ export interface Results {
   readonly runs: ReadonlyArray<Summary.Run>
 }
 
+const hasChallenge = (runs: Results["runs"]): boolean => runs[0]?.outline.challenge !== undefined
+
 const toRow = ({ runs, variant }: Results): Row => ({
   variant,
   runs: runs.length,
   valid: Arr.countBy(runs, ({ outline }) => outline.valid === true),
   complete: Arr.countBy(runs, ({ outline }) => outline.complete),
+  ...(hasChallenge(runs) && { passed: Arr.countBy(runs, ({ outline }) => hasPassed(outline)) }),
   figures: Summary.measures(runs),
   curve: Curve.mean(
     runs.flatMap(({ curve, outline }) => (curve && Summary.countsFor(outline, "coverage") ? [curve] : []))
@@ -72,20 +76,23 @@ export const toComparison = (
 /** The lines of the CSV: the header, and a line for each run, with all of its figures or with the `chosen` ones. */
 export const toLines = (results: ReadonlyArray<Results>, chosen?: ReadonlyArray<Column>): ReadonlyArray<Csv.Line> => {
   const columns = chosen ?? columnsOf(results.flatMap(({ runs }) => runs.flatMap(({ figures }) => figures)))
+  const passedHeader = hasChallenge(results[0]?.runs ?? []) ? ["passed"] : []
   return [
     [
       ...Object.keys(results[0]?.variant ?? {}),
       "seed",
       "valid",
       "complete",
+      ...passedHeader,
       ...columns.map(({ key }) => key),
       "aborted"
     ],
     ...results.flatMap(({ runs, variant }) =>
       runs.map((run) => {
-        const { complete, failures, seed, valid } = run.outline
+        const { challenge, complete, failures, seed, valid } = run.outline
+        const passed = Arr.fromNullishOr(challenge?.passed)
         const figures = columns.map((column) => valueOf(run, column))
-        return [...Object.values(variant), seed, valid, complete, ...figures, failures !== undefined]
+        return [...Object.values(variant), seed, valid, complete, ...passed, ...figures, failures !== undefined]
       })
     )
   ]

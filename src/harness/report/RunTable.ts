@@ -6,6 +6,7 @@ import * as Arr from "effect/Array"
 import { isPassed } from "../checker/Judgement.ts"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Words from "../../node/text/Words.ts"
+import * as Challenge from "./Challenge.ts"
 import * as Column from "./Column.ts"
 import { type Column as FigureColumn, format } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
@@ -87,9 +88,12 @@ export const valueOf = ({ figures }: Run, column: FigureColumn): number | undefi
 
 /** The row of a run. It has all figures of the run, also those for which the run does not count in the footer. */
 export const row = (run: Run, columns = columnsOf(run.outline)): string => {
-  const { complete, seed, valid } = run.outline
+  const { challenge, complete, seed, valid } = run.outline
   // The longest verdict would take a third of the terminal.
-  const verdict = TextReport.verdictOf(valid, complete).replace("validity unknown", "unknown")
+  const verdict =
+    challenge === undefined
+      ? TextReport.verdictOf(valid, complete).replace("validity unknown", "unknown")
+      : Challenge.formatVerdict(run.outline)
   return formatLine(String(seed), verdict, columns, (column) => {
     const value = valueOf(run, column)
     return value === undefined ? "—" : formatCell(column, value)
@@ -142,12 +146,13 @@ export const footer = (done: ReadonlyArray<Run>, runs: number, options: FooterOp
     outlines.length === runs
       ? `${Words.number(runs)} runs`
       : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
+  const passed = outlines[0].challenge === undefined ? "" : `, passed ${count(Challenge.hasPassed)}`
   return [
     "",
     ...(["mean", "min", "max"] as const).map(lineOf),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
     ...RunWarnings.of(outlines, shown).flatMap((warning) => Terminal.entry("warning: ", warning)),
-    `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
+    `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}${passed}`
   ]
 }

@@ -11,6 +11,7 @@ import type { Curve } from "../checker/propagation/Curve.ts"
 import * as Reach from "../checker/propagation/Reach.ts"
 import type { Spread } from "../checker/propagation/Spread.ts"
 import * as Report from "../checker/Report.ts"
+import type * as Challenge from "./Challenge.ts"
 import type { Figure } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
 import { type Measure, type Statistics, statistics } from "./Statistics.ts"
@@ -47,8 +48,11 @@ const broadcastOutline = (report: Traced.TracedReport) => {
   }
 }
 
-/** The fields of a run's JSON output that all workloads have, and `spread` if its values can be traced. */
-export type Outline = ReturnType<typeof generalOutline> & { readonly spread?: Spread }
+/** The fields of a run's JSON output that all workloads have, `spread` if its values can be traced, and `challenge`. */
+export type Outline = ReturnType<typeof generalOutline> & {
+  readonly spread?: Spread
+  readonly challenge?: Challenge.Outcome
+}
 
 /** The JSON output of a run: its report without the history, and without the figures of a trace that failed. */
 export const outline = (report: Report.Report): Outline => {
@@ -72,7 +76,16 @@ export const runOf = (report: Report.Report): Run => {
 }
 
 /** The figures of the verdict, and those of the checkers that count anomalies. More time would not have undone them. */
-const provenByAborted = new Set(["valid", "complete", "defect_count", "anomalies", "duplicated", "lost", "wrong"])
+const provenByAborted = new Set([
+  "valid",
+  "complete",
+  "challenge.passed",
+  "defect_count",
+  "anomalies",
+  "duplicated",
+  "lost",
+  "wrong"
+])
 
 /**
  * Whether a run counts for a figure in a summary. `name` is the figure's key, such as `checker.lost`, or its path in

@@ -1,10 +1,13 @@
 /**
  * The commands with which the challenges of Gossip Glomers test a node. A node that was written for one may rely on
- * its settings.
+ * its settings. `--challenge` runs them, and a search compares a failing run with them.
  */
+import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
 import type * as Models from "../checker/txn/Models.ts"
 import * as Scenario from "../drivers/Scenario.ts"
+import type { Goal, Limit } from "../report/Challenge.ts"
+import type * as Workloads from "../workload/Workloads.ts"
 import { fromScenario, type Script } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
 import type { Failure } from "./Trial.ts"
@@ -18,10 +21,9 @@ export interface Values extends Pick<
 }
 
 /** The command of a challenge. */
-export interface Challenge extends Values, Pick<Scenario.Scenario, "availability" | "nemesis"> {
-  /** Its number, such as `3b`. */
-  readonly name: string
-  readonly workload: string
+export interface Challenge extends Goal, Values, Pick<Scenario.Scenario, "availability"> {
+  readonly workload: Workloads.Name
+  readonly nemesis: ReadonlyArray<"partition">
   readonly consistencyModels?: ReadonlyArray<Models.Name>
 }
 
@@ -35,10 +37,17 @@ const usual = {
   topology: "grid"
 } as const
 const nemesis = ["partition"] as const
-const uniqueIds = { ...usual, workload: "unique-ids", rate: 1000, time_limit: 30_000, availability: 1 }
-const broadcast = { ...usual, workload: "broadcast", rate: 10 }
-const kafka = { ...usual, workload: "kafka", clientsPerNode: 2, rate: 1000 }
+const uniqueIds = { ...usual, workload: "unique-ids", rate: 1000, time_limit: 30_000, availability: 1 } as const
+const broadcast = { ...usual, workload: "broadcast", rate: 10 } as const
+const efficient = { ...broadcast, node_count: 25, rate: 100, latency: 100 }
+const kafka = { ...usual, workload: "kafka", clientsPerNode: 2, rate: 1000 } as const
 const txn = { ...kafka, workload: "txn-rw-register", availability: 1, consistencyModels: ["read-uncommitted"] } as const
+
+const limitsOf = (messages: number, medianMs: number, maxMs: number): ReadonlyArray<Limit> => [
+  { label: "messages per request", below: messages },
+  { label: "stable latency, median", below: medianMs },
+  { label: "stable latency, at most", below: maxMs }
+]
 
 /** For each workload, the main challenge comes first. */
 export const challenges: ReadonlyArray<Challenge> = [
@@ -47,29 +56,47 @@ export const challenges: ReadonlyArray<Challenge> = [
   { ...broadcast, name: "3b", node_count: 5 },
   { ...broadcast, name: "3c", node_count: 5, nemesis },
   { ...broadcast, name: "3a", node_count: 1 },
-  { ...broadcast, name: "3d", node_count: 25, rate: 100, latency: 100 },
+  { ...efficient, name: "3d", limits: limitsOf(30, 400, 600) },
+  { ...efficient, name: "3e", limits: limitsOf(20, 1000, 2000) },
   { ...usual, name: "4", workload: "g-counter", node_count: 3, rate: 100, nemesis },
   { ...kafka, name: "5b", node_count: 2 },
+  { ...kafka, name: "5c", node_count: 2 },
   { ...kafka, name: "5a", node_count: 1 },
   { ...txn, name: "6b", node_count: 2, nemesis },
   { ...txn, name: "6c", node_count: 2, nemesis, consistencyModels: ["read-committed"] },
   { ...txn, name: "6a", node_count: 1 }
 ]
 
+/** The number of the challenge that a part belongs to: 3 for 3b. */
+const numberOf = ({ name }: Challenge): string => name.charAt(0)
+
+/** The names of all challenges and of their parts, in order. */
+export const names: ReadonlyArray<string> = Arr.dedupe(
+  challenges.flatMap((one) => [numberOf(one), one.name])
+).toSorted()
+
+/** The challenge with this name, or all its parts in order. Empty if there is no such challenge. */
+export const named = (name: string): ReadonlyArray<Challenge> =>
+  challenges
+    .filter((one) => one.name === name || numberOf(one) === name)
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+
 /** The run that `test` makes with the command of a challenge. `quietMs` is the quiet period of its workload. */
 export const toScript = (challenge: Challenge, quietMs: number): Script =>
   fromScenario(challenge.workload, {
     ...Scenario.defaults,
-    ...Struct.omit(challenge, ["name", "workload", "clientsPerNode", "consistencyModels"]),
+    ...Struct.omit(challenge, ["name", "limits", "workload", "clientsPerNode", "consistencyModels"]),
     concurrency: challenge.clientsPerNode * challenge.node_count,
     quiet: quietMs
   })
 
 /**
  * 3c is 3b with faults, and 6c is 6b with a stronger model. From each pair, this accepts only the challenge that
- * matches the script's faults or consistency models.
+ * matches the script's faults or consistency models. 3e and 5c only repeat the commands of 3d and 5b.
  */
 const fits = ({ name }: Challenge, { consistency_models = [], faults }: Script): boolean =>
+  name !== "3e" &&
+  name !== "5c" &&
   name !== (faults.length === 0 ? "3c" : "3b") &&
   name !== (consistency_models.every((model) => model === "read-uncommitted") ? "6c" : "6b")
 

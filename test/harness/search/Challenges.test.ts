@@ -9,16 +9,18 @@ import { failure, script } from "./Outcomes.ts"
 /** `--rate 5` is the default. */
 const normalize = (flags: ReadonlyArray<string>): string =>
   flags
-    .filter((flag) => flag !== "--rate 5" && !flag.startsWith("--bin"))
+    .filter((flag) => flag !== "--rate 5")
     .toSorted()
     .join(" ")
 
 it("the Gossip Glomers challenges that a search knows have the same flags as in the manual", () => {
   const page = readFileSync(new URL("../../../docs/tester/GLOMERS.md", import.meta.url), "utf8")
-  const commands = page.match(/(?<=^maelstrom-gossip test ).*--bin \.\/node\.py.*$/gm) ?? []
+  const rows = [...page.matchAll(/^\| ([\w, ]+?) +\| `(-w .*)`/gm)]
   assert.sameMembers(
-    challenges.map(flagsOf).map(normalize),
-    commands.map((one) => normalize(one.split(/ (?=-)/)))
+    challenges.map((one) => `${one.name} ${normalize(flagsOf(one))}`),
+    rows.flatMap(([, names = "", flags = ""]) =>
+      names.split(", ").map((name) => `${name} ${normalize(flags.split(/ (?=-)/))}`)
+    )
   )
 })
 
@@ -27,6 +29,17 @@ it("a challenge's script has its rate, length, clients and faults, but not the e
   const load = { rate: 1000, time_limit: 20_000, concurrency: 4, nemesis: ["partition"], availability: 1 } as const
   const rest = { seed: 1, quiet: 0, requests: [], faults: [], fates: [] }
   assert.deepStrictEqual(scripts, [{ workload: "txn-rw-register", nodes: ["n0", "n1"], ...load, ...rest }])
+})
+
+it.each([
+  { workload: "broadcast", node_count: 25, names: ["3d"] },
+  { workload: "kafka", node_count: 2, names: ["5b"] }
+])("a search of $workload on $node_count nodes cites only $names", ({ names, node_count, workload }) => {
+  const cited = candidatesFor({ ...failure, script: { ...script, workload } }, { node_count })
+  assert.deepStrictEqual(
+    cited.map(({ name }) => name),
+    names
+  )
 })
 
 it.each<[string, Partial<Script>]>([

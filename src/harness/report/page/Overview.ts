@@ -3,9 +3,9 @@
  *
  * Clicking a column header sorts the rows. Without JavaScript they are in seed order.
  */
-import { isPassed } from "../../checker/Judgement.ts"
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../node/text/Words.ts"
+import { formatVerdict, hasPassed } from "../Challenge.ts"
 import type { Column } from "../Figure.ts"
 import * as RunWarnings from "../RunWarnings.ts"
 import * as RunTable from "../RunTable.ts"
@@ -82,15 +82,16 @@ export const warningParagraphs = (warnings: ReadonlyArray<string>): string =>
   warnings.map((warning) => `<p><strong>Warning:</strong> ${escape(warning)}.</p>`).join("")
 
 const row = (run: Run, { columns, pageOf }: OverviewData): ReadonlyArray<string> => {
-  const { complete, seed, valid } = run.outline
-  const isGood = isPassed(run.outline)
+  const { challenge, complete, seed, valid } = run.outline
+  const isGood = hasPassed(run.outline)
   const verdict = `${valid === true ? "valid" : valid === false ? "not valid" : "validity unknown"}, ${complete ? "complete" : "not complete"}`
+  const outcome = challenge === undefined ? verdict : formatVerdict(run.outline).toLowerCase()
   const cells = columns.map((column) => {
     const value = RunTable.valueOf(run, column)
     return sortableCell(value === undefined ? "—" : RunTable.formatCell(column, value), value)
   })
   const link = sortableCell(`<a href="${escape(pageOf(seed))}">${seed}</a>`, seed)
-  return [link, `<td data-value="${isGood ? 1 : 0}">${badge(isGood, verdict)}</td>`, ...cells]
+  return [link, `<td data-value="${isGood ? 1 : 0}">${badge(isGood, outcome)}</td>`, ...cells]
 }
 
 /** The page as HTML. */
@@ -98,12 +99,14 @@ export const overview = (data: OverviewData): string => {
   const { columns, command, heading, parent, runs } = data
   const outlines = runs.map(({ outline }) => outline)
   const figures = measures(runs)
-  const [good, all] = [outlines.filter(isPassed).length, runs.length]
+  const [good, all] = [outlines.filter(hasPassed).length, runs.length]
+  const challenge = outlines[0]?.challenge
+  const goal = challenge === undefined ? "valid and complete" : `passed challenge ${challenge.name}`
   const hasStar = columns.some(({ key }) => isStarred(figures[key], all))
   return document(
     `maelstrom-gossip, ${number(all)} runs`,
     `<header>${backlink(parent)}
-<h1>${number(all)} runs <span class="verdict">${badge(good === all, `${number(good)} of ${number(all)} valid and complete`)}</span></h1>
+<h1>${number(all)} runs <span class="verdict">${badge(good === all, `${number(good)} of ${number(all)} ${goal}`)}</span></h1>
 <p>${sentence(heading)}</p>
 <pre>${escape(command)}</pre>
 ${warningParagraphs(RunWarnings.of(outlines))}

@@ -4,6 +4,7 @@
 import charting from "../../../../build/page/Charts.js.txt"
 import viewing from "../../../../build/page/View.js.txt"
 import * as Arr from "effect/Array"
+import * as Challenge from "./Challenge.ts"
 import { chartCredit } from "./Credit.ts"
 import { format, formatLatency } from "../Figure.ts"
 import type { Entry } from "../Figures.ts"
@@ -209,7 +210,7 @@ export const page = (data: PageData, parent?: Parent): string => {
 <p>${sentence(data.description)} · seed ${scenario.seed}</p>
 ${data.whyUnknown === "" ? "" : `<p>The validity is unknown${escape(data.whyUnknown)}.</p>`}${data.caveats.map((text) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
 ${terms(data)}${data.verdict.convergence_checked === false ? `<p>Convergence was ${notChecked}.</p>` : ""}
-</header>
+</header>${Challenge.section(data.verdict, data.challenge)}
 ${Findings.failures(data)}
 ${viewer(data)}
 ${Findings.warnings(data)}

@@ -16,6 +16,7 @@ import type { Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
+import type * as Challenge from "../Challenge.ts"
 import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
@@ -117,6 +118,8 @@ export interface PageData {
   readonly command: string
   readonly workload: string
   readonly verdict: Verdict
+  /** Absent for a run without a challenge. */
+  readonly challenge?: Challenge.Outcome | undefined
   /** The figures of the run. */
   readonly entries: ReadonlyArray<Figures.Entry>
   /** The errors that nodes sent, in at most three sentences. */

@@ -1,0 +1,19 @@
+/**
+ * The outcome of a run's challenge on its page: each figure beside its limit, and then whether the run has passed.
+ */
+import { capitalize } from "../../../node/text/Words.ts"
+import { formatLimit, formatValue, formatVerdict, type Judged, type Measured, type Outcome } from "../Challenge.ts"
+import { badge, escape, sentence } from "./Html.ts"
+
+const tile = (limit: Measured): string =>
+  `<div><dt>${escape(capitalize(limit.label))}</dt><dd>${sentence(formatValue(limit))}</dd>` +
+  `<small>${badge(limit.met, sentence(`${limit.met ? "below" : "not below"} ${formatLimit(limit)}`))}</small></div>`
+
+/** The section as HTML; empty for a run without a challenge. */
+export const section = (verdict: Judged, challenge: Outcome | undefined): string => {
+  if (challenge === undefined) return ""
+  const { limits, name, passed } = challenge
+  const tiles = limits.length === 0 ? "" : `<dl>\n${limits.map(tile).join("\n")}\n</dl>`
+  const outcome = badge(passed, formatVerdict({ ...verdict, challenge }).toLowerCase())
+  return `<section id="challenge">${tiles}<h2>Challenge ${escape(name)} <span class="verdict">${outcome}</span></h2></section>`
+}

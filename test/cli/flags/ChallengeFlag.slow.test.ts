@@ -1,0 +1,40 @@
+/** The limits of the challenges 3d and 3e, at their real size. */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { assertMentions } from "../../Mentions.ts"
+import { emptyFolder, file, live, run as execute } from "../../process/Executable.ts"
+import { run, simulate } from "../CommandLine.ts"
+
+it.live("a bare number runs all parts, and a missed limit fails its row, but not the verdict or judge", () =>
+  live(
+    Effect.gen(function* () {
+      const out = yield* emptyFolder
+      const { exitCode, stderr, stdout } = yield* simulate(`--challenge 3 --profile frugal --out ${out}`)
+      const rows = [...stdout.matchAll(/^(3\w) +1\/1 +1\/1 +(\d)\/1/gm)].map(([, name, passed]) => `${name} ${passed}`)
+      assert.deepStrictEqual([exitCode, rows], [1, ["3a 1", "3b 1", "3c 1", "3d 0", "3e 1"]])
+      assertMentions(stdout, "warning", "3d", "median", "400 ms")
+      assertMentions(stderr, "1 of 5", "simulate --challenge 3d --profile frugal --seed 1")
+      assertMentions(yield* file(out, "index.html"), "4 of 5 passed")
+
+      const folder = `${out}/variant-4`
+      const { challenge, complete, net, valid } = JSON.parse(yield* file(folder, "results.json"))
+      assert.deepStrictEqual([valid, complete, challenge.passed], [true, true, false])
+      const messages = { key: "messages_per_request", value: net.servers.msgs_per_op, below: 30, met: true }
+      assert.deepInclude(challenge.limits[0], messages)
+      const [section] = /<section id="challenge">.*?<\/section>/s.exec(yield* file(folder, "index.html")) ?? []
+      assertMentions(section, "below 30", "not below 400", "not below 600", "3d", "not passed")
+      assert.strictEqual((yield* run(["judge", folder])).exitCode, 0)
+    })
+  )
+)
+
+it.live("an executable passes a challenge in virtual time", () =>
+  live(
+    Effect.gen(function* () {
+      const args = "test --challenge 1 --virtual-time --bin test/harness/drivers/process/nodes/echo.cjs".split(" ")
+      const { exitCode, stdout } = yield* execute("", { args })
+      assertMentions(stdout, "echo: 1 node", "valid, complete", "challenge 1 passed")
+      assert.strictEqual(exitCode, 0)
+    })
+  )
+)
