@@ -15,7 +15,7 @@ import type { OnProgress, Result, Spec } from "./Job.ts"
 import * as Printer from "./Printer.ts"
 import * as Progress from "./Progress.ts"
 
-/** A run was invalid or incomplete or failed its challenge, or `plan` has no settings that meet its limits: exit code 1. */
+/** A run did not pass, or `plan` has no settings that meet its limits: exit code 1. */
 export class RunFailed extends Data.TaggedError("RunFailed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 1
   /** The message has already been printed. */

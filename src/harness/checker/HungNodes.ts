@@ -24,12 +24,8 @@ const minSilenceMs = 10_000
  * Whether timeouts prove nothing in this run, or are judged elsewhere. After a fault a correct node may back off for
  * long, and only liveness probes wait for that. An abort has cut the run short, and is a failure of its own.
  */
-const isExempt = ({ failures = [], faults, inputs, overload, recovery }: History): boolean =>
-  faults.length > 0 ||
-  (inputs?.fates ?? []).length > 0 ||
-  overload !== undefined ||
-  recovery?.hasProbes === true ||
-  failures.length > 0
+const isExempt = ({ failures = [], faults, overload, skipsHungNodes = false }: History): boolean =>
+  skipsHungNodes || faults.length > 0 || overload !== undefined || failures.length > 0
 
 /** The proof that a node hangs. */
 interface Hang {

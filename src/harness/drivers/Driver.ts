@@ -203,10 +203,12 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     return world.inflict(timed.fault)
   }
   const pending = (): ReadonlyArray<Op> => world.pending().filter((one) => !finalPhases.isProbe(one))
+  const skipsHungNodes = (scenario.fates ?? []).length > 0 || scenario.liveness_timeout !== undefined
   const history = (): History<Op> => {
     const whole = limit.report({
       ...finalPhases.amend(world.history()),
       ...backend.diagnostics?.(),
+      ...(skipsHungNodes && { skipsHungNodes }),
       ...(begunAt !== undefined && {
         inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
       })

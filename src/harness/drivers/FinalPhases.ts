@@ -95,7 +95,7 @@ export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op
   }
 
   const run: FinalPhases<Op>["run"] = (world, done) => {
-    const base: Recovery = { since: time.now, lateMs: undefined, hanging: [], hasProbes: livenessMs !== undefined }
+    const base: Recovery = { since: time.now, lateMs: undefined, hanging: [] }
     record = base
     const probe = (): void => {
       if (livenessMs === undefined) return done()

@@ -338,12 +338,6 @@ export interface Recovery {
    * that a node still answers. Probes are not among the operations of the history.
    */
   readonly hanging: ReadonlyArray<Operation>
-  /**
-   * Whether the run has a `liveness_timeout`, so that probes decide whether its nodes still answer. Default: false.
-   *
-   * @since 0.13.0
-   */
-  readonly hasProbes?: boolean
 }
 
 /**
@@ -467,6 +461,13 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.13.0
    */
   readonly isSimulated?: boolean
+  /**
+   * Whether the scenario exempts the run from the finding `hung-node`. With `fates`, a correct node may wait long for a
+   * lost message. With a `liveness_timeout`, probes decide whether the nodes still answer. Default: false.
+   *
+   * @since 0.13.0
+   */
+  readonly skipsHungNodes?: boolean
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

@@ -93,12 +93,11 @@ it.effect("a node whose output is no longer read does not count as hung", () =>
 it.effect("a run with a fault, a fate or an overloaded machine is not judged for hung nodes", () =>
   Effect.gen(function* () {
     assert.deepStrictEqual(outcomeOf(yield* run(nodes(hangs), { nemesis: ["partition"] })), passed)
-    const { history, scenario } = yield* run(nodes(hangs))
     const fates = [{ fate: "lost", cause: 1, src: "n0", dest: "n1", type: "tell" } as const]
-    const inputs = { begunAt: 0, clients: 3, faults: [], requests: [], fates }
-    for (const disturbed of [{ inputs }, { overload: "the machine was overloaded" }]) {
-      assert.deepStrictEqual(outcomeOf(Report.assess(scenario, uniqueIds, { ...history, ...disturbed })), passed)
-    }
+    assert.deepStrictEqual(outcomeOf(yield* run(nodes(hangs), { fates })), passed)
+    const { history, scenario } = yield* run(nodes(hangs))
+    const overloaded = { ...history, overload: "the machine was overloaded" }
+    assert.deepStrictEqual(outcomeOf(Report.assess(scenario, uniqueIds, overloaded)), passed)
   })
 )
 

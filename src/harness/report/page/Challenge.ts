@@ -15,5 +15,6 @@ export const section = (verdict: Judged, challenge: Outcome | undefined): string
   const { limits, name, passed } = challenge
   const tiles = limits.length === 0 ? "" : `<dl>\n${limits.map(tile).join("\n")}\n</dl>`
   const outcome = badge(passed, formatVerdict({ ...verdict, challenge }).toLowerCase())
-  return `<section id="challenge">${tiles}<h2>Challenge ${escape(name)} <span class="verdict">${outcome}</span></h2></section>`
+  const heading = `<h2>Challenge ${escape(name)} <span class="verdict">${outcome}</span></h2>`
+  return `<section id="challenge">${tiles}${heading}</section>`
 }
