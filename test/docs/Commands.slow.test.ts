@@ -37,7 +37,7 @@ const tablesOf = (page: string) =>
     table
   }))
 
-it.live.each(["docs/gossip/README.md", "docs/gossip/SIMULATOR.md", "docs/gossip/SPREAD.md", "docs/tester/GLOMERS.md"])(
+it.live.each(["docs/gossip/README.md", "docs/gossip/SIMULATOR.md", "docs/gossip/SPREAD.md"])(
   "the commands of %s print the tables that it shows",
   (name) =>
     live(

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Challenge from "../../../src/harness/report/Challenge.ts"
 import { named } from "../../../src/harness/search/Challenges.ts"
-import { assertMentions } from "../../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { assess, broadcast, history, read } from "../checker/Histories.ts"
 
 /** A run whose one value has this stable latency. */
@@ -23,6 +23,17 @@ it.each([
 ])("in challenge $name, a stable latency of $latencyMs ms meets the limits $met", ({ latencyMs, met, name }) => {
   const { limits, passed } = outcomeOf(name, runWith(latencyMs))
   assert.deepStrictEqual([limits.map((one) => one.met), passed], [met, met.every(Boolean)])
+})
+
+it("a text report shows each figure beside its limit, and then whether the challenge is passed", () => {
+  const report = runWith(450)
+  assertEachMentions(
+    Challenge.formatLines(report.verdict, outcomeOf("3d", report)),
+    ["messages per request", "0.00", "below 30"],
+    ["median", "450 ms", "NOT BELOW 400 ms"],
+    ["at most", "450 ms", "below 600 ms"],
+    ["3d", "NOT PASSED"]
+  )
 })
 
 it("a run that meets all limits does not pass if it is not complete", () => {
