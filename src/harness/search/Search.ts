@@ -179,7 +179,8 @@ export const search: <A, E, R, Op extends Operation>(
       return yield* new InvalidOptions({ message })
     }
     const trial = trialOf(options)
-    const scriptOf = (index: number) => Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))
+    const space = { fixed, nemesis, seed, workload: workload.name }
+    const scriptOf = (index: number) => Script.fromScenario(workload.name, Swarm.draw(space, index))
     const state = yield* Exploration.explore({
       run: (index, monitor) => Lateness.runAndSettle(trial, scriptOf(index), monitor),
       budget: { runs, timeMs: Infinity },

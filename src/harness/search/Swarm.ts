@@ -8,17 +8,19 @@
  */
 import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
-import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import * as Faults from "../faults/Fault.ts"
-import { logUniformInt, randomInt, shuffle, split } from "../faults/Sampling.ts"
+import { logUniformInt, randomInt, shuffle } from "../faults/Sampling.ts"
 import { KeyedRng } from "../world/Rng.ts"
+import * as Schedules from "./Schedules.ts"
 
 /** The settings of a scenario, without its faults and seed. */
 export type Settings = Partial<Omit<typeof Scenario.Scenario.Type, "nemesis" | "seed">>
 
 /** The scenarios that a search draws from. */
 export interface Space<Kind extends Faults.Kind> {
+  /** The name of the workload. Some workloads have shapes of their own. Default: only the shapes of all workloads. */
+  readonly workload?: string
   /** The kinds of fault that the nodes must survive. */
   readonly nemesis: ReadonlyArray<Kind>
   /** Settings that are the same in all runs. */
@@ -34,13 +36,41 @@ const pick = <const A>(random: Random.Random, values: readonly [A, ...Array<A>])
 
 /** The shapes (kinds of run) to choose from. A shape that is listed twice is twice as likely. */
 const shapes = ["light", "light", "overlap", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
-type Shape = (typeof shapes)[number] | "ring" | "sick"
+type Shape = (typeof shapes)[number] | "ring" | "sick" | "churn" | "bridge" | "wide"
 
 /** With a simulated NATS broker, runs cycle through these shapes. `undefined` stands for a random one of `shapes`. */
 const brokerShapes: ReadonlyArray<Shape | undefined> = [undefined, "ring", "sick", "ring"]
 
+type ShapeSettings = Settings & Pick<Scenario.Scenario, "rate" | "time_limit">
+
+/** The duration of the longest shapes, and of `test`. */
+const longestMs = 60_000
+
+/**
+ * The settings of a run with a fault about every election. The election timeout is unknown, so the interval between
+ * faults comes from a wide range, and the load and the duration follow from that interval.
+ *
+ * The load is only one or two requests per interval. A request that a new leader replicates repairs the logs of its
+ * followers. Figure 8 of the Raft paper needs leaders that lose their majority before that happens.
+ */
+const drawElections = (random: Random.Random, fixed: Settings): ShapeSettings => {
+  // In a run that the user has made longer, the intervals grow, so that the number of faults stays bounded.
+  const stretch = Math.max(1, (fixed.time_limit ?? 0) / longestMs)
+  const intervalMs = fixed.nemesis_interval ?? Math.ceil(stretch * logUniformInt(random, 300, 4000))
+  return {
+    time_limit: fixed.time_limit ?? Math.min(longestMs, 50 * intervalMs),
+    rate: 1500 / intervalMs,
+    node_count: 3,
+    latency: pick(random, [0, 5, 20]),
+    nemesis_interval: intervalMs
+  }
+}
+
+/** With the names n0 to n11, one name is a prefix of others. */
+const wideNodeCount = 12
+
 /** Chooses the settings that are specific to a shape. {@link drawSettings} chooses the other settings. */
-const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenario.Scenario, "rate" | "time_limit"> => {
+const drawShape = (random: Random.Random, shape: Shape, fixed: Settings): ShapeSettings => {
   switch (shape) {
     case "light": {
       const seconds = logUniformInt(random, 1, 30)
@@ -67,7 +97,7 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
     // For faults that must outlast a lease, a timeout or all retries.
     case "long":
       return {
-        time_limit: 60_000,
+        time_limit: longestMs,
         rate: pick(random, [2, 5, 10]),
         nemesis_interval: pick(random, [3000, 6000, 15_000])
       }
@@ -110,6 +140,16 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         // Most splits outlast an election by some seconds, in which both sides may serve clients.
         nemesis_interval: pick(random, [2000, 10_000, 10_000, 10_000])
       }
+    // For consensus bugs that need several leaders in a row, or a restart during an election.
+    case "churn":
+    case "bridge":
+      return drawElections(random, fixed)
+    // For ids that join a name and a counter: "n1" + "11" equals "n11" + "1". Each node gets about 25 requests.
+    case "wide": {
+      const { rate = 100 } = fixed
+      const time_limit = Math.min(longestMs, Math.ceil((1000 * 25 * wideNodeCount) / rate))
+      return { time_limit, rate, node_count: wideNodeCount }
+    }
   }
 }
 
@@ -120,11 +160,7 @@ const runsPerDoubling = 4
 export const smallRuns = 2 * runsPerDoubling
 
 /** Cuts a shape down to the size that the run with this index may have. */
-const limitSize = (
-  shape: Shape,
-  settings: ReturnType<typeof drawShape>,
-  index: number
-): ReturnType<typeof drawShape> => {
+const limitSize = (shape: Shape, settings: ShapeSettings, index: number): ShapeSettings => {
   const scale = 2 ** (index / runsPerDoubling)
   const [maxRequests, maxMs] = [25 * scale, 3000 * scale]
   const { nemesis_interval, node_count, rate } = settings
@@ -141,35 +177,30 @@ const limitSize = (
 }
 
 /** Lowers the rate of a run whose duration is fixed, so that it has about as many requests as were drawn for it. */
-const spreadOver = (
-  settings: ReturnType<typeof drawShape>,
-  fixedMs = settings.time_limit
-): ReturnType<typeof drawShape> => ({
+const spreadOver = (settings: ShapeSettings, fixedMs = settings.time_limit): ShapeSettings => ({
   ...settings,
   rate: Math.min(settings.rate, Math.ceil((settings.rate * settings.time_limit) / fixedMs))
 })
 
+/** The workloads that are usually served by a consensus protocol. */
+const consensusWorkloads: ReadonlySet<string | undefined> = new Set(["lin-kv", "txn-list-append"])
+
+const restartsAmong = <Kind extends Faults.Kind>(kinds: ReadonlyArray<Kind>): ReadonlyArray<Kind> =>
+  kinds.filter((kind) => kind === "crash" || kind === "kill" || kind === "amnesia")
+
 /**
- * Partitions the cluster repeatedly into a bare majority and a minority. The first fifth of the run has no partition,
- * so that a leader can be elected. In any consensus protocol, the majority ends up with the leader. So each minority is
- * taken from the previous majority: it then probably has the leader, with just too few followers.
+ * The shape of a run, if its workload has a shape of its own for this index. These shapes need runs of nearly full
+ * size, so they leave the early runs, which find most bugs, to the other shapes.
  */
-const drawSplits = (
-  random: Random.Random,
-  nodes: ReadonlyArray<NodeId>,
-  { nemesis_interval: meanMs, time_limit }: Pick<Scenario.Scenario, "nemesis_interval" | "time_limit">
-): ReadonlyArray<Scenario.TimedFault> => {
-  const drawMs = () => Math.ceil(meanMs * (0.5 + random.nextDoubleUnsafe()))
-  const splits: Array<Scenario.TimedFault> = []
-  let groups = split(nodes, 0)
-  for (let from = Math.ceil(time_limit / 5); from < time_limit;) {
-    const to = Math.min(from + drawMs(), time_limit)
-    const [minority, majority] = groups
-    groups = split([...shuffle(random, majority), ...minority], Math.floor((nodes.length - 1) / 2))
-    splits.push({ from, to, fault: Faults.Fault.Partition({ groups }) })
-    from = to + pick(random, [0, 0, Math.ceil(drawMs() / 2)])
+const drawWorkloadShape = (random: Random.Random, space: Space<Faults.Kind>, index: number): Shape | undefined => {
+  const { fixed, nemesis, workload } = space
+  if (index < 2 * smallRuns) return undefined
+  const allowsNodes = (count: number) => (fixed.node_count ?? fixed.concurrency ?? Infinity) >= count
+  if (workload === "unique-ids" && index % smallRuns === 0 && allowsNodes(wideNodeCount)) return "wide"
+  if (consensusWorkloads.has(workload) && index % 2 === 0 && allowsNodes(3) && nemesis.includes("partition")) {
+    return restartsAmong(nemesis).length === 0 ? "churn" : pick(random, ["churn", "churn", "bridge"])
   }
-  return splits
+  return undefined
 }
 
 /** Faults that drop nothing, so that they may last for a whole run without keeping the nodes from making progress. */
@@ -213,7 +244,15 @@ const drawFaults = <Kind extends Faults.Kind>(
   if (shape === "quorum" && nodes.length > 2 && kinds.some((kind) => kind === "partition")) {
     // The splits get at most one other kind of fault beside them.
     const others = shuffle(random, kinds).filter((kind) => kind !== "partition")
-    return { nemesis: others.slice(0, pick(random, [0, 1])), faults: drawSplits(random, nodes, settings) }
+    return {
+      nemesis: others.slice(0, pick(random, [0, 1])),
+      faults: Schedules.drawSplits(random, nodes, settings, { heals: true })
+    }
+  }
+  if (shape === "churn") return { nemesis: [], faults: Schedules.drawSplits(random, nodes, settings, { heals: false }) }
+  if (shape === "bridge") {
+    const [restart] = shuffle(random, restartsAmong(kinds))
+    return { nemesis: [], faults: restart === undefined ? [] : Schedules.drawBridge(random, nodes, settings, restart) }
   }
   if (shape === "sick") {
     const [lasting, ...others] = shuffle(random, kinds)
@@ -242,14 +281,17 @@ const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number
   busy: [2, 2, 4, 8],
   quorum: [1, 1, 2],
   ring: [1],
-  sick: [2]
+  sick: [2],
+  churn: [2],
+  bridge: [2],
+  wide: [1]
 }
 
 const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, index: number) => {
   const drawnCount = pick(random, index < runsPerDoubling ? [2, 3] : [1, 2, 2, 3, 3, 3, 3, 4, 5, 5])
   const sized = {
     node_count: drawnCount,
-    ...spreadOver(limitSize(shape, drawShape(random, shape), index), fixed.time_limit)
+    ...spreadOver(limitSize(shape, drawShape(random, shape, fixed), index), fixed.time_limit)
   }
   // Every node needs a client.
   const given = { ...sized, node_count: Math.min(sized.node_count, fixed.concurrency ?? Infinity), ...fixed }
@@ -291,7 +333,7 @@ export const usesTestDefaults = (index: number): boolean => index % smallRuns ==
 
 /** The default settings of `test`, except that its duration of 60 s is shortened early in the search. */
 const settingsOfTest = (fixed: Settings, index: number) => ({
-  time_limit: limitSize("long", { rate: Scenario.defaults.rate, time_limit: 60_000 }, index).time_limit,
+  time_limit: limitSize("long", { rate: Scenario.defaults.rate, time_limit: longestMs }, index).time_limit,
   node_count: Math.min(Scenario.defaults.node_count, fixed.concurrency ?? Infinity),
   allow_inconclusive: true,
   ...fixed
@@ -309,12 +351,14 @@ const messageLimit = (scenario: Omit<Scenario.Scenario, "nemesis">): number => {
 
 /** The scenario of the run with this index, from 0. */
 export const draw = <Kind extends Faults.Kind>(
-  { clientsPerNode, fixed, nemesis: allowed, seed: firstSeed }: Space<Kind>,
+  space: Space<Kind>,
   index: number
 ): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
+  const { clientsPerNode, fixed, nemesis: allowed, seed: firstSeed } = space
   const seed = firstSeed + index
   const random = new KeyedRng(seed, "swarm")
-  const shape = (fixed.publish === true ? brokerShapes[index % brokerShapes.length] : undefined) ?? pick(random, shapes)
+  const brokerShape = fixed.publish === true ? brokerShapes[index % brokerShapes.length] : undefined
+  const shape = brokerShape ?? drawWorkloadShape(random, space, index) ?? pick(random, shapes)
   const kinds = index === 0 ? [] : [...new Set(allowed)]
   const isLikeTest = usesTestDefaults(index)
   const settings = {
