@@ -2,7 +2,7 @@
  * Searches nodes with planted bugs, and their correct twins, and prints a table.
  *
  * `npm run bench -- search [--real-time] [SECONDS] [PATTERN]`: the twins are searched for SECONDS (default: the default budget; 0 skips
- * that), and PATTERN selects files.
+ * that), and PATTERN selects files. `npm run bench -- search --raft` searches a simulated Raft instead.
  */
 import { spawnSync } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"
@@ -13,8 +13,12 @@ import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
 import { printTable } from "../Results.ts"
 import * as Bugs from "./Bugs.ts"
+import * as Consensus from "./Consensus.ts"
 
-const { positionals, values } = parseArgs({ allowPositionals: true, options: { "real-time": { type: "boolean" } } })
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { "real-time": { type: "boolean" }, raft: { type: "boolean" } }
+})
 const [twinSeconds = "120", pattern = ""] = positionals
 const isRealTime = values["real-time"] === true
 
@@ -64,4 +68,4 @@ const head = [
   "search of the twin"
 ]
 
-Effect.runSync(printTable(head, rows))
+await Effect.runPromise(values.raft === true ? Consensus.printFirstFailures : printTable(head, rows))
