@@ -50,16 +50,18 @@ const longestMs = 60_000
  * The settings of a run with a fault about every election. The election timeout is unknown, so the interval between
  * faults comes from a wide range, and the load and the duration follow from that interval.
  *
- * The load is only one or two requests per interval. A request that a new leader replicates repairs the logs of its
+ * The load is only a few requests per interval. A request that a new leader replicates repairs the logs of its
  * followers. Figure 8 of the Raft paper needs leaders that lose their majority before that happens.
  */
 const drawElections = (random: Random.Random, fixed: Settings): ShapeSettings => {
-  // In a run that the user has made longer, the intervals grow, so that the number of faults stays bounded.
+  // If the user has fixed a longer duration, the intervals grow with it, so that the number of faults stays bounded.
   const stretch = Math.max(1, (fixed.time_limit ?? 0) / longestMs)
   const intervalMs = fixed.nemesis_interval ?? Math.ceil(stretch * logUniformInt(random, 300, 4000))
+  // If followers refuse requests instead of forwarding them, it takes more requests to reach the leader as often.
+  const requestsPerInterval = pick(random, [1.5, 2, 3])
   return {
     time_limit: fixed.time_limit ?? Math.min(longestMs, 50 * intervalMs),
-    rate: 1500 / intervalMs,
+    rate: (1000 * requestsPerInterval) / intervalMs,
     node_count: 3,
     latency: pick(random, [0, 5, 20]),
     nemesis_interval: intervalMs

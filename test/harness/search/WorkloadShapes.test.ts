@@ -36,7 +36,7 @@ describe("a search for bugs of consensus", () => {
   it("gives every second run a few requests for each fault, at intervals that cover a wide range", () => {
     const runs = ownRuns("txn-list-append")
     assert.lengthOf(runs, 92)
-    for (const { nemesis_interval, rate } of runs) assert.closeTo((rate * nemesis_interval) / 1000, 1.5, 0.5)
+    for (const { nemesis_interval, rate } of runs) assert.closeTo((rate * nemesis_interval) / 1000, 2, 1.1)
     const intervals = runs.map(({ nemesis_interval }) => nemesis_interval)
     assert.isAbove(Math.max(...intervals), 10 * Math.min(...intervals))
   })
