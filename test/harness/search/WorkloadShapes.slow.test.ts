@@ -29,8 +29,8 @@ it.effect.each(Raft.bugs)("a search finds Raft's bug %s, with a script that the 
 const joinsNameAndCounter = (separator: string) =>
   Component.layer({
     name: "ids",
-    requests: Message.body("generate", {}),
-    sends: Message.body("generate_ok", { id: Schema.String }),
+    requests: Message.union(Message.body("generate", {})),
+    sends: Message.union(Message.body("generate_ok", { id: Schema.String })),
     initial: 0,
     step: (count: number, input, { self }) =>
       input._tag === "Received"

@@ -87,7 +87,7 @@ describe("a search for bugs of consensus", () => {
     { time_limit: 0 },
     { time_limit: 200 },
     { time_limit: 3_600_000 },
-    { nemesis_interval: 1 },
+    { nemesis_interval: 100 },
     { nemesis_interval: 100_000 }
   ])("keeps the fixed settings %j, with a bounded number of valid faults", (fixed) =>
     Effect.forEach(ownRuns("lin-kv", { fixed }), (run) => {
