@@ -47,9 +47,13 @@ const firstOf = (candidatesOf: (script: Script, best: Failure) => Iterable<Scrip
     return best
   }
 
-/** Gives each rejected candidate of a pass two more seeds, in case the failure depended on a random latency. */
+/**
+ * Gives each rejected candidate of a pass two more seeds, in case the failure depended on a random latency. Only
+ * messages between servers have a latency.
+ */
 export const withMoreSeeds = (pass: Pass): Pass =>
   function* (best) {
+    if (!best.hasServerMessages) return yield* pass(best)
     const steps = pass(best)
     let step = steps.next()
     while (step.done !== true) {
@@ -130,10 +134,20 @@ const suspectsOf = ({ script, suspects }: Failure): ReadonlyArray<Requests> => {
 const updatesOf = ({ queries }: Failure, requests: Requests): Requests =>
   requests.filter(({ request }) => !queries.includes(request?.type ?? ""))
 
-/** Keeps only the requests that the finding names, or else those with the same `key`. */
-export const keepSuspects: Pass = firstOf((script, best) =>
-  suspectsOf(best).map((requests) => Edits.keepRequests(script, requests))
-)
+/** The suspects, and the earlier requests to their nodes. */
+const withPredecessors = (suspects: Requests, requests: Requests): Requests =>
+  requests.filter(({ at, node }) => suspects.some((suspect) => suspect.node === node && at <= suspect.at))
+
+/**
+ * Keeps only the requests that the finding names, or else those with the same `key`. If the nodes never communicate, a
+ * reply depends only on what its node has received before, so those requests are the last guess.
+ */
+export const keepSuspects: Pass = firstOf((script, best) => {
+  const guesses = suspectsOf(best)
+  const [named] = guesses
+  const local = named === undefined || best.hasServerMessages ? [] : [withPredecessors(named, script.requests)]
+  return [...guesses, ...local].map((requests) => Edits.keepRequests(script, requests))
+})
 
 /** The `count` shortest disjoint windows of `size` consecutive requests. Races are most likely in these windows. */
 const densestWindows = (requests: Requests, size: number, count: number): ReadonlyArray<Requests> => {

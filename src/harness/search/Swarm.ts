@@ -197,9 +197,10 @@ const restartsAmong = <Kind extends Faults.Kind>(kinds: ReadonlyArray<Kind>): Re
 const drawWorkloadShape = (random: Random.Random, space: Space<Faults.Kind>, index: number): Shape | undefined => {
   const { fixed, nemesis, workload } = space
   if (index < 2 * smallRuns) return undefined
-  const allowsNodes = (count: number) => (fixed.node_count ?? fixed.concurrency ?? Infinity) >= count
-  if (workload === "unique-ids" && index % smallRuns === 0 && allowsNodes(wideNodeCount)) return "wide"
-  if (consensusWorkloads.has(workload) && index % 2 === 0 && allowsNodes(3) && nemesis.includes("partition")) {
+  // Whatever the number of nodes: to explain a failure, `Conditions` draws the same run again with fewer nodes.
+  if (workload === "unique-ids" && index % smallRuns === 0) return "wide"
+  const hasMinority = (fixed.node_count ?? fixed.concurrency ?? Infinity) >= 3
+  if (consensusWorkloads.has(workload) && index % 2 === 0 && hasMinority && nemesis.includes("partition")) {
     return restartsAmong(nemesis).length === 0 ? "churn" : pick(random, ["churn", "churn", "bridge"])
   }
   return undefined

@@ -47,6 +47,17 @@ describe("removing", () => {
     })
   })
 
+  it("a smaller script gets no further seeds if the nodes never communicate", () => {
+    const pass = Passes.withMoreSeeds(Passes.removeRequests)
+    assert.lengthOf(candidatesOf(pass, scriptOf([0]), { hasServerMessages: false }), 1)
+  })
+
+  it("if the nodes never communicate, shrinking tries only what the suspects' nodes had received before", () => {
+    const script = scriptOf(["n0", "n1", "n2", "n0", "n1", "n2"].map((node) => ({ node })))
+    const candidates = candidatesOf(Passes.keepSuspects, script, { suspects: [1, 5], hasServerMessages: false })
+    assert.strictEqual(candidates.map(idsOf).at(-1), "1 2 5")
+  })
+
   it("a smaller script that does not fail is tried with two more seeds", () => {
     const pass = Passes.withMoreSeeds(Passes.removeRequests)
     assert.deepStrictEqual(

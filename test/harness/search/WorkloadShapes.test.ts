@@ -107,8 +107,9 @@ describe("a search for duplicate ids", () => {
     }
   })
 
-  it("keeps the other shapes if the user allows fewer nodes or clients", () => {
-    assert.isEmpty(ownRuns("unique-ids", { fixed: { node_count: 3 } }))
-    assert.isEmpty(ownRuns("unique-ids", { fixed: { concurrency: 11 } }))
+  it.each([{ node_count: 3 }, { concurrency: 3 }])("has the same load on three nodes if %j is fixed", (fixed) => {
+    const runs = ownRuns("unique-ids", { fixed })
+    assert.lengthOf(runs, ownRuns("unique-ids").length)
+    for (const run of runs) assert.deepInclude(run, { node_count: 3, rate: 100, time_limit: 3000 })
   })
 })
