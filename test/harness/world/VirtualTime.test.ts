@@ -66,6 +66,30 @@ describe("VirtualTime", () => {
     assert.deepStrictEqual(happened, ["a", "b", "c", "d", "e at 10"])
   })
 
+  // A queue that moves its items to take the first needs minutes for this.
+  it.each([
+    ["events", (time: VirtualTime, run: () => void) => time.after(0, run)],
+    ["tasks", (time: VirtualTime, run: () => void) => time.soon(run)]
+  ])(
+    "a million %s of one instant run in order, also those that are added meanwhile",
+    (_, schedule) => {
+      const time = new VirtualTime()
+      const half = 500_000
+      const happened: Array<number> = []
+      for (let index = 0; index < half; index++) {
+        schedule(time, () => {
+          happened.push(index)
+          schedule(time, () => happened.push(half + index))
+        })
+      }
+      runAll(time)
+      assert.strictEqual(happened.length, 2 * half)
+      assert.isTrue(happened.every((value, index) => value === index))
+      assert.strictEqual(time.now, 0)
+    },
+    60_000
+  )
+
   it("an Effect that sleeps wakes at its time, and the clock shows it", () => {
     const time = new VirtualTime()
     const woken: Array<number> = []

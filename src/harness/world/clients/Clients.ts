@@ -5,6 +5,7 @@
  * After a timeout or an indeterminate result, a client is retired, and a new one with a fresh name takes over its slot.
  * In some workloads a retired client stays addressable, and ignores late replies.
  */
+import * as MutableList from "effect/MutableList"
 import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import type * as Message from "../../../node/protocol/Message.ts"
@@ -95,7 +96,7 @@ export class Clients<Op extends Operation> {
   /** Called with a slot whenever its client becomes idle. */
   #onIdle: (slot: number) => void = constVoid
   /** The scripted requests that wait for the client of each slot. */
-  readonly #backlogs = new Map<number, Array<SlotRequest<Op>>>()
+  readonly #backlogs = new Map<number, MutableList.MutableList<SlotRequest<Op>>>()
   readonly #replies = new Replies()
   #clientCount = 0
 
@@ -242,7 +243,7 @@ export class Clients<Op extends Operation> {
       this.#time.at(request.at, () => {
         const { slot } = request
         if (this.#clientAt(slot).pending === undefined) this.#issue({ ...request, ask })
-        else this.#backlogOf(slot).push({ ...request, ask })
+        else MutableList.append(this.#backlogOf(slot), { ...request, ask })
         scheduleFrom(index + 1)
       })
     }
@@ -323,8 +324,8 @@ export class Clients<Op extends Operation> {
     if (!this.#acceptsLateReplies && !client.acceptsLateReply) this.#clients.delete(client.name)
   }
 
-  #backlogOf(slot: number): Array<SlotRequest<Op>> {
-    return this.#backlogs.getOrInsert(slot, [])
+  #backlogOf(slot: number): MutableList.MutableList<SlotRequest<Op>> {
+    return this.#backlogs.getOrInsertComputed(slot, MutableList.make<SlotRequest<Op>>)
   }
 
   #issue({ ask, id, slot }: SlotRequest<Op>): void {
@@ -345,8 +346,8 @@ export class Clients<Op extends Operation> {
         this.#slots[slot] = this.#createClient(client.node)
       }
       onFinalEnd?.(operation)
-      const waiting = this.#backlogs.get(slot)?.shift()
-      if (waiting === undefined) this.#onIdle(slot)
+      const waiting = MutableList.take(this.#backlogOf(slot))
+      if (waiting === MutableList.Empty) this.#onIdle(slot)
       else this.#issue(waiting)
     })
   }

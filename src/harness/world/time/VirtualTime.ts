@@ -7,6 +7,7 @@
 import type * as Clock from "effect/Clock"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
+import * as MutableList from "effect/MutableList"
 import type * as Scheduler from "effect/Scheduler"
 import { EventQueue } from "./EventQueue.ts"
 import { type Event, type Gate, Time } from "./Time.ts"
@@ -17,14 +18,17 @@ const openGate: Gate = (run) => run()
 export class VirtualTime extends Time {
   #now = 0
   readonly #future = new EventQueue<Event>()
-  /** Events that were scheduled for the current time. They run after the queue's events of the same time. */
-  readonly #present: Array<Event> = []
+  /**
+   * Events that were scheduled for the current time. They run after the queue's events of the same time. Without
+   * latency there can be millions, and `Array.shift` would move them all to take one.
+   */
+  readonly #present = MutableList.make<Event>()
   /**
    * The actions scheduled with `act`. They run before the events in `#future` that have the same time. That is the same
    * order as when a caller advances to that time and then acts manually.
    */
   readonly #actions = new EventQueue<Event>()
-  readonly #tasks: Array<() => void> = []
+  readonly #tasks = MutableList.make<() => void>()
   /** Work outside virtual time that must complete before the next event. */
   readonly #blockers: Array<Effect.Effect<void>> = []
 
@@ -46,7 +50,7 @@ export class VirtualTime extends Time {
 
   schedule(time: number, event: Event): void {
     if (time > this.#now) this.#future.push(time, event)
-    else this.#present.push(event)
+    else MutableList.append(this.#present, event)
   }
 
   override act(time: number, run: () => void): void {
@@ -90,7 +94,10 @@ export class VirtualTime extends Time {
 
   /** Drops all scheduled events that wake no fiber, and returns how many events are left. */
   keepOnlyWakeUps(): number {
-    const events = this.#present.splice(0).map((event): readonly [number, Event | undefined] => [this.#now, event])
+    const events = MutableList.takeAll(this.#present).map((event): readonly [number, Event | undefined] => [
+      this.#now,
+      event
+    ])
     for (const queue of [this.#future, this.#actions])
       while (queue.size > 0) events.push([queue.nextTime ?? this.#now, queue.pop()])
     for (const [time, event] of events) if (event?.isWakeUp === true) this.schedule(time, event)
@@ -99,11 +106,15 @@ export class VirtualTime extends Time {
 
   /** Runs tasks until none is runnable. */
   settle(): void {
-    for (let task = this.#tasks.shift(); task !== undefined; task = this.#tasks.shift()) task()
+    for (;;) {
+      const task = MutableList.take(this.#tasks)
+      if (task === MutableList.Empty) return
+      task()
+    }
   }
 
   soon(run: () => void): void {
-    this.#tasks.push(run)
+    MutableList.append(this.#tasks, run)
   }
 
   /** Runs fibers in the order in which they become runnable. */
@@ -138,7 +149,8 @@ export class VirtualTime extends Time {
 
   #take(): Event | undefined {
     const { nextTime } = this.#future
-    if (this.#present.length > 0 && nextTime !== this.#now) return this.#present.shift()
+    const present = nextTime === this.#now ? MutableList.Empty : MutableList.take(this.#present)
+    if (present !== MutableList.Empty) return present
     const isAction = this.#present.length === 0 && (this.#actions.nextTime ?? Infinity) <= (nextTime ?? Infinity)
     const queue = isAction ? this.#actions : this.#future
     this.#now = queue.nextTime ?? this.#now
