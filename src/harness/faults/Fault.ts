@@ -94,6 +94,16 @@ export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   ScaleDown: ScaleDown.descriptor
 })
 
+/**
+ * Makes a partition name every node that it affects. One that a user has written may omit nodes: `[["n0"]]` cuts off n0
+ * from n1 and n2, and becomes `[["n0"], ["n1", "n2"]]`. Reports and checkers see only the fault, not the cluster.
+ */
+export const complete = (fault: Fault, nodes: ReadonlyArray<NodeId>): Fault => {
+  if ("groups" in fault) return { ...fault, groups: Partition.completeGroups(fault.groups, nodes) }
+  if ("heard" in fault) return { ...fault, heard: MajoritiesRing.completeHeard(fault.heard, nodes) }
+  return fault
+}
+
 /** The nodes that none of these faults has stopped permanently. */
 export const survivors = (
   nodes: ReadonlyArray<NodeId>,

@@ -88,6 +88,13 @@ export const draw = (random: Random.Random, nodes: ReadonlyArray<NodeId>): Major
     heard: nodes.length <= maxPerfectRingSize ? perfectRing(nodes) : stochasticRing(random, nodes)
   })
 
+/** Adds the nodes that `heard` omits. They hear nobody. */
+export const completeHeard = (heard: Heard, nodes: ReadonlyArray<NodeId>): Heard => {
+  const listed = new Set(heard.map(([node]) => node))
+  const omitted = nodes.filter((node) => !listed.has(node))
+  return [...heard, ...omitted.map((node) => [node, []] as const)]
+}
+
 /** Cuts every link that is not in `heard`. */
 export const cutUnheard = (heard: Heard): Cut => {
   const heardBy = new Map(heard.map(([node, others]) => [node, new Set(others)]))

@@ -19,9 +19,19 @@ export const findOverlap = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): strin
   return duplicate === undefined ? undefined : `${duplicate} is named twice; a node can be in one group only`
 }
 
-/** A partition with a single group cuts no link. */
+/** The nodes that no group lists form one more group. A single group of all nodes cuts no link. */
 export const Partition = Schema.TaggedStruct("Partition", { groups: Schema.Array(Schema.Array(Schema.String)) })
 export type Partition = TypeOf<typeof Partition>
+
+/** Adds the group of the nodes that the groups omit, and drops the empty groups. */
+export const completeGroups = (
+  groups: ReadonlyArray<ReadonlyArray<NodeId>>,
+  nodes: ReadonlyArray<NodeId>
+): ReadonlyArray<ReadonlyArray<NodeId>> => {
+  const listed = new Set(groups.flat())
+  const omitted = nodes.filter((node) => !listed.has(node))
+  return [...groups, omitted].filter((group) => group.length > 0)
+}
 
 /** Cuts every link between different groups. */
 export const cutBetween = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Cut => {

@@ -207,12 +207,13 @@ const nemesisSettings = ["nemesis_interval", "loss_rate", "duplicate_rate", "reo
 export const fromReport = ({ history, scenario, verdict, workload }: Report<Scenario.Told>): Script => {
   const { inputs, nodes } = history
   const models = verdict.consistency_models?.filter(isModel)
+  const scripted = scenario.faults.map((timed) => ({ ...timed, fault: Faults.complete(timed.fault, nodes) }))
   const recorded: Scenario.Told = {
     ...scenario,
     ...(inputs !== undefined && inputs.clients !== nodes.length && { concurrency: inputs.clients }),
     ...(scenario.rate > 0 && { rate: 0, client_requests: inputs?.requests ?? [] }),
     nemesis: [],
-    faults: [...(inputs?.faults ?? []).filter(({ from, to }) => from < to), ...scenario.faults]
+    faults: [...(inputs?.faults ?? []).filter(({ from, to }) => from < to), ...scripted]
   }
   return {
     ...Struct.omit(fromScenario(workload, recorded, nodes), nemesisSettings),

@@ -10,7 +10,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Startable } from "../../node/kv/Services.ts"
 import { Broker } from "./broker/Broker.ts"
 import { Clients, type Issued, type SlotRequest } from "./clients/Clients.ts"
-import { descriptorOf, survivors } from "../faults/Fault.ts"
+import { complete, descriptorOf, survivors } from "../faults/Fault.ts"
 import { healthy, make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
 import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/History.ts"
 import type { Cause, MessageFate } from "../history/Inputs.ts"
@@ -236,7 +236,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     hasFinished: () => hasFinished,
     pending: () => clients.pending(),
     ask: (node, id, asked) => clients.performOnce(node, id, asked),
-    inflict: (fault) => {
+    inflict: (given) => {
+      const fault = complete(given, names)
       const undo = descriptorOf(fault).inflict(injector)
       const period = { fault, from: time.now }
       active.add(period)

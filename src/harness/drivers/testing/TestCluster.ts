@@ -533,13 +533,11 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
 
   const heal = Effect.sync(() => currentPartition?.end())
   const partition = Effect.fnUntraced(function* (groups: ReadonlyArray<ReadonlyArray<NodeId>>) {
-    const named = groups.flat()
-    yield* Effect.forEach(named, assertKnown, { discard: true })
+    yield* Effect.forEach(groups.flat(), assertKnown, { discard: true })
     const overlap = Partition.findOverlap(groups)
     if (overlap !== undefined) return yield* Effect.die(new Error(`partition: ${overlap}`))
     yield* heal
-    const rest = names.filter((name) => !named.includes(name))
-    currentPartition = yield* addRule(between([...groups, rest]), Infinity, {})
+    currentPartition = yield* addRule(between(Partition.completeGroups(groups, names)), Infinity, {})
     return toRule(currentPartition)
   })
 

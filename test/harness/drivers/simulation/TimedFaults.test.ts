@@ -6,11 +6,14 @@ import { constVoid } from "effect/Function"
 import * as Effect from "effect/Effect"
 import { ClockError, Fault, type History } from "../../../../src/harness/history/History.ts"
 import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
-import { descriptorOf } from "../../../../src/harness/faults/Fault.ts"
+import { complete, descriptorOf } from "../../../../src/harness/faults/Fault.ts"
 import { healthy, make as makeInjector } from "../../../../src/harness/faults/Injector.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+import * as Script from "../../../../src/harness/search/Script.ts"
 import { VirtualTime } from "../../../../src/harness/world/time/VirtualTime.ts"
 import { assertMentions } from "../../../Mentions.ts"
+import { flood } from "./Programs.ts"
 import { dropped, run, scenario } from "./TimedRuns.ts"
 
 /** When the workload began, in ms since the start. */
@@ -32,6 +35,34 @@ describe("timed faults", () => {
       }
     })
   )
+
+  it.live.each([
+    { groups: [["n0"]], all: [["n0"], ["n1", "n2", "n3", "n4"]] },
+    { groups: [["n0"], [], ["n2"]], all: [["n0"], ["n2"], ["n1", "n3", "n4"]] },
+    { groups: [], all: [["n0", "n1", "n2", "n3", "n4"]] }
+  ])("the nodes that the partition $groups omits are a group in the history and in the script", ({ all, groups }) =>
+    Effect.gen(function* () {
+      const faults = [{ from: 200, to: 800, fault: Fault.Partition({ groups }) }]
+      const report = yield* Simulation.simulate({ scenario: { ...scenario, time_limit: 1000, faults }, parts: flood })
+      const recorded = [...report.history.faults, ...Script.fromReport(report).faults].map(({ fault }) => fault)
+      assert.deepStrictEqual(recorded, [Fault.Partition({ groups: all }), Fault.Partition({ groups: all })])
+      const isCut = ({ dest, src }: { dest: string; src: string }) =>
+        all.every((group) => !(group.includes(src) && group.includes(dest)))
+      assert.isTrue(dropped(report.history).every(isCut))
+      assert.strictEqual(dropped(report.history).length > 0, all.length > 1)
+    })
+  )
+
+  it.each([
+    { fault: Fault.Split({ groups: [["n1"]] }), detail: "n1 | n0,n2" },
+    { fault: Fault.Stall({ groups: [["n1"]] }), detail: "n1 | n0,n2" },
+    {
+      fault: Fault.MajoritiesRing({ heard: [["n0", ["n1"]]] }),
+      detail: "n0 hears n1; n1 hears nobody; n2 hears nobody"
+    }
+  ])("the description of a $fault._tag names the nodes that the fault omits", ({ detail, fault }) => {
+    assertMentions(descriptorOf(complete(fault, ["n0", "n1", "n2"])).detail, detail)
+  })
 
   it.live("a node that is paused beyond the request timeout is not ignored afterwards for replying late", () =>
     Effect.gen(function* () {
