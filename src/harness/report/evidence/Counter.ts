@@ -1,7 +1,7 @@
 /**
  * Evidence for a counter's wrong sum. The checker knows only the sum, which does not tell which addition went wrong. So
- * an addition is cited only if it cannot have reached the read or has overwritten another, and a stale read only if it
- * accounts for the error.
+ * a note blames an addition only if it cannot have reached the read or has overwritten another, and a stale read only
+ * if it accounts for the error.
  */
 import { sumAll } from "effect/Number"
 import * as Predicate from "effect/Predicate"
@@ -128,6 +128,16 @@ const noteLostAdditions = (found: Case, read: Operation, value: number): void =>
   )
 }
 
+/** Up to this many additions are all listed, so that the reader can do the sum. A shrunk run seldom has more. */
+const maxListedAdditions = 5
+
+/** Lists all additions if they are few. That includes the failed ones, because a node may have applied them anyway. */
+const listAdditions = (found: Case): void => {
+  const additions = found.run.history.operations.filter(({ f, invoked }) => f === "add" && invoked <= found.provenAt)
+  if (additions.length > maxListedAdditions) return
+  for (const addition of additions) found.cite(addition)
+}
+
 /** Gathers the evidence for a final read that shows `value`, which is not a possible sum. */
 export const analyze = (found: Case, value: number): void => {
   const [read] = found.operations
@@ -136,4 +146,5 @@ export const analyze = (found: Case, value: number): void => {
   if (found.notes.length === 0) noteLostUpdate(found, read, value)
   noteLostAdditions(found, read, value)
   if (found.highlights.size === 0) Services.showLastWrites(found, read, value)
+  listAdditions(found)
 }

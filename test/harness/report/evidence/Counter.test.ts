@@ -1,4 +1,4 @@
-/** The evidence for a counter's wrong sum cites only what the run proves. */
+/** The evidence for a counter's wrong sum blames only what the run proves. */
 import { assert, it } from "@effect/vitest"
 import { Fault, type FaultPeriod, type History } from "../../../../src/harness/history/History.ts"
 import { gCounter, pnCounter } from "../../../../src/harness/workload/Counter.ts"
@@ -81,10 +81,44 @@ it.each<{ what: string; script: Script; value?: number; rest?: Partial<History> 
     value: 5
   },
   { what: "the history has no messages", script: adding(), rest: { transmissions: [] } }
-])("no addition is cited if $what", ({ rest, script, value = 0 }) => {
+])("no addition is blamed if $what", ({ rest, script, value = 0 }) => {
   const { notes, requests } = evidenceFor(script, value, rest)
-  assert.lengthOf(requests, 1)
+  assert.lengthOf(requests, script.history().operations.length)
   assert.isEmpty(notes)
+})
+
+/** n1 acknowledges this many additions, of 1, 2, 3 and so on. */
+const addingAtReader = (count: number) => {
+  const script = new Script()
+  for (let delta = 1; delta <= count; delta++) script.ask("n1", add(delta), addOk, [10 * delta, 10 * delta + 1])
+  return script
+}
+
+it("five additions are listed after the read, with those that failed or are in doubt", () => {
+  const script = addingAtReader(3)
+    .ask("n0", add(40), { type: "error", text: "busy" }, [50, 51])
+    .ask("n2", add(50), undefined, [60, 800])
+  const { notes, requests } = evidenceFor(script, 46)
+  assertEachMentions(
+    requests,
+    ["#1", "read", "46"],
+    ["#2", "n1", '"delta": 1'],
+    ["#3", "n1", '"delta": 2'],
+    ["#4", "n1", '"delta": 3'],
+    ["#5", "n0", '"delta": 40', "busy"],
+    ["#6", "n2", '"delta": 50']
+  )
+  assert.isEmpty(notes)
+})
+
+it("six additions are not listed", () => {
+  assert.lengthOf(evidenceFor(addingAtReader(6), 20).requests, 1)
+})
+
+it("an addition that a note blames is listed once, before the others", () => {
+  const { notes, requests } = evidenceFor(addingAtReader(1).ask("n0", add(5), addOk, [20, 21]), 1)
+  assertEachMentions(requests, ["#1"], ["#2", '"delta": 5'], ["#3", '"delta": 1'])
+  assertEachMentions(notes, ["#2", "n0"])
 })
 
 it.each([
@@ -107,7 +141,7 @@ it("a wrong sum in a service is shown with the last writes of its key, but no ad
     .call("n1", "lin-kv", cas(5, 3), { type: "cas_ok" }, 21)
     .call("n1", "lin-kv", { type: "read", key: "sum" }, readOk(3), 901)
   const { notes, requests, steps } = evidenceFor(script, 3)
-  assert.lengthOf(requests, 1)
+  assert.lengthOf(requests, 3)
   assert.isEmpty(notes)
   assertMentions(steps.join("\n"), '"from": 0, "to": 5', '"from": 5, "to": 3', "#1")
 })
