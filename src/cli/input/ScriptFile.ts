@@ -1,5 +1,6 @@
 /**
  * Reads the file of `--script`: a whole run as JSON, or actions to apply to a simulated run, one per line.
+ * Both kinds may have comments.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -23,21 +24,47 @@ const maxJsonBytes = 200_000_000
 
 const refusal = (path: string, reason: string) => Process.usage(`--script: ${path} ${reason}`)
 
-/** The lines of a file, which must not be blank. */
-const readLines = Effect.fnUntraced(function* (path: string, limitBytes: number) {
+/** A JSON string, in which no comment can begin, or a comment. Either may lack its end. */
+const stringOrComment = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|(?:#|\/\/)[^\n]*|\/\*.*?(?:\*\/|$)/gs
+
+/**
+ * Replaces comments with spaces, so that errors keep their line and column. Returns undefined if a block comment has no
+ * end, because that comment would silently remove the rest of the script.
+ */
+const blankComments = (text: string): string | undefined => {
+  const parts: Array<string> = []
+  let from = 0
+  for (const { 0: token, index } of text.matchAll(stringOrComment)) {
+    if (token.startsWith('"')) continue
+    if (token.startsWith("/*") && !token.endsWith("*/")) return undefined
+    parts.push(text.slice(from, index), token.replaceAll(/[^\n]/g, " "))
+    from = index + token.length
+  }
+  return parts.join("") + text.slice(from)
+}
+
+/** The text of a file, without comments, and with line feeds as its line ends. It must not be blank. */
+const readText = Effect.fnUntraced(function* (path: string, limitBytes: number) {
   const fs = yield* FileSystem.FileSystem
   const bytes = yield* Effect.mapError(fs.readFile(path), () => refusal(path, "cannot be read"))
   if (bytes.length > limitBytes) return yield* refusal(path, `is longer than ${number(limitBytes)} bytes`)
   const utf8 = yield* Stream.runCollect(Encoding.toUtf8(Stream.succeed(bytes), (reason) => refusal(path, reason)))
+  // Latin-1 preserves every byte, so that `Lines` can still name the line that is not UTF-8.
+  const withLineFeeds = Buffer.concat(utf8).toString("latin1").replaceAll(/\r\n?/g, "\n")
   const lines: Array<string> = []
-  for (const line of Lines.all(Buffer.concat(utf8))) {
+  for (const line of Lines.all(Buffer.from(withLineFeeds, "latin1"))) {
     if (!Predicate.isString(line))
       return yield* refusal(path, `cannot be read: line ${lines.length + 1}: ${line.reason}`)
     lines.push(line)
   }
   if (lines.every((line) => line.trim() === "")) return yield* refusal(path, "is empty; was it written completely?")
-  return lines
+  const text = blankComments(lines.join("\n"))
+  if (text === undefined) return yield* refusal(path, "has a comment that begins with /* and never ends; add */")
+  if (text.trim() === "") return yield* refusal(path, "has nothing but comments")
+  return text
 })
+
+const isJson = (text: string): boolean => text.trimStart().startsWith("{")
 
 /** Describes what parsing has changed in a script: a repeated key, or a number that it has rounded. */
 const findMisreading = (text: string): string | undefined =>
@@ -54,8 +81,8 @@ export const readJson = Effect.fnUntraced(function* <Name extends string>(
   // A pipe can be read only once, so leave it unread: the caller may still read it as a script of actions.
   if (type !== "File") return undefined
   if (size > maxJsonBytes) return yield* refuse(`is longer than ${number(maxJsonBytes)} bytes`)
-  const text = (yield* readLines(path, maxJsonBytes)).join("\n").trim()
-  if (!text.startsWith("{")) return undefined
+  const text = yield* readText(path, maxJsonBytes)
+  if (!isJson(text)) return undefined
   const toUsageError = Effect.mapError(({ message }: { readonly message: string }) => refuse(`is invalid: ${message}`))
   const script = yield* toUsageError(Script.parse(text))
   const misreading = findMisreading(text)
@@ -67,5 +94,9 @@ export const readJson = Effect.fnUntraced(function* <Name extends string>(
   return { script, workload }
 })
 
-/** Reads the lines of a script. */
-export const read = (path: string) => readLines(path, maxBytes)
+/** Reads the lines of a script of actions. It is called for the files that {@link readJson} has not taken. */
+export const read = Effect.fnUntraced(function* (path: string) {
+  const text = yield* readText(path, maxBytes)
+  if (isJson(text)) return yield* refusal(path, "is a pipe, but a script in JSON must be a regular file; save it first")
+  return text.split("\n").map((line) => line.trim())
+})

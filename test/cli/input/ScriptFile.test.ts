@@ -1,5 +1,5 @@
 /**
- * The file of `simulate --script`, in the encodings that editors use.
+ * The file of `simulate --script`, as editors save it and as people annotate it.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -14,7 +14,7 @@ const script = '500 cut-off n4\n1000 broadcast n4 {"größe": 17}\n'
 const runScript = Effect.fnUntraced(function* (bytes: Uint8Array, flags: ReadonlyArray<string> = []) {
   const file = `${yield* emptyFolder}/script.txt`
   yield* FileSystem.FileSystem.use((fs) => fs.writeFile(file, bytes))
-  return { file, ...(yield* run(["simulate", "--time-limit", "2", "--json", "--script", file, ...flags])) }
+  return { file, ...(yield* run(["simulate", "--json", "--script", file, ...flags])) }
 })
 
 describe("--script", () => {
@@ -32,7 +32,33 @@ describe("--script", () => {
   const json = (value: string) =>
     `{"workload":"broadcast","nodes":["n0"],\n"requests":[{"at":1,"node":"n0","request":{"type":"broadcast","message":${value}}}]}`
 
+  /** It looks like three comments, but is in a string. */
+  const value = String.raw`"\"# // /* \\"`
+  const actions = `500 cut-off n4\n1000 broadcast n4 ${value}\n`
+
   it.live.each([
+    { what: "actions with CR line ends", plain: actions, saved: actions.replaceAll("\n", "\r") },
+    { what: "actions with comments", plain: actions, saved: `# it's "n4\n${actions.replaceAll("\n", " // why\n")}` },
+    { what: "JSON below a comment, with CR line ends", plain: json(value), saved: `// for {it}\r${json(value)}` },
+    { what: "JSON between comments", plain: json(value), saved: `/* one\n * "two */\n# three\n${json(value)} // four` },
+    { what: "JSON with a comment inside", plain: json(value), saved: json(`/* 1, */ ${value} // 2\n`) }
+  ])("--script reads $what", ({ plain, saved }) =>
+    live(
+      Effect.gen(function* () {
+        const explain = ["--explain", value]
+        const expected = yield* runScript(Buffer.from(plain), explain)
+        const actual = yield* runScript(Buffer.from(saved), explain)
+        assert.strictEqual(expected.exitCode, 0, expected.stderr)
+        assert.strictEqual(actual.stdout, expected.stdout, actual.stderr)
+      })
+    )
+  )
+
+  it.live.each([
+    { what: "a file of comments", bytes: Buffer.from("# 500 cut-off n4\n"), facts: ["comments"] },
+    { what: "a comment without its end", bytes: Buffer.from(`/* why\n${json("1")}`), facts: ["comment", "*/"] },
+    { what: "a wrong line below comments", bytes: Buffer.from("/*\r*/\r# a\r5 cut n4"), facts: ["line 4", "action"] },
+    { what: "Latin-1 after CR", bytes: Buffer.from('\r5 broadcast n0 "é"', "latin1"), facts: ["line 2", "UTF-8"] },
     { what: "an empty file", bytes: Buffer.from(""), facts: ["empty"] },
     { what: "a blank file", bytes: Buffer.from("\uFEFF \r\n"), facts: ["empty"] },
     { what: "Latin-1", bytes: Buffer.from(json('"café"'), "latin1"), facts: ["line 2", "UTF-8"] },
