@@ -19,6 +19,24 @@ describe("a run in lock-step", () => {
     { endlessChild: "child process", endlessWorker: "worker", endlessConnection: "TCP", stdinHandle: "standard input" }
   )
 
+  it.live.each(["plain", "path", "subclass", "tty"])(
+    "a node that opens its standard streams as sockets answers every request: %s",
+    (way) =>
+      Effect.gen(function* () {
+        const history = yield* runEcho(`${nodeFolder}/sockets.cjs`, { args: [way], time_limit: 2000 })
+        assert.isUndefined(history.unsupported)
+        assert.isNotEmpty(history.operations)
+        assert.isTrue(history.operations.every(({ ending }) => ending === "ok"))
+      })
+  )
+
+  it.live("a node that reads standard input with a socket's onread is unsupported, and is told so", () =>
+    Effect.gen(function* () {
+      const { unsupported } = yield* runEcho(`${nodeFolder}/sockets.cjs`, { args: ["onread"] })
+      assertMentions(unsupported?.reason, "standard input", "onread")
+    })
+  )
+
   it.live("a node whose reply waits for a file that another node writes is not blamed for the delay", () =>
     Effect.gen(function* () {
       const { unsupported } = yield* runEcho(`${nodeFolder}/waits.cjs`, {

@@ -3,6 +3,7 @@
  * sends with each step. Output is written synchronously, so that it precedes the end-of-step marker.
  */
 import fs from "node:fs"
+import { Socket } from "node:net"
 import { Readable, Writable } from "node:stream"
 import { type Channel, writeAll } from "./Channel.ts"
 import type { EventLoop, Reader } from "./EventLoop.ts"
@@ -22,23 +23,45 @@ const makeOutput = (channel: Channel, fd: number): Writable => {
   return Object.assign(new Writable({ write }), socketMembers(fd))
 }
 
-const makeInput = (loop: EventLoop, channel: Channel): Readable => {
+/** Makes a stream get its data from the harness, by replacing its method `_read`. */
+const feedInput = (stream: Readable, loop: EventLoop, channel: Channel): Readable => {
   let wantsData = false
-  const stdin = new Readable({
-    read: () => {
-      wantsData = true
-      loop.wake()
-    }
-  })
+  stream._read = () => {
+    wantsData = true
+    loop.wake()
+  }
   loop.readers.add({
     // A stream with a "readable" listener reports that it is paused, although the program is reading it.
-    isReading: () => wantsData && !stdin.destroyed && (!stdin.isPaused() || stdin.listenerCount("readable") > 0),
+    isReading: () => wantsData && !stream.destroyed && (!stream.isPaused() || stream.listenerCount("readable") > 0),
     read: () => {
       wantsData = false
-      stdin.push(channel.input.shift())
+      stream.push(channel.input.shift())
     }
   })
-  return Object.assign(stdin.on("resume", loop.wake), socketMembers(0))
+  return stream.on("resume", loop.wake)
+}
+
+/** The libuv stream behind a socket. */
+interface SocketHandle {
+  readonly fd: number
+  readonly reading?: boolean
+  readonly setBlocking: (isBlocking: boolean) => void
+}
+
+/**
+ * Diverts the sockets that a program opens on file descriptor 0, as with `new net.Socket({ fd: 0 })`. They would read
+ * the raw lines of the lock-step protocol.
+ */
+const installSocketReads = (loop: EventLoop, channel: Channel): void => {
+  const { _read: read } = Socket.prototype
+  Socket.prototype._read = function (this: Socket & { readonly _handle?: SocketHandle | null }, size: number): void {
+    if (this._handle?.fd !== 0) return read.call(this, size)
+    // With the option `onread`, a socket bypasses its stream, and has begun to read by now.
+    if (this._handle.reading === true) channel.refuse("reads standard input through a socket with the option onread")
+    // The socket has made the descriptor non-blocking, so the channel would have to poll it.
+    this._handle.setBlocking(true)
+    feedInput(this, loop, channel)._read(size)
+  }
 }
 
 /** The part of a buffer that `fs.read` or `fs.readSync` is to fill, given the arguments that follow the buffer. */
@@ -106,7 +129,9 @@ const installFileReads = (loop: EventLoop, channel: Channel): void => {
 
 /** Replaces the standard streams. */
 export const install = (loop: EventLoop, channel: Channel): void => {
-  const streams = { stdin: makeInput(loop, channel), stdout: makeOutput(channel, 1), stderr: makeOutput(channel, 2) }
+  const stdin = Object.assign(feedInput(new Readable(), loop, channel), socketMembers(0))
+  const streams = { stdin, stdout: makeOutput(channel, 1), stderr: makeOutput(channel, 2) }
   for (const [name, value] of Object.entries(streams)) Object.defineProperty(process, name, { value })
   installFileReads(loop, channel)
+  installSocketReads(loop, channel)
 }
