@@ -16,7 +16,7 @@ import { key, type Value } from "../../../node/protocol/Value.ts"
 import { capitalize, list, number, percent, plural, shortList } from "../../../node/text/Words.ts"
 import { descriptorOf, survivors } from "../../faults/Fault.ts"
 import type { FaultPeriod } from "../../history/History.ts"
-import { spread, convergedAt } from "./Knowledge.ts"
+import { convergedAt, regainedAt, spread } from "./Knowledge.ts"
 import { failuresOf } from "./Recorder.ts"
 import { type Recording, truncate } from "./Recording.ts"
 import * as ValueText from "../ValueText.ts"
@@ -114,6 +114,19 @@ const describeRecovery = (recording: Recording): string => {
   return ` The nodes caught up ${formatDuration(delayUs / 1000)} after ${fault} ended.`
 }
 
+/** Says which nodes lost values in a crash, and when they had them again; undefined if none did. */
+const describeLosses = (recording: Recording): string | undefined => {
+  const { names, values } = recording
+  const losers = new Set(values.flatMap(({ losses }) => losses.map(({ node }) => node)))
+  if (losers.size === 0) return undefined
+  const who = shortList(names.filter((_, node) => losers.has(node)))
+  const count = values.filter(({ losses }) => losses.length > 0).length
+  const lost = `${who} lost ${plural(count, "value", "values")}`
+  const untilUs = regainedAt(recording)
+  if (untilUs === Infinity) return `${lost}, and the run ended before every node had every value again.`
+  return `${lost}, and had ${count === 1 ? "it" : "them"} again by ${formatBound(untilUs / 1000)}.`
+}
+
 /** Describes how far and how fast values spread in a run without a failure, apart from the `unanswered` values. */
 const describeSpread = (
   { history, verdict }: Report.BroadcastReport,
@@ -133,6 +146,9 @@ const describeSpread = (
   if (partialCount > 0) {
     return `${plural(partialCount, value, `${value}s`)} did not reach every node${ValueText.untilAbort(verdict)}.`
   }
+  // The time until each node first had a value says nothing about a node that has lost the value since.
+  const losses = describeLosses(recording)
+  if (losses !== undefined) return `Every ${value} reached every node. ${losses}${describeRecovery(recording)}`
   const longestMs = timesMs.reduce((most, time) => Math.max(most, time))
   const when = longestMs === 0 ? "at once" : `within ${formatBound(longestMs)} of its broadcast`
   return `Every node had every ${value} ${when}.${describeRecovery(recording)}`

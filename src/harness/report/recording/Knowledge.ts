@@ -74,6 +74,18 @@ export const convergedAt = (recording: Recording, moment: number): number => {
   return Trace.convergedAt(values, moment)
 }
 
+/** When the last value that a node had lost was back at that node; infinite if one never was. */
+export const regainedAt = (recording: Recording): number =>
+  recording.values
+    .flatMap(({ losses }, value) =>
+      losses.length === 0
+        ? []
+        : gaps(recording, value).filter(({ from, node }) =>
+            losses.some((loss) => loss.node === node && loss.at === from)
+          )
+    )
+    .reduce((latest, { to }) => Math.max(latest, to), 0)
+
 /** A node's lag during an interval: how many values it has lacked for over a second. */
 export interface Lag {
   readonly from: number

@@ -131,6 +131,20 @@ describe("the headline of a run", () => {
     })
   )
 
+  it("the headline of a run says until when a wiped node lacked a value, not how soon it first had it", () => {
+    const run = happened({
+      operations: [broadcast(1, [0, 10]), ...["n0", "n1"].map((node) => read([1], 9000, { node, final: true }))],
+      transmissions: [
+        message(0, ["c0", "n0"], "broadcast", 1),
+        message(200, ["n0", "n1"], "gossip", 1),
+        message(6340, ["n0", "n1"], "gossip", 1)
+      ],
+      faults: [{ fault: Fault.Amnesia({ nodes: ["n1"] }), from: 1000, to: 5000 }]
+    })
+    assertMentions(headlineOf(run), "n1", "wiped", "n1 lost 1 value", "6.4 s")
+    assert.notInclude(headlineOf(run), "0.21 s")
+  })
+
   it("the headline of a run claims nothing for a node that is gone for good", () => {
     const run = happened({
       operations: [broadcast(1, [0, 10]), read([1], 9000, { final: true })],
