@@ -4,6 +4,7 @@
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type { Page } from "playwright-core"
+import { write } from "../../src/harness/playground/Address.ts"
 import { assertMentions } from "../Mentions.ts"
 import { dist } from "../process/Executable.ts"
 import { browse, visit } from "./Browser.ts"
@@ -14,6 +15,24 @@ const button = (page: Page, name: string) => page.getByRole("button", { name, ex
 const secondsOf = async (page: Page) => Number.parseFloat(await page.locator(".now strong").innerText())
 
 const verbsOf = async (page: Page) => (await scriptOf(page)).map((line) => line.split(" ")[1])
+
+/** Opens the playground at a run in which only this script happens. */
+const openScript = Effect.fnUntraced(function* (script: ReadonlyArray<string>) {
+  const address = write({ flags: { rate: "0.001", latency: "100" }, script })
+  return yield* visit(`${yield* dist}/playground.html#${address}`, { reducedMotion: "reduce" })
+})
+
+/** Drags over the timeline, and goes to the end of that range: about a quarter of the run, when clients still work. */
+const seekToQuarter = async (page: Page): Promise<void> => {
+  const timeline = page.locator("#timeline svg")
+  const { width = NaN } = (await timeline.boundingBox()) ?? {}
+  await timeline.dragTo(timeline, {
+    sourcePosition: { x: 0.2 * width, y: 40 },
+    targetPosition: { x: 0.3 * width, y: 40 }
+  })
+  await seekToEnd(page)
+  assert.closeTo(await secondsOf(page), 5, 3)
+}
 
 browse("the actions of the playground", (it) => {
   it.effect("playback pauses while a fault can still be healed, and later only a broadcast is offered", () =>
@@ -102,6 +121,70 @@ browse("the actions of the playground", (it) => {
         assert.strictEqual(await page.locator("#cluster .knows", { hasText: lacking }).count(), 1)
       })
     })
+  )
+
+  it.effect.each([
+    { what: "was lost at a crashed node", script: ["1000 crash n1", "1100 broadcast n1 7"] },
+    { what: "waits at a paused node", script: ["1000 pause n1", "1100 broadcast n1 7"] },
+    { what: "the node has lost in a wipe", script: ["100 broadcast n1 7", "1000 wipe n1"] }
+  ])("a value that $what is not called known when it is broadcast there again", ({ script }) =>
+    Effect.gen(function* () {
+      const { page } = yield* openScript(script)
+      yield* Effect.promise(async () => {
+        await seekToQuarter(page)
+        await page.getByLabel("Value", { exact: true }).fill("7")
+        await act(page, "n1", "Broadcast")
+        assert.match((await scriptOf(page)).at(-1) ?? "", /^\d+ broadcast n1 7$/)
+        assert.lengthOf(await scriptOf(page), 3)
+        assert.notInclude(await page.locator("#headline").innerText(), "already known")
+      })
+    })
+  )
+
+  it.effect("after a wipe, the headline says until when the node lacked the value, and gives no shorter time", () =>
+    Effect.gen(function* () {
+      const { page } = yield* open({ reducedMotion: "reduce" })
+      yield* Effect.promise(async () => {
+        await seekToEnd(page)
+        await act(page, "n3", "Wipe it")
+        const headline = await page.locator("#headline").innerText()
+        assertMentions(headline, "n3", "wiped", "n3 lost 1 value")
+        assert.notInclude(headline, "of its broadcast")
+        // n3 is down until the clients stop, at 10 s.
+        assert.isAbove(Number(/again by ([\d.]+) s/.exec(headline)?.[1]), 10)
+      })
+    })
+  )
+
+  it.effect.each([390, 1200])(
+    "as faults are added, the buttons and the nodes stay in place, and every fault can be read, %i pixels wide",
+    (width) =>
+      Effect.gen(function* () {
+        const { page } = yield* open({ reducedMotion: "reduce", width })
+        const positions = () =>
+          page.evaluate<Array<number>>(
+            `[...document.querySelectorAll(".tools button, #cluster")].map((one) => one.getBoundingClientRect().y + scrollY)`
+          )
+        const heightOfHeadline = async () => (await page.locator("#headline").boundingBox())?.height ?? NaN
+        yield* Effect.promise(async () => {
+          await seekToEnd(page)
+          const before = await positions()
+          const heightBefore = await heightOfHeadline()
+          await act(page, "n3", "Wipe it")
+          await act(page, "n4", "Cut it off")
+          await act(page, "n5", "Pause it")
+          await act(page, "n6", "Crash it")
+          await act(page, "n6", "Broadcast")
+          assert.isAbove(await heightOfHeadline(), 2 * heightBefore)
+          assert.deepStrictEqual(await positions(), before)
+
+          const faults = page.locator(".active-faults")
+          assertMentions(await faults.innerText(), "n3", "n4", "n5", "n6")
+          assert.isTrue(await faults.evaluate((one) => one.scrollWidth <= one.clientWidth))
+          const { width: listWidth = NaN, x = NaN } = (await faults.boundingBox()) ?? {}
+          assert.isAtMost(x + listWidth, width)
+        })
+      })
   )
 
   it.effect("Heal is offered for a fault of the script, and not for a random fault or a healthy node", () =>

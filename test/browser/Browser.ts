@@ -23,6 +23,7 @@ export const simulate = Effect.fnUntraced(function* (flags: string, command = "s
 export interface PageOptions {
   readonly colorScheme?: "light" | "dark"
   readonly reducedMotion?: "reduce"
+  readonly hasTouch?: boolean
   readonly width?: number
   /** A script that runs before those of the page. */
   readonly before?: string

@@ -33,7 +33,7 @@ const stateOf = async (page: Page) => ({
   script: await scriptOf(page),
   command: await page.locator("#command").innerText(),
   value: await page.getByLabel("Value", { exact: true }).inputValue(),
-  viewer: await page.locator("#viewer").innerHTML()
+  viewer: (await page.locator("#viewer").innerHTML()).replace(await page.locator("#status").innerHTML(), "")
 })
 
 browse("the scenes of the playground", (it) => {

@@ -144,6 +144,36 @@ browse("the diagrams of a run", (it) => {
     })
   )
 
+  it.effect("on a phone, a tap on a fault's bar names the fault and keeps the selection, however thin the bar is", () =>
+    Effect.gen(function* () {
+      const script = `${yield* emptyFolder}/script.txt`
+      const lines = ["1000 cut-off n4", "1500 broadcast n4 true", "4000 heal n4", "8000 pause n2", "8010 heal n2"]
+      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(script, lines.join("\n")))
+      const { consoleOutput, page } = yield* open({ hasTouch: true, width: 390 }, `--latency 50 --script ${script}`)
+      /** Taps 5 pixels to the left of a bar's centre, and returns what the page says below that diagram. */
+      const tap = async (diagram: string, index: number) => {
+        const bar = page.locator(`${diagram} rect.fault`).nth(index)
+        await bar.scrollIntoViewIfNeeded()
+        const { height = NaN, width = NaN, x = NaN, y = NaN } = (await bar.boundingBox()) ?? {}
+        await page.touchscreen.tap(x + width / 2 - 5, y + height / 2)
+        return page.locator(`${diagram} + .clicked-fault`).innerText()
+      }
+      yield* Effect.promise(async () => {
+        const selected = await title(page)
+        assertMentions(await tap("#timeline", 1), "n2", "paused", "8.0 s")
+        assertMentions(await tap("#timeline", 0), "n4", "cut off", "1.0 s", "4.0 s")
+        assertMentions(await tap("#trace", 0), "n4", "cut off")
+        assert.strictEqual(await title(page), selected)
+
+        const timeline = page.locator("#timeline")
+        await timeline.tap({ position: (await dotsOf(timeline)).at(-1) ?? { x: 0, y: 0 } })
+        assert.notStrictEqual(await title(page), selected)
+        assert.deepStrictEqual(await page.locator(".clicked-fault").allInnerTexts(), ["", ""])
+      })
+      assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
   it.effect("a click on an arrow, or a key, shows the text of the message", () =>
     Effect.gen(function* () {
       const { consoleOutput, page } = yield* open()

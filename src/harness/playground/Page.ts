@@ -91,8 +91,7 @@ export const page = (): string =>
 ${scenes.map(sceneItem).join("\n")}
 </ol>
 <main>
-<div class="status"><p class="headline" id="headline" role="status">Simulating</p><button id="stop" type="button" hidden>Stop</button></div>
-<div id="viewer"></div>
+<div id="viewer" class="empty"><div id="status"><p class="headline" id="headline" role="status">Simulating</p><button id="stop" type="button" hidden>Stop</button></div></div>
 <section><h2>The script of this run</h2>
 <p>Each of your actions is a line: the time in ms, the action, and the node.</p>
 <ol id="script"></ol>

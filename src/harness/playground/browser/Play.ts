@@ -74,7 +74,11 @@ const viewer = mount(container, {
     if (tools.element.inert || selection === readSelection(location.hash.slice(1))) return
     history.replaceState(undefined, "", `#${write(current, selection)}`)
   },
-  tools: { ...tools, breakpoint: () => shown.clientStartUs + 1000 * breakpointMs }
+  tools: {
+    ...tools,
+    status: element("status", HTMLElement),
+    breakpoint: () => shown.clientStartUs + 1000 * breakpointMs
+  }
 })
 
 // The script and the simulation.
@@ -127,7 +131,7 @@ const show = ({ dot, isFromUrl, play, resumeAtMs }: Pending, run: RunData): void
   shown = run
   const isFaultLeft = names.some((name) => canHeal(play.script, name, run.timeLimitMs))
   breakpointMs = Actions.breakpointMs(run.timeLimitMs, isFaultLeft ? resumeAtMs : 0)
-  container.hidden = false
+  container.classList.remove("empty")
   tools.element.inert = false
   viewer.draw(columns, resumeAtMs === undefined ? dot : "same")
   const known = resumeAtMs === undefined ? undefined : viewer.watch(run.clientStartUs + 1000 * resumeAtMs)
@@ -150,7 +154,7 @@ const stop = (): void => {
 /** Says why a run is not shown. */
 const refuse = (message: string): void => {
   // The diagrams stay only if they show the run in the URL.
-  container.hidden = tools.element.inert
+  container.classList.toggle("empty", tools.element.inert)
   setHeadline(message, true)
   headline.scrollIntoView({ block: "nearest" })
 }
@@ -201,7 +205,7 @@ Form.onSubmit(
   (play) => {
     simulate({ play, isFromUrl: false })
     // The form is far below the diagrams that it changes.
-    headline.scrollIntoView()
+    container.scrollIntoView()
   }
 )
 addEventListener("hashchange", load)

@@ -12,11 +12,15 @@ const button = (text: string, hint: string): HTMLButtonElement => html("button",
 const slider = (id: string, name: string): HTMLDivElement =>
   html("div", { id, class: "diagram", tabindex: 0, role: "slider", "aria-label": name, "aria-valuemin": 0 })
 
-/** Creates the elements. With `tools`, the cluster diagram comes first, below the tools. */
-export const layout = (tools?: HTMLElement) => {
+/** Names the fault whose bar was clicked. A touch screen shows no tooltip. */
+const faultLine = (): HTMLElement => html("div", { class: "clicked-fault", role: "status" })
+
+/** Creates the elements. With `tools`, the cluster diagram comes first, between their controls and their status. */
+export const layout = (tools?: Readonly<Record<"element" | "status", HTMLElement>>) => {
   const timeline = {
     caption: html("p"),
-    diagram: slider("timeline", "Selection in the run")
+    diagram: slider("timeline", "Selection in the run"),
+    fault: faultLine()
   }
   const trace = {
     title: html("h2"),
@@ -27,6 +31,7 @@ export const layout = (tools?: HTMLElement) => {
     words: html("div", { class: "words", "aria-live": "polite" }),
     terms: html("p"),
     diagram: slider("trace", "Selected message"),
+    fault: faultLine(),
     legend: html("p"),
     message: html("div", { class: "message", "aria-live": "polite" })
   }
@@ -34,7 +39,7 @@ export const layout = (tools?: HTMLElement) => {
     caption: html("p"),
     time: html("strong"),
     coverage: html("span", { class: "coverage" }),
-    faults: html("span", { class: "alert" }),
+    faults: html("div", { class: "active-faults" }),
     diagram: html("div", { id: "cluster", class: "diagram", role: "img" }),
     play: html("button", { type: "button", class: "with-motion", title: "Space key" }, "Play"),
     next: button("Next event", "Jump to the next event"),
@@ -49,7 +54,7 @@ export const layout = (tools?: HTMLElement) => {
   }
   const traceHeading = html("div", { class: "heading" }, trace.title, trace.previous, trace.next)
   const controls = html("div", { class: "controls" }, cluster.play, cluster.next, cluster.scrubber, cluster.speed)
-  const now = html("div", { class: "now" }, cluster.time, " ", cluster.coverage, " ", cluster.faults)
+  const now = html("div", { class: "now" }, cluster.time, " ", cluster.coverage)
   const traceSection = html(
     "section",
     {},
@@ -58,6 +63,7 @@ export const layout = (tools?: HTMLElement) => {
     trace.words,
     trace.terms,
     trace.diagram,
+    trace.fault,
     trace.message,
     trace.legend
   )
@@ -71,16 +77,18 @@ export const layout = (tools?: HTMLElement) => {
   )
   const states = html("section", { id: "states", hidden: "" })
   const details = [
-    html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram),
+    html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram, timeline.fault),
     states,
     traceSection
   ]
   const title = html("h2", {}, "The cluster at one moment")
-  // With tools, the buttons go above the diagram, so that they stay in view however large the diagram is.
-  const clusterSection =
+  // With tools, the buttons go above the diagram, so that they stay in view however large the diagram is. Texts whose
+  // length changes go below both, so that nothing moves away from the pointer.
+  const clusterParts =
     tools === undefined
-      ? html("section", {}, title, cluster.caption, now, cluster.diagram, controls, keys)
-      : html("section", {}, title, controls, tools, now, cluster.diagram, cluster.caption, keys)
+      ? [cluster.caption, now, cluster.diagram, controls, cluster.faults]
+      : [controls, tools.element, now, cluster.diagram, cluster.faults, tools.status, cluster.caption]
+  const clusterSection = html("section", {}, title, ...clusterParts, keys)
   const sections = tools === undefined ? [...details, clusterSection] : [clusterSection, ...details]
   return { timeline, trace: { ...trace, section: traceSection }, cluster, states, sections }
 }

@@ -25,6 +25,8 @@ export interface SpaceTimeDiagram {
   /** Sentences on the faults that found no room. */
   readonly faultNotes: ReadonlyArray<string>
   readonly show: (state: ViewState) => void
+  /** Describes the fault whose bar is at these coordinates; undefined if there is none. */
+  readonly faultAt: (x: number, y: number) => string | undefined
   /** The message nearest to these coordinates, if one is close enough. */
   readonly messageAt: (x: number, y: number) => number | undefined
 }
@@ -249,6 +251,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   return {
     diagram,
     faultNotes: faults.notes,
+    faultAt: faults.faultAt,
     show: ({ message: read, moment: now }) => {
       moment.style.transform = `translateX(${x(now)}px)`
       const line = arrows.find(({ message }) => message.index === read)?.line

@@ -67,6 +67,8 @@ export interface TimelineDiagram {
   readonly mark: (from: number, to: number) => void
   /** The time at an x coordinate. */
   readonly timeAt: (x: number) => number
+  /** Describes the fault whose bar is at these coordinates; undefined if there is none. */
+  readonly faultAt: (x: number, y: number) => string | undefined
   /** The dot nearest to these coordinates. */
   readonly dotAt: (x: number, y: number) => number | undefined
 }
@@ -191,6 +193,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     diagram,
     mark,
     faultNotes: bands.notes,
+    faultAt: bands.faultAt,
     bars: bars.length,
     lacking: lacking.length,
     isAnyRed: positions.some((one) => one.tone === "late"),

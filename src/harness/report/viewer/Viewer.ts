@@ -5,6 +5,7 @@
  * playground.
  */
 import { type Columns, type Recording, unpack } from "../recording/Recording.ts"
+import { holdings } from "../recording/Knowledge.ts"
 import { formatTrace } from "../recording/ValueTrace.ts"
 import { positionOf, timeAt } from "./Axis.ts"
 import * as Captions from "./Captions.ts"
@@ -25,6 +26,8 @@ export type TextOf = (message: number) => Promise<string>
 /** Controls that the playground adds to the cluster diagram, to act on nodes. */
 export interface Tools {
   readonly element: HTMLElement
+  /** Says what the user's actions have led to. */
+  readonly status: HTMLElement
   /** Chooses the node to act on, with an option for each node. The diagram marks that node, and a click chooses it. */
   readonly node: HTMLSelectElement
   /** The time at which playback pauses, in µs. */
@@ -53,8 +56,8 @@ export interface Viewer {
   /** The displayed time, in µs. */
   readonly moment: () => number
   /**
-   * Starts playback at a time in µs, and selects the value that a client broadcast then, if any. If that broadcast only
-   * repeated a value, there is nothing to watch: the viewer stays at that time, and returns the value as JSON.
+   * Starts playback at a time in µs, and selects the value that a client broadcast then, if any. If its node already
+   * had that value, there is nothing to watch: the viewer stays at that time, and returns the value as JSON.
    */
   readonly watch: (moment: number) => string | undefined
 }
@@ -86,7 +89,7 @@ interface View {
 
 /** Mounts a viewer in an element. */
 export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Options): Viewer => {
-  const parts = layout(tools?.element)
+  const parts = layout(tools)
   const { cluster, timeline, trace } = parts
   container.replaceChildren(...parts.sections)
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)")
@@ -143,6 +146,8 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
     trace.diagram.replaceChildren(...(view.trace === undefined ? [] : [view.trace.diagram]))
     cluster.diagram.replaceChildren(view.cluster.diagram)
 
+    timeline.fault.textContent = ""
+    trace.fault.textContent = ""
     timeline.caption.textContent = Captions.timeline(recording, timelineDiagram)
     const isValue = state.range === undefined && state.dot in recording.values
     trace.request.hidden = state.range !== undefined || isValue
@@ -233,15 +238,20 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
     if (from === undefined || view === undefined) return
     const [x, y] = pointerPosition(event, timeline.diagram)
     const [first = 0, last = 0] = [from, x].toSorted((a, b) => a - b).map(view.timeline.timeAt)
+    const fault = view.timeline.faultAt(x, y)
     const dot = view.timeline.dotAt(x, y)
     if (Math.abs(x - from) >= dragThresholdPx) {
       // A drag that stays outside the axis selects an empty range, which is ignored.
       change((recording, state) => (first < last ? ViewState.selectRange(recording, state, first, last) : state))
-    } else if (dot !== undefined) change((recording, state) => ViewState.selectDot(recording, state, dot))
+    } else if (fault !== undefined) timeline.fault.textContent = fault
+    else if (dot !== undefined) change((recording, state) => ViewState.selectDot(recording, state, dot))
   })
-  trace.diagram.addEventListener("click", (event) =>
-    change((_, state) => ({ ...state, message: view?.trace?.messageAt(...pointerPosition(event, trace.diagram)) }))
-  )
+  trace.diagram.addEventListener("click", (event) => {
+    const [x, y] = pointerPosition(event, trace.diagram)
+    const fault = view?.trace?.faultAt(x, y)
+    trace.fault.textContent = fault ?? ""
+    change((_, state) => ({ ...state, message: fault === undefined ? view?.trace?.messageAt(x, y) : undefined }))
+  })
 
   const markChosenNode = () => view && move(view)
   cluster.diagram.addEventListener("click", (event) => {
@@ -312,11 +322,14 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
       }),
     moment: () => view?.state.moment ?? 0,
     watch: (moment) => {
-      const { messages = [], nodeCount = 0, values = [] } = view?.recording ?? {}
-      const request = messages.findIndex(({ from, sent }) => sent === moment && from >= nodeCount)
-      const dot = messages[request]?.carried[0] ?? -1
+      if (view === undefined) return undefined
+      const { messages, nodeCount, values } = view.recording
+      const request = messages.find(({ from, sent }) => sent === moment && from >= nodeCount)
+      const dot = request?.carried[0] ?? -1
       const value = values[dot]
-      const isRepeated = value !== undefined && value.sentAt < moment && !value.deliveries.includes(request)
+      const isRepeated = holdings(view.recording, dot).some(
+        ({ from, node, to }) => node === request?.to && from < moment && moment < to
+      )
       change((recording, state) => {
         const selected = value === undefined ? state : ViewState.selectDot(recording, state, dot)
         const goTo =
@@ -325,7 +338,7 @@ export const mount = (container: HTMLElement, { onSelect, textOf, tools }: Optio
             : ViewState.seek(selected, moment)
         return { ...goTo, isPlaying: !isRepeated && !reducedMotion.matches }
       })
-      return isRepeated ? value.text : undefined
+      return isRepeated ? value?.text : undefined
     }
   }
 }
