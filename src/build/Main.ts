@@ -103,13 +103,6 @@ const forNode: esbuild.BuildOptions = {
   outExtension: { ".js": ".cjs" }
 }
 
-/** The exporter of metrics. From OpenTelemetry's ES modules, esbuild can drop the code for traces and logs. */
-const otlpExporter = bundle({
-  ...forNode,
-  entryPoints: { "cli/Otlp": "src/service/metrics/Exporter.ts" },
-  mainFields: ["module", "main"]
-})
-
 /** The entry point, the bundles that it dispatches to, the worker threads, and NATS's client. */
 const executable = bundle({
   ...forNode,
@@ -123,7 +116,7 @@ const executable = bundle({
     "cli/Nats": "src/service/nats/Client.ts",
     "cli/Serve": "src/cli/commands/Serve.ts"
   },
-  plugins: [externalize(/^\.\/Client\.ts$/, "./Nats.cjs"), externalize(/^\.\/Exporter\.ts$/, "./Otlp.cjs")],
+  plugins: [externalize(/^\.\/Client\.ts$/, "./Nats.cjs")],
   define: { gossipFlagNames: JSON.stringify(GossipFlags.names.join(" ")) }
 })
 
@@ -153,8 +146,7 @@ const main = Effect.gen(function* () {
   yield* fs.writeFileString("build/page/Licences.txt", yield* Licences.collect(inPage))
   yield* journalThread
   const { metafile: inExecutable } = yield* executable
-  const { metafile: inExporter } = yield* otlpExporter
-  yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable, inExporter))
+  yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable))
   yield* fs.chmod("dist/maelstrom-gossip.cjs", 0o755)
   yield* writeShims
   yield* writePlayground

@@ -323,7 +323,6 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           "dist/cli/Serve.cjs",
           "dist/cli/Nats.cjs",
           "dist/cli/Node.cjs",
-          "dist/cli/Otlp.cjs",
           "dist/cli/Main.cjs",
           "dist/cli/shims/go.cjs",
           "dist/cli/shims/node.cjs",
@@ -371,7 +370,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         for (const name of ["effect", "@effect/platform-node", "@effect/platform-node-shared", "csv-parse", "uplot"]) {
           assert.match(texts, new RegExp(`^${name} \\d+\\.\\d+\\.\\d+\n\n.*?\n\nPermission is hereby granted`, "ms"))
         }
-        assert.match(texts, /^@opentelemetry\/otlp-transformer \S+\s+Apache License/m)
+        assert.match(texts, /^@nats-io\/transport-node \S+\s+Apache License/m)
         assert.include(texts, "Yves-Marie K. Rinquin")
         yield* succeed(folder, [
           `${own}/maelstrom-gossip.cjs`,

@@ -1,14 +1,16 @@
 /**
- * One attempt at an export over OTLP/HTTP. In the executable, this module is a bundle of its own, without Effect.
- * OpenTelemetry only encodes: its exporter makes retries that cannot be turned off, and hides `Retry-After`.
+ * One attempt at an export over OTLP/HTTP. Effect's `OtlpSerialization` encodes it. That module is unstable, so only
+ * the executable, which bundles its own Effect, may import this file; the library must not.
  */
 import { readFile } from "node:fs/promises"
 import * as http from "node:http"
 import * as https from "node:https"
 import { buffer } from "node:stream/consumers"
 import { gzipSync } from "node:zlib"
-import * as Transformer from "@opentelemetry/otlp-transformer"
-import { defaultResource, resourceFromAttributes } from "@opentelemetry/resources"
+import * as Effect from "effect/Effect"
+import type * as HttpBody from "effect/http/HttpBody"
+import * as OtlpResource from "effect/observability/OtlpResource"
+import * as OtlpSerialization from "effect/observability/OtlpSerialization"
 import manifest from "../../../package.json" with { type: "json" }
 import * as MetricData from "./MetricData.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
@@ -18,17 +20,18 @@ export type Answer =
   | { readonly _tag: "Accepted"; readonly rejectedCount: number; readonly message: string }
   | { readonly _tag: "Refused"; readonly status: number; readonly retryAfter: string }
 
-const encodings = {
-  "http/json": ["application/json", Transformer.JsonMetricsSerializer],
-  "http/protobuf": ["application/x-protobuf", Transformer.ProtobufMetricsSerializer]
-} as const
+const layers = { "http/json": OtlpSerialization.layerJson, "http/protobuf": OtlpSerialization.layerProtobuf }
 
 const userAgent = `${manifest.name}/${manifest.version}`
 const maxResponseBytes = 4 * 1024 * 1024
 
 /** Posts a request, and resolves when the head of the response has arrived. */
-const post = async (config: OtelConfig, body: Uint8Array, signal: AbortSignal): Promise<http.IncomingMessage> => {
-  const { compression, protocol, timeoutMs, tls, url } = config
+const post = async (
+  config: OtelConfig,
+  { body, contentType }: HttpBody.Uint8Array,
+  signal: AbortSignal
+): Promise<http.IncomingMessage> => {
+  const { compression, timeoutMs, tls, url } = config
   const { Agent, request } = url.startsWith("https:") ? https : http
   // The TLS files may be rotated, so each export reads them, and has an agent of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
@@ -40,7 +43,7 @@ const post = async (config: OtelConfig, body: Uint8Array, signal: AbortSignal): 
   const connect = agent.createConnection.bind(agent)
   agent.createConnection = (options, callback) =>
     connect(options, (error, socket) => callback?.(error, error ? socket.destroy() : socket))
-  const headers = { ...config.headers, "content-type": encodings[protocol][0] }
+  const headers = { ...config.headers, "content-type": contentType }
   // `signal` does not close a tunnel that a proxy has yet to confirm, but `timeout` does.
   const outgoing = request(url, { method: "POST", agent, headers, signal, timeout: timeoutMs })
   outgoing.setHeader("user-agent", `${outgoing.getHeader("user-agent") ?? ""} ${userAgent}`.trim())
@@ -52,21 +55,21 @@ const post = async (config: OtelConfig, body: Uint8Array, signal: AbortSignal): 
 
 /** Exports the metrics of a period. It rejects if there is no answer. Abort `signal` to close the connection. */
 export const send = async (config: OtelConfig, period: MetricData.Period, signal: AbortSignal): Promise<Answer> => {
-  const [, { deserializeResponse, serializeRequest }] = encodings[config.protocol]
-  const resource = defaultResource().merge(resourceFromAttributes(config.attributes))
+  const serialization = Effect.runSync(Effect.provide(OtlpSerialization.OtlpSerialization, layers[config.protocol]))
+  const resource = OtlpResource.make({ attributes: config.attributes })
   const scope = { name: manifest.name, version: manifest.version }
   const scopeMetrics = [{ scope, metrics: MetricData.ofPeriod(period, config.temporality) }]
-  const response = await post(config, serializeRequest({ resource, scopeMetrics }) ?? new Uint8Array(), signal)
+  const request = serialization.metrics({ resourceMetrics: [{ resource, scopeMetrics }] })
+  if (request._tag !== "Uint8Array") throw new Error(`Effect has encoded the metrics as ${request._tag}, not as bytes`)
+  const response = await post(config, request, signal)
   const { headers, statusCode: status = 0 } = response
   if (status < 200 || status >= 300) return { _tag: "Refused", status, retryAfter: headers["retry-after"] ?? "" }
   let bytes = 0
   response.on("data", ({ length }: Buffer) => (bytes += length) > maxResponseBytes && response.destroy())
   // The status says that the data is accepted, even if the body breaks off or is malformed.
-  const body = await buffer(response)
-    .then(deserializeResponse)
+  const ack = await buffer(response)
+    .then(serialization.partialSuccess)
     .catch(() => undefined)
   if (bytes > maxResponseBytes) throw new Error(`its response has more than ${maxResponseBytes} bytes`)
-  // OTLP's JSON may write the count as a string.
-  const { errorMessage, rejectedDataPoints } = body?.partialSuccess ?? {}
-  return { _tag: "Accepted", rejectedCount: Number(rejectedDataPoints) || 0, message: errorMessage ?? "" }
+  return { _tag: "Accepted", rejectedCount: ack?.rejected || 0, message: ack?.message ?? "" }
 }

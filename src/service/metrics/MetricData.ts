@@ -1,11 +1,10 @@
 /**
- * Converts Effect's metrics to the data model of OpenTelemetry's SDK. The SDK's own instruments cannot do that, because
- * none of them takes a histogram that is already aggregated.
+ * Converts Effect's metrics to OTLP's data model. Effect's own `OtlpMetrics` does that only inside its exporter, which
+ * has other retries than Otlp.ts.
  */
-import { ValueType } from "@opentelemetry/api"
-import { millisToHrTime } from "@opentelemetry/core"
-import { AggregationTemporality, DataPointType, type Histogram, type MetricData } from "@opentelemetry/sdk-metrics"
 import type * as Metric from "effect/Metric"
+import type { OtlpMetric } from "effect/observability/OtlpMetrics"
+import * as OtlpResource from "effect/observability/OtlpResource"
 import { unitOf } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
 
@@ -23,53 +22,54 @@ export interface Period {
 
 const keyOf = ({ attributes, id }: Metric.Metric.Snapshot): string => JSON.stringify([id, attributes])
 
+/** The values of OTLP's enum `AggregationTemporality`. */
+const temporalities = { delta: 1, cumulative: 2 } as const
+
+/** OTLP's JSON has 64-bit integers as strings. */
+const toNanos = (timeMs: number): string => String(BigInt(Math.round(timeMs)) * 1_000_000n)
+
+type HistogramPoint = NonNullable<OtlpMetric["histogram"]>["dataPoints"][number]
+
 /** The observations since `before`. Effect's buckets are cumulative; OpenTelemetry's are not. */
-const histogramSince = (state: Metric.HistogramState, before: Metric.HistogramState | undefined): Histogram => {
+const histogramSince = (state: Metric.HistogramState, before: Metric.HistogramState | undefined): HistogramPoint => {
   const count = state.count - (before?.count ?? 0)
   const bounded = state.buckets.filter(([boundary]) => boundary < Infinity)
   const totals = [...bounded.map(([, total], index) => total - (before?.buckets[index]?.[1] ?? 0)), count]
   return {
     count,
     sum: state.sum - (before?.sum ?? 0),
-    buckets: {
-      boundaries: bounded.map(([boundary]) => boundary),
-      counts: totals.map((total, index) => total - (totals[index - 1] ?? 0))
-    },
+    explicitBounds: bounded.map(([boundary]) => boundary),
+    bucketCounts: totals.map((total, index) => total - (totals[index - 1] ?? 0)),
     // Effect knows only the extremes of all observations.
     ...(count > 0 && before === undefined && { min: state.min, max: state.max })
   }
 }
 
 /** The metrics of a period. The node has only counters, gauges and histograms. */
-export const ofPeriod = ({ end, start }: Period, temporality: OtelConfig["temporality"]): Array<MetricData> => {
+export const ofPeriod = ({ end, start }: Period, temporality: OtelConfig["temporality"]): Array<OtlpMetric> => {
   const earlier = new Map(start.series.map((series) => [keyOf(series), series]))
-  const times = { startTime: millisToHrTime(start.atMs), endTime: millisToHrTime(end.atMs) }
-  const aggregationTemporality = AggregationTemporality[temporality === "delta" ? "DELTA" : "CUMULATIVE"]
-  const metrics = new Map<string, MetricData>()
+  const times = { startTimeUnixNano: toNanos(start.atMs), timeUnixNano: toNanos(end.atMs) }
+  const aggregationTemporality = temporalities[temporality]
+  const metrics = new Map<string, OtlpMetric>()
+  const metricOf = ({ description = "", id: name }: Metric.Metric.Snapshot): OtlpMetric =>
+    metrics.getOrInsert(name, { name, description, unit: unitOf(name) })
   for (const series of end.series) {
-    const { attributes = {}, description = "", id: name } = series
-    const [before, metric] = [earlier.get(keyOf(series)), metrics.get(name)]
-    const descriptor = { name, description, unit: unitOf(name), valueType: ValueType.DOUBLE }
-    const common = { descriptor, aggregationTemporality }
+    const before = earlier.get(keyOf(series))
+    const point = { ...times, attributes: OtlpResource.entriesToAttributes(Object.entries(series.attributes ?? {})) }
     if (series.type === "Histogram") {
-      const value = histogramSince(series.state, before?.type === "Histogram" ? before.state : undefined)
-      const dataPoints = metric?.dataPointType === DataPointType.HISTOGRAM ? metric.dataPoints : []
-      dataPoints.push({ ...times, attributes, value })
-      metrics.set(name, { ...common, dataPointType: DataPointType.HISTOGRAM, dataPoints })
+      const metric = metricOf(series)
+      const observations = histogramSince(series.state, before?.type === "Histogram" ? before.state : undefined)
+      metric.histogram ??= { aggregationTemporality, dataPoints: [] }
+      metric.histogram.dataPoints.push({ ...point, ...observations })
     } else if (series.type === "Counter") {
-      const value = Number(series.state.count) - (before?.type === "Counter" ? Number(before.state.count) : 0)
-      const dataPoints = metric?.dataPointType === DataPointType.SUM ? metric.dataPoints : []
-      dataPoints.push({ ...times, attributes, value })
-      metrics.set(name, {
-        ...common,
-        dataPointType: DataPointType.SUM,
-        dataPoints,
-        isMonotonic: series.state.incremental
-      })
+      const metric = metricOf(series)
+      const asDouble = Number(series.state.count) - (before?.type === "Counter" ? Number(before.state.count) : 0)
+      metric.sum ??= { aggregationTemporality, isMonotonic: series.state.incremental, dataPoints: [] }
+      metric.sum.dataPoints.push({ ...point, asDouble })
     } else if (series.type === "Gauge") {
-      const dataPoints = metric?.dataPointType === DataPointType.GAUGE ? metric.dataPoints : []
-      dataPoints.push({ ...times, attributes, value: Number(series.state.value) })
-      metrics.set(name, { ...common, dataPointType: DataPointType.GAUGE, dataPoints })
+      const metric = metricOf(series)
+      metric.gauge ??= { dataPoints: [] }
+      metric.gauge.dataPoints.push({ ...point, asDouble: Number(series.state.value) })
     }
   }
   return [...metrics.values()]

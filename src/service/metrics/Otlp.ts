@@ -1,8 +1,8 @@
 /**
  * Exports a node's metrics to an OpenTelemetry collector at an interval, and logs what goes wrong.
  *
- * The SDK's periodic reader is not used. It refuses an interval below the timeout, and at a shutdown it waits for an
- * export that hangs, so that the last export is never sent.
+ * Effect's `OtlpExporter` is not used. It retries after a fixed second, without backoff or jitter, and ignores the
+ * `Retry-After` of a 503.
  */
 import { randomUUID } from "node:crypto"
 import * as Clock from "effect/Clock"
@@ -18,6 +18,7 @@ import manifest from "../../../package.json" with { type: "json" }
 import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { quoteAfterColon } from "../../node/text/Untrusted.ts"
 import { plural } from "../../node/text/Words.ts"
+import * as Exporter from "./Exporter.ts"
 import type { Period, Snapshot } from "./MetricData.ts"
 import { rename } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
@@ -51,8 +52,7 @@ const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConf
  * Makes the function that attempts an export, and logs the outcome. If the data may be sent again, that function
  * returns the collector's `Retry-After` in ms, or 0 without one.
  */
-const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
-  const { send } = yield* Effect.promise(() => import("./Exporter.ts"))
+const makeSend = (config: OtelConfig) => {
   const { origin } = new URL(config.url)
   const [outage, rejection] = [ConditionLog.make(), ConditionLog.make()]
   const warn = (kind: unknown, reason: string) =>
@@ -60,7 +60,7 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
   return Effect.fnUntraced(
     function* (period: Period, timeoutMs: number) {
       const sending = Effect.flatMap(Effect.abortSignal, (signal) =>
-        Effect.tryPromise(() => send(config, period, signal))
+        Effect.tryPromise(() => Exporter.send(config, period, signal))
       )
       const answer = yield* Effect.timeout(Effect.scoped(sending), timeoutMs)
       if (answer._tag === "Refused") {
@@ -84,7 +84,7 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
       return Effect.as(warn(kind, reason), 0)
     })
   )
-})
+}
 
 /**
  * Exports the metrics of a node periodically, and a last time when the scope closes. `cluster` is undefined for a
@@ -95,7 +95,7 @@ export const start = Effect.fnUntraced(function* (
   metrics: Metric.MetricRegistry,
   cluster: string | undefined
 ) {
-  const send = yield* makeSend(withIdentity(config, cluster))
+  const send = makeSend(withIdentity(config, cluster))
   const snapshot = Effect.sync(() => Metric.snapshotUnsafe(Context.make(Metric.MetricRegistry, rename(metrics, ""))))
   let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
   const isDelta = config.temporality === "delta"

@@ -97,7 +97,7 @@ it.live.each([
       const { rest, scope, sdkName, sdkVersion } = split(protocol, body)
       assert.deepStrictEqual(rest, split(protocol, readFileSync(`${import.meta.dirname}/recorded/${file}`)).rest)
       assert.deepStrictEqual(scope, { name: manifest.name, version: manifest.version })
-      assert.strictEqual(sdkName, "opentelemetry")
+      assert.strictEqual(sdkName, "effect")
       assert.match(sdkVersion, /^\d+\.\d+\.\d+/)
     })
 )
