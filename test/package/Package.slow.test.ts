@@ -349,6 +349,19 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     })
   )
 
+  it.effect("the library lacks the OTLP exporter, because a user's Effect may have changed its unstable modules", () =>
+    Effect.gen(function* () {
+      const fs = yield* FileSystem.FileSystem
+      const { folder, packed } = yield* Project
+      const modules = packed.filter((path) => /^dist\/lib\/.*\.js$/.test(path))
+      assert.isNotEmpty(modules)
+      for (const path of modules) {
+        const code = yield* fs.readFileString(`${folder}/node_modules/maelstrom-gossip/${path}`)
+        assert.notMatch(code, /"effect\/(?:observability\/Otlp|protobuf)/, path)
+      }
+    })
+  )
+
   it.effect("the package installs beside one `effect`, without warnings or dependencies of its own", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem

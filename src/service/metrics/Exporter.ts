@@ -8,17 +8,26 @@ import * as https from "node:https"
 import { buffer } from "node:stream/consumers"
 import { gzipSync } from "node:zlib"
 import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
 import type * as HttpBody from "effect/http/HttpBody"
 import * as OtlpResource from "effect/observability/OtlpResource"
 import * as OtlpSerialization from "effect/observability/OtlpSerialization"
+import * as Result from "effect/Result"
 import manifest from "../../../package.json" with { type: "json" }
 import * as MetricData from "./MetricData.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
+import * as Refusal from "./Refusal.ts"
 
 /** The collector's answer: acceptance, perhaps with rejected data points, or an HTTP status of failure. */
 export type Answer =
   | { readonly _tag: "Accepted"; readonly rejectedCount: number; readonly message: string }
-  | { readonly _tag: "Refused"; readonly status: number; readonly retryAfter: string }
+  | {
+      readonly _tag: "Refused"
+      readonly status: number
+      readonly retryAfter: string
+      /** Waits for the body, and returns the reason that it gives; empty if it gives none. It never rejects. */
+      readonly readReason: () => Promise<string>
+    }
 
 const layers = { "http/json": OtlpSerialization.layerJson, "http/protobuf": OtlpSerialization.layerProtobuf }
 
@@ -31,7 +40,7 @@ const post = async (
   { body, contentType }: HttpBody.Uint8Array,
   signal: AbortSignal
 ): Promise<http.IncomingMessage> => {
-  const { compression, timeoutMs, tls, url } = config
+  const { compression, tls, url } = config
   const { Agent, request } = url.startsWith("https:") ? https : http
   // The TLS files may be rotated, so each export reads them, and has an agent of its own.
   const read = (file: string | undefined) => (url.startsWith("https:") && file ? readFile(file) : undefined)
@@ -39,18 +48,37 @@ const post = async (
   signal.throwIfAborted()
   // Under NODE_USE_ENV_PROXY or --use-env-proxy, Node.js gives the proxy's variables only to its global agents.
   const agent = new Agent({ ca, cert, key, proxyEnv: https.globalAgent.options.proxyEnv })
-  // If a proxy refuses a tunnel, Node.js neither closes that socket nor listens for its errors.
+  // A request gets its socket only once a proxy's tunnel is ready. Until then, and if the proxy refuses, Node.js neither
+  // closes that socket at an abort nor always listens for its errors.
   const connect = agent.createConnection.bind(agent)
-  agent.createConnection = (options, callback) =>
-    connect(options, (error, socket) => callback?.(error, error ? socket.destroy() : socket))
+  agent.createConnection = (options, callback) => {
+    const socket = connect(options, callback)
+    socket?.on("error", constVoid)
+    signal.addEventListener("abort", () => socket?.destroy())
+    return socket
+  }
   const headers = { ...config.headers, "content-type": contentType }
-  // `signal` does not close a tunnel that a proxy has yet to confirm, but `timeout` does.
-  const outgoing = request(url, { method: "POST", agent, headers, signal, timeout: timeoutMs })
+  const outgoing = request(url, { method: "POST", agent, headers })
   outgoing.setHeader("user-agent", `${outgoing.getHeader("user-agent") ?? ""} ${userAgent}`.trim())
   if (compression === "gzip") outgoing.setHeader("content-encoding", "gzip")
   outgoing.end(compression === "gzip" ? gzipSync(body) : body)
-  // The listener for errors stays, because the connection can also fail after the head has arrived.
-  return new Promise((resolve, reject) => outgoing.on("response", resolve).on("error", reject))
+  return new Promise((resolve, reject) => {
+    // The listener for errors stays, because the connection can also fail after the head has arrived.
+    outgoing.on("response", resolve).on("error", reject)
+    signal.addEventListener("abort", () => reject(signal.reason))
+  })
+}
+
+/** The body of a response; empty if it breaks off. It rejects if the body is too long. */
+const readBody = async (response: http.IncomingMessage): Promise<Uint8Array> => {
+  let bytes = 0
+  response.on("data", ({ length }: Buffer) => {
+    bytes += length
+    if (bytes > maxResponseBytes) response.destroy()
+  })
+  const body = await buffer(response).catch(() => new Uint8Array())
+  if (bytes > maxResponseBytes) throw new Error(`its response has more than ${maxResponseBytes} bytes`)
+  return body
 }
 
 /** Exports the metrics of a period. It rejects if there is no answer. Abort `signal` to close the connection. */
@@ -63,13 +91,16 @@ export const send = async (config: OtelConfig, period: MetricData.Period, signal
   if (request._tag !== "Uint8Array") throw new Error(`Effect has encoded the metrics as ${request._tag}, not as bytes`)
   const response = await post(config, request, signal)
   const { headers, statusCode: status = 0 } = response
-  if (status < 200 || status >= 300) return { _tag: "Refused", status, retryAfter: headers["retry-after"] ?? "" }
-  let bytes = 0
-  response.on("data", ({ length }: Buffer) => (bytes += length) > maxResponseBytes && response.destroy())
+  if (status < 200 || status >= 300) {
+    const readReason = (): Promise<string> =>
+      readBody(response).then(
+        (body) => Refusal.reasonOf(headers["content-type"] ?? "", body),
+        () => ""
+      )
+    return { _tag: "Refused", status, retryAfter: headers["retry-after"] ?? "", readReason }
+  }
+  const body = await readBody(response)
   // The status says that the data is accepted, even if the body breaks off or is malformed.
-  const ack = await buffer(response)
-    .then(serialization.partialSuccess)
-    .catch(() => undefined)
-  if (bytes > maxResponseBytes) throw new Error(`its response has more than ${maxResponseBytes} bytes`)
-  return { _tag: "Accepted", rejectedCount: ack?.rejected || 0, message: ack?.message ?? "" }
+  const partial = Result.getOrUndefined(Result.try(() => serialization.partialSuccess?.(body)))
+  return { _tag: "Accepted", rejectedCount: partial?.rejected || 0, message: partial?.message ?? "" }
 }

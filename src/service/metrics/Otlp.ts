@@ -11,7 +11,9 @@ import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Metric from "effect/Metric"
+import * as Option from "effect/Option"
 import * as Predicate from "effect/Predicate"
+import * as Random from "effect/Random"
 import * as Result from "effect/Result"
 import * as Headers from "effect/http/Headers"
 import manifest from "../../../package.json" with { type: "json" }
@@ -28,11 +30,24 @@ const retryableStatuses = new Set([429, 502, 503, 504])
 /** The backoff before each retry of an export. */
 const backoffsMs = [500, 1000, 2000]
 
+/** A retry is delayed at random by up to this share of its backoff, so that the nodes do not all retry together. */
+const jitterShare = 0.5
+
+/** The status with which a collector refuses data as invalid. Only its response can tell what is wrong. */
+const badRequest = 400
+
+/** How long to wait for the body of that response. The status alone decides what happens to the export. */
+const reasonTimeout = "1 second"
+
 const parseRetryAfterMs = (header: string, nowMs: number): number =>
   Result.match(Headers.parseRetryAfter(header), {
     onSuccess: (parsed) => Duration.toMillis(Headers.retryAfterDelay(parsed, nowMs)),
     onFailure: () => 0
   })
+
+/** The delay before a retry. A `Retry-After` gets the jitter too, because a collector gives all nodes the same. */
+const drawDelayMs = (backoffMs: number, retryAfterMs: number): Effect.Effect<number> =>
+  Effect.map(Random.next, (share) => Math.max(backoffMs, retryAfterMs) + share * jitterShare * backoffMs)
 
 /** `config`, with the default attributes of the resource. */
 const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConfig => ({
@@ -59,14 +74,16 @@ const makeSend = (config: OtelConfig) => {
     outage.warn(`metrics cannot be exported to ${origin} (${reason})`, { oncePer: kind })
   return Effect.fnUntraced(
     function* (period: Period, timeoutMs: number) {
-      const sending = Effect.flatMap(Effect.abortSignal, (signal) =>
-        Effect.tryPromise(() => Exporter.send(config, period, signal))
-      )
-      const answer = yield* Effect.timeout(Effect.scoped(sending), timeoutMs)
+      const signal = yield* Effect.abortSignal
+      const sending = Effect.tryPromise(() => Exporter.send(config, period, signal))
+      const answer = yield* Effect.timeout(sending, timeoutMs)
       if (answer._tag === "Refused") {
-        yield* warn(answer.status, `HTTP status ${answer.status}`)
-        if (!retryableStatuses.has(answer.status)) return undefined
-        return parseRetryAfterMs(answer.retryAfter, yield* Clock.currentTimeMillis)
+        const { readReason, retryAfter, status } = answer
+        const reason =
+          status === badRequest ? yield* Effect.timeoutOption(Effect.promise(readReason), reasonTimeout) : Option.none()
+        yield* warn(status, `HTTP status ${status}${quoteAfterColon(Option.getOrUndefined(reason))}`)
+        if (!retryableStatuses.has(status)) return undefined
+        return parseRetryAfterMs(retryAfter, yield* Clock.currentTimeMillis)
       }
       const { message, rejectedCount: count } = answer
       const outcome = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
@@ -76,6 +93,7 @@ const makeSend = (config: OtelConfig) => {
         : rejection.warn(`the collector at ${origin} ${outcome}${quoteAfterColon(message)}`, { oncePer: count === 0 })
       return undefined
     },
+    Effect.scoped,
     Effect.catch(({ _tag, cause }) => {
       const kind = Predicate.hasProperty(cause, "code") ? cause.code : _tag
       const reason = Predicate.isError(cause)
@@ -107,13 +125,13 @@ export const start = Effect.fnUntraced(function* (
   const unsent: Array<Period> = []
   const sendUnsent = Effect.gen(function* () {
     const deadlineMs = (yield* Clock.currentTimeMillis) + config.timeoutMs
-    for (const backoffMs of [...backoffsMs, Infinity]) {
+    for (const backoffMs of [...backoffsMs, undefined]) {
       const period = unsent.pop()
       if (period === undefined) return
       const retryAfterMs = yield* send(period, deadlineMs - (yield* Clock.currentTimeMillis))
       if (retryAfterMs === undefined) return
       unsent.push(period)
-      const delayMs = Math.max(retryAfterMs, backoffMs)
+      const delayMs = backoffMs === undefined ? Infinity : yield* drawDelayMs(backoffMs, retryAfterMs)
       // `Retry-After` also holds for the next export.
       if ((yield* Clock.currentTimeMillis) + delayMs >= deadlineMs) return yield* Effect.sleep(retryAfterMs)
       yield* Effect.sleep(delayMs)

@@ -107,10 +107,20 @@ it("an abort closes the connection to a silent collector", async () => {
   assert.strictEqual(await outcome, "failed")
 })
 
-it("the timeout closes the connection to a silent proxy", async () => {
-  const { finish, outcome } = await start(() => {}, { OTEL_EXPORTER_OTLP_TIMEOUT: "200" }, true)
-  assert.strictEqual(await outcome, "failed")
+it("an abort closes the connection to a silent proxy", async () => {
+  const { finish, outcome, requests } = await start(() => {}, {}, true)
+  await expect.poll(() => requests, { timeout: 30_000 }).toHaveLength(1)
   await finish()
+  assert.strictEqual(await outcome, "failed")
+})
+
+it("an abort closes a proxy's tunnel to a collector that never answers the TLS handshake", async () => {
+  const handshake = Promise.withResolvers()
+  const confirm: Answer = (socket) => socket.once("data", handshake.resolve).write(head(200))
+  const { finish, outcome } = await start(confirm, {}, true)
+  await handshake.promise
+  await finish()
+  assert.strictEqual(await outcome, "failed")
 })
 
 it.each([

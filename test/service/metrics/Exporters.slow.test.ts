@@ -117,20 +117,22 @@ describe.concurrent("the exporter", () => {
     })
   )
 
-  it.live("the connection of a refused export is closed, although its response never ends", () =>
-    Effect.gen(function* () {
-      let [requests, isClosed] = [0, false]
-      const collector = createServer((_, response) => {
-        if (requests++ > 0) return void response.end()
-        response
-          .on("close", () => (isClosed = true))
-          .writeHead(500)
-          .write(" ")
+  it.live.each([500, 400])(
+    "the connection of an export that gets %i is closed, although its response never ends",
+    (status) =>
+      Effect.gen(function* () {
+        let [requests, isClosed] = [0, false]
+        const collector = createServer((_, response) => {
+          if (requests++ > 0) return void response.end()
+          response
+            .on("close", () => (isClosed = true))
+            .writeHead(status)
+            .write(" ")
+        })
+        const log = yield* exportTo(collector, "http", {})
+        yield* until(() => isClosed && log.length >= 2)
+        assertEachMentions(log, [`${status}`], ["again"])
       })
-      const log = yield* exportTo(collector, "http", {})
-      yield* until(() => isClosed && log.length >= 2)
-      assertEachMentions(log, ["500"], ["again"])
-    })
   )
 
   // A timeout or a shutdown can come while the export still reads its certificates. Vitest fails on an uncaught error.

@@ -2,16 +2,20 @@
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import { assert, it } from "@effect/vitest"
+import * as Clock from "effect/Clock"
+import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
+import * as Random from "effect/Random"
 import * as Scope from "effect/Scope"
 import * as TestClock from "effect/testing/TestClock"
 import * as Otlp from "../../../src/service/metrics/Otlp.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { layerLogFrom } from "../../node/runtime/Levels.ts"
 import { load } from "./OtelVariables.ts"
+import { encodeStatus } from "./OtlpSchema.ts"
 
 /** The status 0 stands for no answer at all. */
 type Answer = readonly [status: number, body?: string | Buffer, retryAfter?: string]
@@ -116,6 +120,54 @@ it.effect.each([400, 500])("an export that gets %i is dropped, and the next inte
     assert.strictEqual(pointOf(following, "requests")["asDouble"], 0)
     yield* awaitLines(2)
     assertEachMentions(log, ["cannot be exported", `${status}`], ["exported", "again"])
+  })
+)
+
+const protobuf = { OTEL_EXPORTER_OTLP_PROTOCOL: "http/protobuf" }
+
+it.effect.each<{ what: string; body: string | Buffer; env?: Record<string, string>; ending: string }>([
+  { what: "a Status in JSON", body: '{"code":3,"message":"too old"}', ending: '400: "too old")' },
+  { what: "a Status in protobuf", body: encodeStatus("too old"), env: protobuf, ending: '400: "too old")' },
+  { what: "plain text", body: "too old\n", ending: '400: "too old")' },
+  { what: "text that is declared as protobuf", body: "old", env: protobuf, ending: '400: "old")' },
+  { what: "other JSON", body: '{"message":7}', ending: '400: "{"message":7}")' },
+  { what: "control characters", body: "a\nWARN \u001b[2J", ending: String.raw`400: "a\nWARN \u001b[2J")` },
+  { what: "a long text", body: `${"x".repeat(1_000_000)}end`, ending: 'xend")' },
+  { what: "nothing", body: "", ending: "400)" },
+  { what: "more than 4 MiB", body: "x".repeat(5_000_000), ending: "400)" }
+])("the reason for a 400 is logged in one short line, if the body is $what", ({ body, ending, env }) =>
+  Effect.gen(function* () {
+    const { awaitLines, log } = yield* start([[400, body]], env)
+    yield* TestClock.adjust("10 seconds")
+    yield* awaitLines(1)
+    const [line = ""] = log
+    assert.isTrue(line.endsWith(ending), line)
+    assert.isBelow(line.length, 400)
+  })
+)
+
+/** The delays before the three retries of an export, if every random number is `random`. */
+const retryDelaysMs = Effect.fnUntraced(function* (random: number, retryAfter?: string) {
+  const clock = yield* Clock.Clock
+  const sleepsMs: Array<number> = []
+  const sleep = (duration: Duration.Duration) => {
+    sleepsMs.push(Duration.toMillis(duration))
+    return clock.sleep(duration)
+  }
+  const { next } = yield* start(Array.from({ length: 3 }, () => [503, "", retryAfter ?? ""])).pipe(
+    Effect.provideService(Clock.Clock, { ...clock, sleep }),
+    Effect.provideService(Random.Random, { nextDoubleUnsafe: () => random, nextIntUnsafe: () => 0 })
+  )
+  yield* Effect.replicateEffect(next, 4)
+  // The other sleeps are the interval and the timeout.
+  return sleepsMs.filter((ms) => ms < 10_000)
+}, Effect.scoped)
+
+it.effect("a retry waits for its backoff or for Retry-After, and then for a random part of its backoff", () =>
+  Effect.gen(function* () {
+    assert.deepStrictEqual(yield* retryDelaysMs(0), [500, 1000, 2000])
+    assert.deepStrictEqual(yield* retryDelaysMs(0.5), [625, 1250, 2500])
+    assert.deepStrictEqual(yield* retryDelaysMs(0.5, "3"), [3125, 3250, 3500])
   })
 )
 

@@ -60,11 +60,10 @@ const fromProtobuf = (body: Uint8Array) => {
 }
 
 /** A request as canonical JSON, which is the same for both encodings. */
-export const decodeRequest = (protocol: string, body: Buffer): any =>
-  protojson.toJson(
-    Request,
-    protocol === "http/json" ? protojson.fromJsonString(Request, body.toString()) : fromProtobuf(body)
-  )
+export const decodeRequest = (protocol: string, body: Buffer) => {
+  const message = protocol === "http/json" ? protojson.fromJsonString(Request, body.toString()) : fromProtobuf(body)
+  return JSON.parse(protojson.toJsonString(Request, message))
+}
 
 /** The body of a refusal in protobuf: a `google.rpc.Status` with the code `INVALID_ARGUMENT`. */
 export const encodeStatus = (message: string): Buffer =>

@@ -69,6 +69,11 @@ const exported = Effect.fnUntraced(function* (protocol: string, temporality: str
   return yield* Effect.promise(() => received.promise)
 })
 
+interface Attribute {
+  readonly key: string
+  readonly value: { readonly stringValue: string }
+}
+
 /** Splits a request into the fields that name the software, and the rest. Attributes have no order. */
 const split = (protocol: string, body: Buffer) => {
   const { resourceMetrics } = decodeRequest(protocol, body)
@@ -80,7 +85,7 @@ const split = (protocol: string, body: Buffer) => {
     "telemetry.sdk.name": sdkName,
     "telemetry.sdk.version": sdkVersion,
     ...attributes
-  } = Object.fromEntries(resource.attributes.map(({ key, value }: any) => [key, value.stringValue]))
+  } = Object.fromEntries(resource.attributes.map(({ key, value }: Attribute) => [key, value.stringValue]))
   return { scope, sdkName, sdkVersion, rest: { resource: { ...resource, attributes }, metrics } }
 }
 
