@@ -64,7 +64,8 @@ const readText = Effect.fnUntraced(function* (path: string, limitBytes: number) 
   return text
 })
 
-const isJson = (text: string): boolean => text.trimStart().startsWith("{")
+/** Whether a text is meant as JSON, even if a title or a Markdown fence precedes it. Actions begin with a time. */
+const isJson = (text: string): boolean => /^[ \t]*[[{]/m.test(text) && !/^\s*\d/.test(text)
 
 /** Describes what parsing has changed in a script: a repeated key, or a number that it has rounded. */
 const findMisreading = (text: string): string | undefined =>

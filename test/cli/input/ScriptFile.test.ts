@@ -59,6 +59,7 @@ describe("--script", () => {
     { what: "a comment without its end", bytes: Buffer.from(`/* why\n${json("1")}`), facts: ["comment", "*/"] },
     { what: "a wrong line below comments", bytes: Buffer.from("/*\r*/\r# a\r5 cut n4"), facts: ["line 4", "action"] },
     { what: "Latin-1 after CR", bytes: Buffer.from('\r5 broadcast n0 "é"', "latin1"), facts: ["line 2", "UTF-8"] },
+    { what: "a title above JSON", bytes: Buffer.from(`Lost\n${json("1")}`), facts: ["Lost", "not valid JSON"] },
     { what: "an empty file", bytes: Buffer.from(""), facts: ["empty"] },
     { what: "a blank file", bytes: Buffer.from("\uFEFF \r\n"), facts: ["empty"] },
     { what: "Latin-1", bytes: Buffer.from(json('"café"'), "latin1"), facts: ["line 2", "UTF-8"] },
