@@ -153,10 +153,17 @@ browse("the diagrams of a run", (it) => {
       /** Taps 5 pixels to the left of a bar's centre, and returns what the page says below that diagram. */
       const tap = async (diagram: string, index: number) => {
         const bar = page.locator(`${diagram} rect.fault`).nth(index)
-        await bar.scrollIntoViewIfNeeded()
+        // The rest of the diagram is then below the screen.
+        await bar.evaluate((one) => {
+          one.scrollIntoView({ block: "end" })
+          one.ownerDocument.defaultView?.scrollBy(0, 30)
+        })
         const { height = NaN, width = NaN, x = NaN, y = NaN } = (await bar.boundingBox()) ?? {}
         await page.touchscreen.tap(x + width / 2 - 5, y + height / 2)
-        return page.locator(`${diagram} + .clicked-fault`).innerText()
+        const line = page.locator(`${diagram} + .clicked-fault`)
+        const { height: lineHeight = NaN, y: lineY = NaN } = (await line.boundingBox()) ?? {}
+        assert.isAtMost(lineY + lineHeight, (page.viewportSize()?.height ?? NaN) + 1)
+        return line.innerText()
       }
       yield* Effect.promise(async () => {
         const selected = await title(page)
