@@ -116,7 +116,7 @@ describe("a list of addresses", () => {
     ["counts between semicolons", "192.0.2.1;1;\n192.0.2.2;0;", "192.0.2.1 192.0.2.2"],
     ["IP addresses between commas", "192.0.2.1, 192.0.2.2,192.0.2.0/24", "192.0.2.1 192.0.2.2 192.0.2.0/24"],
     ["a dash before a remark", "192.0.2.1 - scanner\n192.0.2.2,spam - 20", "192.0.2.1 192.0.2.2"],
-    ["capitals and final dots", "A.Example.\nAnn@B.example\n2001:DB8::1", "a.example ann@b.example 2001:DB8::1"],
+    ["capitals and final dots", "A.Example.\nAnn@B.example\n2001:DB8::1", "a.example ann@b.example 2001:db8::1"],
     ["localhost in a table", "ip,host,count\n127.0.0.1,localhost,5", "127.0.0.1"],
     ["several names for a host", "127.0.0.1 a.example localhost b.example 192.0.2.1", "a.example b.example 192.0.2.1"],
     ["addresses whose host name is localhost", "192.0.2.1 localhost\n192.0.2.2,local", "192.0.2.1 192.0.2.2"],

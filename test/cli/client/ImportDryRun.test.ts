@@ -55,7 +55,7 @@ it.live("a dry run on the output of list skips announced keys, as a real import 
 
 it.live("private networks are imported, and reported with a count and an example", () => {
   const local = ["10.0.0.0/8", "0.0.0.0/0", "::ffff:127.0.0.1", "fe80::1%eth0"]
-  const all = [...local, "192.0.2.7/32", "172.32.0.0/16", "2001:DB8::/32"]
+  const all = [...local, "192.0.2.7/32", "172.32.0.0/16", "2001:db8::/32"]
   return Effect.map(dryRun(all.join("\n")), ({ exitCode, stderr, stdout }) => {
     assert.deepStrictEqual([exitCode, stdout], [0, all.map((address) => `B/${address}\n`).join("")])
     assertMentions(stderr, "4 keys", "10.0.0.0/8", "line 1")

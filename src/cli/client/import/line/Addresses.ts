@@ -1,7 +1,7 @@
 /**
  * What a list may name: IP addresses, CIDR networks, ranges of addresses, domains and e-mail addresses.
  */
-import { isIP, SocketAddress } from "node:net"
+import { isIP } from "node:net"
 import ipaddr from "ipaddr.js"
 
 /** Networks and ranges are of the kind `ip`. */
@@ -33,11 +33,33 @@ const toInteger = (address: string): bigint => {
   return BigInt(`0x${head}${tail.padStart(32 - head.length, "0")}`)
 }
 
+/** Matches the last two groups of an address that a socket ends with four decimal bytes, as in `::ffff:192.0.2.7`. */
+const embeddedIpv4 = /(?<=^::(?:ffff:)?)(\w+):(\w+)$/
+
+const toDecimalBytes = (group: string): string => {
+  const bits = Number.parseInt(group, 16)
+  return `${bits >> 8}.${bits & 0xff}`
+}
+
+/** The host of a URL has the form of RFC 5952. `SocketAddress` has it too, but makes an import a quarter slower. */
+const formatIpv6 = (address: string): string =>
+  new URL(`http://[${address}]`).hostname
+    .slice(1, -1)
+    .replace(embeddedIpv4, (_, high: string, low: string) => `${toDecimalBytes(high)}.${toDecimalBytes(low)}`)
+
+/**
+ * Matches all that a socket may spell differently: a capital, an embedded IPv4 address, a leading zero, and a `::` that
+ * stands for only one group. Most addresses of a published list have none of these.
+ */
+const mayBeRespelt = /[A-F.]|^[0:]|:0|^(?=.*::)(?:\w+:+){6}\w/
+
+/** A valid address or network as a socket spells it. A zone and a prefix length stay as they are. */
+export const canonicalize = (valid: string): string =>
+  widthBitsOf(valid) === 128 && mayBeRespelt.test(valid) ? valid.replace(/^[^%/]+/, formatIpv6) : valid
+
 const toAddress = (integer: bigint, widthBits: number): string => {
   const bytes = Buffer.from(integer.toString(16).padStart(widthBits / 4, "0"), "hex")
-  const address = ipaddr.fromByteArray([...bytes]).toString()
-  // Keys have the spelling of a socket's address: `::ffff:192.0.2.7`, where ipaddr.js writes `::ffff:c000:207`.
-  return widthBits === 32 ? address : new SocketAddress({ address, family: "ipv6" }).address
+  return canonicalize(ipaddr.fromByteArray([...bytes]).toString())
 }
 
 /**
@@ -89,7 +111,9 @@ export const clearHostBits = (valid: string): string | undefined => {
   const [address = "", prefixBits] = valid.split("/")
   const [widthBits, written] = [widthBitsOf(address), toInteger(address)]
   const hostBits = BigInt.asUintN(widthBits - Number(prefixBits), written)
-  return hostBits === 0n ? undefined : `${toAddress(written - hostBits, widthBits)}/${prefixBits}`
+  if (hostBits === 0n) return undefined
+  const zone = /%.*/.exec(address)?.[0] ?? ""
+  return `${toAddress(written - hostBits, widthBits)}${zone}/${prefixBits}`
 }
 
 /** Whether a network or range has all addresses of another, and more. False for any other text. */
@@ -142,11 +166,13 @@ export const beginsWithAddress = (text: string): boolean => isAddress(/^'?([^\s,
 const capitalOrFinalDot = /\p{Lu}|\.$/u
 
 /**
- * What an address is stored as: a range as its networks, and an IP address or a network as it is written. A name is
- * stored as it is looked up: in lower case, and without a final dot.
+ * What an address is stored as, which is how a server looks it up: a range as its networks, an IP address or a network
+ * in its canonical form, and a name in lower case, without a final dot.
  */
 export const expand = (address: string): ReadonlyArray<string> => {
   const networks = networksIn(address)
   if (networks.length > 0) return networks
-  return [capitalOrFinalDot.test(address) && !isNetwork(address) ? address.toLowerCase().replace(/\.$/, "") : address]
+  // No name has a colon.
+  if (address.includes(":")) return [canonicalize(address)]
+  return [capitalOrFinalDot.test(address) ? address.toLowerCase().replace(/\.$/, "") : address]
 }

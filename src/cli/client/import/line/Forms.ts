@@ -10,6 +10,7 @@ import * as Schema from "effect/Schema"
 import * as Output from "../../Output.ts"
 import {
   addressLike,
+  canonicalize,
   clearHostBits,
   encloses,
   isAddress,
@@ -176,7 +177,7 @@ const readSeveral: Form = ({ fields, text }, { header }) => {
 const readTwoAddresses: Form = (line, { format }) => {
   const [first = "", last = "", bits = ""] = line.fields.filter((field) => field !== "-")
   if (isIP(last) === 0 || isIP(first) === 0) return undefined
-  if (networksIn(`${first}-${last}`).join() !== `${first}/${bits}`) return refuse(line.text, twoAddresses)
+  if (networksIn(`${first}-${last}`).join() !== `${canonicalize(first)}/${bits}`) return refuse(line.text, twoAddresses)
   const isKnown = format === "dshield" && isDShieldRow(line)
   return accept([`${first}/${bits}`], isKnown ? "" : dropFields(line.text, line.fields.indexOf(bits) + 1))
 }
