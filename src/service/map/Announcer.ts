@@ -23,15 +23,17 @@ interface Holder<E> extends Claim<E> {
 }
 
 /** The announcements of a node. */
-export interface Announcer<E> {
+export interface Announcer<Withdrawn, E> {
   /** Announces a key until the scope closes, and returns its first version. */
   readonly hold: (key: string, claim: Claim<E>) => Effect.Effect<string, E, Scope.Scope>
   /** Withdraws a key regardless of who holds it, and calls each holder's `onLost` with the reason. */
-  readonly end: (key: string, reason: E) => Effect.Effect<void, E>
+  readonly end: (key: string, reason: E) => Effect.Effect<Withdrawn, E>
 }
 
 /** Makes the announcer of a node. Given a version, `withdraw` must do nothing if that version has been replaced. */
-export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effect<unknown, E>): Announcer<E> => {
+export const make = <Withdrawn, E>(
+  withdraw: (key: string, version?: string) => Effect.Effect<Withdrawn, E>
+): Announcer<Withdrawn, E> => {
   /** The holders of each key, oldest first. */
   const stacks = new Map<string, Array<Holder<E>>>()
   const mutex = Semaphore.makeUnsafe(1)
@@ -69,10 +71,11 @@ export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effe
   })
 
   const end = Effect.fnUntraced(function* (key: string, reason: E) {
-    yield* withdraw(key)
+    const withdrawn = yield* withdraw(key)
     const stack = stacks.get(key) ?? []
     stacks.delete(key)
     for (const { onLost } of stack) yield* onLost(reason)
+    return withdrawn
   }, Effect.uninterruptible)
 
   return {

@@ -94,10 +94,18 @@ export const PutAllOk = Message.body("map_put_all_ok", {
   refusals: Schema.Array(Schema.UndefinedOr(Schema.Struct({ kind: RefusalKind, text: Schema.String })))
 })
 
+/** What a removal or a withdrawal has found. Nodes before 0.13.0 send neither field. */
+const removalFields = {
+  /** Whether the node had a value, and has removed it. */
+  removed: Schema.optionalKey(Schema.Boolean),
+  /** A node whose announcement of the key stays. */
+  announced_at: Schema.optionalKey(Schema.String)
+}
+
 /** Removes the versions of a key that the node holds or the request names. */
 export const Remove = Message.body("map_remove", { key: Key, replaces })
 /** The node has stored the removal (on disk, if it has a journal). */
-export const RemoveOk = Message.body("map_remove_ok", {})
+export const RemoveOk = Message.body("map_remove_ok", removalFields)
 
 /** Removes a page of the keys with a prefix, each as `map_remove` does. */
 export const RemovePrefix = Message.body("map_remove_prefix", {
@@ -121,7 +129,7 @@ export const AnnounceOk = Message.body("map_announce_ok", { version: Schema.Stri
 /** Ends the node's announcement of a key. With `version`, it does so only if the announcement has that version. */
 export const Withdraw = Message.body("map_withdraw", { key: Key, version: Schema.optionalKey(Schema.String) })
 /** The node no longer announces the key, or the given version of it. */
-export const WithdrawOk = Message.body("map_withdraw_ok", {})
+export const WithdrawOk = Message.body("map_withdraw_ok", removalFields)
 
 /** The fields that the replies to all reads share. */
 const readFields = {

@@ -33,7 +33,7 @@ import { textOf } from "../../node/runtime/diagnostics/Defect.ts"
 import type { NodeState } from "../../node/runtime/step/State.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
-import { ErrorCode } from "../../node/protocol/Message.ts"
+import { ErrorCode, type WireBody } from "../../node/protocol/Message.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Announcer from "./Announcer.ts"
 import * as BatchWriter from "./BatchWriter.ts"
@@ -43,6 +43,7 @@ import * as Copies from "./data/Copies.ts"
 import * as Views from "./data/Views.ts"
 import * as Messages from "./Messages.ts"
 import * as Reader from "./Reader.ts"
+import { LocalRemover, type Remover, removalOf } from "./Remover.ts"
 import * as Ttl from "./Ttl.ts"
 import * as Watchers from "./Watchers.ts"
 import * as WriteOptions from "./WriteOptions.ts"
@@ -308,23 +309,31 @@ const ttlField = (ttl: PutOptions["ttl"]): Effect.Effect<{ readonly ttl_ms?: num
     : Effect.fail(invalid('ttl: must be more than 0 and at most ten years, in ms or as in "30 seconds"'))
 }
 
+/**
+ * The remover behind each node's function `remove`. A typed view has the same function, and a map that a program has
+ * wrapped or mocked has another.
+ */
+const removers = new WeakMap<Api<unknown>["remove"], Remover<MapError>>()
+
+const versionOf = (reply: WireBody | undefined): string => String(reply?.["version"])
+
 const make = Effect.gen(function* () {
   const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read)
   const { ask } = yield* Component.register(made)
   const { follow, snapshot } = yield* Reader.make
   const initialSync = yield* InitialSyncWait.make(mapIn)
 
-  /** Sends a request to the component as if it came from a client, and returns the `version` of the reply. */
-  const submit = (request: Messages.Request): Effect.Effect<string, MapError> =>
-    Effect.flatMap(ask(request), (answer) =>
+  /** Sends a request to the component as if it came from a client, and returns the reply. */
+  const submit = (request: Messages.Request): Effect.Effect<WireBody | undefined, MapError> =>
+    Effect.tap(ask(request), (answer) =>
       answer?.type === "error" && isRefused(answer)
         ? Effect.fail(new MapError({ code: answer.code, kind: answer.kind, message: answer.text ?? "" }))
-        : Effect.succeed(String(answer?.["version"]))
+        : Effect.void
     )
   const write = (body: Body) => Effect.flatMap(requestOf(body), submit)
 
   const { end, hold } = Announcer.make((key, version) =>
-    write({ type: "map_withdraw", key, ...(version !== undefined && { version }) })
+    Effect.map(write({ type: "map_withdraw", key, ...(version !== undefined && { version }) }), removalOf)
   )
 
   /**
@@ -333,7 +342,9 @@ const make = Effect.gen(function* () {
    */
   const holdPacked = (key: string, packed: Packed.Packed, onLost: AnnounceOptions["onLost"]) =>
     hold(key, {
-      announce: Effect.suspend(() => submit({ type: "map_announce", key, value: Packed.unpack(packed) })),
+      announce: Effect.suspend(() =>
+        Effect.map(submit({ type: "map_announce", key, value: Packed.unpack(packed) }), versionOf)
+      ),
       onLost: (error) => (onLost === undefined ? warnLost(key, error) : Effect.sync(() => onLost(error)))
     })
 
@@ -342,29 +353,40 @@ const make = Effect.gen(function* () {
     return initialSync.unlessFound("a read of the map", lookup, Arr.isReadonlyArrayNonEmpty)
   }
 
+  const remover: Remover<MapError> = {
+    // The refusal in the initial sync is the only error that `submit` lets through.
+    remove: (key, replaces) =>
+      Effect.map(write({ type: "map_remove", key, replaces }), (reply) =>
+        reply?.type === "error" ? undefined : removalOf(reply)
+      ),
+    withdraw: (key) => end(key, invalid("it was withdrawn"))
+  }
+
   /** During the initial sync, the node refuses a removal that would remove nothing. So such a removal waits. */
-  const remove: Api<Value>["remove"] = (key, { replaces = [] } = {}) =>
-    Effect.flatMap(requestOf({ type: "map_remove", key, replaces }), (request) => {
-      const removal = Effect.asVoid(submit(request))
-      if (initialSync.isDone()) return removal
-      return Effect.flatMap(snapshot, (now) =>
-        Views.removesAny(now, key, replaces) ? removal : initialSync.after("a removal from the map", removal)
-      )
-    })
+  const remove: Api<Value>["remove"] = (key, { replaces = [] } = {}) => {
+    const attempt = remover.remove(key, replaces)
+    return Effect.flatMap(attempt, (removal) =>
+      removal === undefined ? Effect.asVoid(initialSync.after("a removal from the map", attempt)) : Effect.void
+    )
+  }
+  removers.set(remove, remover)
 
   const map = ReplicatedMap.of({
     put: (key, value, options = {}) => {
       const problem = WriteOptions.problemOf(options)
       if (problem !== undefined) return Effect.fail(invalid(problem))
       const { replaces = [], ttl } = options
-      return Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field }))
+      const written = Effect.flatMap(ttlField(ttl), (field) =>
+        write({ type: "map_put", key, value, replaces, ...field })
+      )
+      return Effect.map(written, versionOf)
     },
     remove,
     announce: (key, value, { onLost } = {}) =>
       Effect.flatMap(requestOf({ type: "map_announce", key, value }), () =>
         holdPacked(key, Packed.pack(value), onLost)
       ),
-    withdraw: (key) => end(key, invalid("it was withdrawn")),
+    withdraw: (key) => Effect.asVoid(remover.withdraw(key)),
     get: (key) =>
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
     entries,
@@ -375,7 +397,10 @@ const make = Effect.gen(function* () {
     watch: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => changesIn(advance, prefix)),
     mirror: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => eventsIn(advance, prefix))
   })
-  return Context.add(Context.make(ReplicatedMap, map), BatchWriter.BatchWriter, BatchWriter.make(ask))
+  return Context.make(ReplicatedMap, map).pipe(
+    Context.add(BatchWriter.BatchWriter, BatchWriter.make(ask)),
+    Context.add(LocalRemover, remover)
+  )
 })
 
 /**
@@ -449,11 +474,15 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
 ): Effect.fn.Return<number, E | MapError> {
   if (prefix === "" && !all)
     return yield* invalid("prefix: is empty, which would remove every key; pass all: true to do that")
+  const remover = removers.get(map.remove)
+  /** Returns how many values it has removed. Another client may have removed the key since it was listed. */
   const removeKey = Effect.fnUntraced(function* (entry: Pick<Entry<A>, "key" | "node">) {
     // An announcement may hide a value that was put under the same key. Removing that value counts.
     const entries = entry.node === undefined ? [entry] : yield* map.entries(entry.key)
-    yield* map.remove(entry.key)
-    return Number(entries.some(({ node }) => node === undefined))
+    if (entries.every(({ node }) => node !== undefined)) return 0
+    if (remover === undefined) return yield* Effect.as(map.remove(entry.key), 1)
+    const removal = yield* remover.remove(entry.key, [])
+    return removal?.removed === true ? 1 : 0
   })
   const withoutValues = Stream.map(map.list(prefix), ({ key, node }) => (node === undefined ? { key } : { key, node }))
   // Concurrent removals share their steps and their fsync.

@@ -14,11 +14,11 @@ import { refuseDuringInitialSync } from "../../node/gossip/transitions/Assessmen
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
-import { contentsOf, heapBytesOf, visible } from "./data/Keys.ts"
+import { contentsOf, heapBytesOf, isExpired, visible } from "./data/Keys.ts"
 import { rangeBytes } from "./data/Draft.ts"
 import type { Table } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
-import { heldVersions, slotsWith } from "./data/Views.ts"
+import { heldVersions, slotsWith, visibleVersions } from "./data/Views.ts"
 import { limits, type Put, type PutAll, type Remove, type RemovePrefix, reply } from "./Messages.ts"
 import { andThen, lift, type State, type Step, tableOf, update } from "./State.ts"
 import { takeDot } from "./Writer.ts"
@@ -146,12 +146,19 @@ export const onPutAll = (state: State, { puts }: PutAll, env: Env): Step => {
   return withOutputs(step, [reply({ type: "map_put_all_ok", refusals }), ...notes])
 }
 
+/** The field `announced_at` of the reply to a removal or a withdrawal. */
+export const announcedAtField = (state: State, key: string): { readonly announced_at?: string } => {
+  const owner = visibleVersions(tableOf(state), key).find((version) => version.owner !== undefined)?.owner
+  return owner === undefined ? {} : { announced_at: owner }
+}
+
 /**
  * `map_remove`. At a node that has heard of no version of the key, it does nothing. During the initial sync, such a
  * removal is refused, because the key may be about to arrive.
  */
 export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Type, env: Env): Step => {
-  const found = findReplaced(tableOf(state), key, replaces)
+  const table = tableOf(state)
+  const found = findReplaced(table, key, replaces)
   if (Result.isFailure(found)) return refuse(state, found.failure)
   const replaced = found.success
   if (replaced.dots.length === 0 && !state.gossip.initialSync.isDone)
@@ -159,7 +166,10 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
   const delta = removalOf(replaced.dots)
   const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), replaced.addedBytes)
   if (refusal !== undefined) return refuse(state, refusal)
-  return withOutputs(commit(state, [delta], replaced.hasUnknown, env), [reply({ type: "map_remove_ok" })])
+  // A masked version counts: other nodes may show it, and this node would show it again.
+  const removed = heldVersions(table, key).some((version) => !isExpired(version, table.uptimeMs))
+  const ok = reply({ type: "map_remove_ok", removed, ...announcedAtField(state, key) })
+  return withOutputs(commit(state, [delta], replaced.hasUnknown, env), [ok])
 }
 
 /** Handles `map_remove_prefix`. A page ends after `limits.pageSize` keys, or when the reply is full. */

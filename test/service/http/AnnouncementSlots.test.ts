@@ -21,7 +21,7 @@ const exchange = { client: { stalledMs: () => 0, reset: constVoid } } as unknown
 /** The real handler and the real announcer. Each of their writes to the map takes `writeMs`. */
 const start = Effect.gen(function* () {
   const write = Effect.as(Effect.sleep(writeMs), "version")
-  const { hold } = Announcer.make<never>(() => write)
+  const { hold } = Announcer.make<void, never>(() => write)
   const map = Layer.mock(ReplicatedMap, {
     announce: (key) => hold(key, { announce: write, onLost: () => Effect.void })
   })

@@ -340,3 +340,25 @@ describe("prefixes", () => {
     assert.lengthOf(lines, 1)
   })
 })
+
+it.effect("concurrent removals by prefix count each key once", () =>
+  Effect.gen(function* () {
+    const map = yield* startMap
+    for (const key of ["k/1", "k/2", "k/3"]) yield* map.put(key, 1)
+    const removal = ReplicatedMap.removePrefix(map, "k/")
+    const [first, second] = yield* Effect.all([removal, removal], { concurrency: 2 })
+    assert.strictEqual(first + second, 3)
+  })
+)
+
+it.effect("a removal by prefix goes through a program's wrapper of remove, and counts no announced key", () =>
+  Effect.gen(function* () {
+    const map = yield* startMap
+    const removed: Array<string> = []
+    const remove = (key: string) => Effect.map(map.remove(key), () => void removed.push(key))
+    yield* map.put("k/stored", 1)
+    yield* map.announce("k/announced", 1)
+    assert.strictEqual(yield* ReplicatedMap.removePrefix({ ...map, remove }, "k/"), 1)
+    assert.deepStrictEqual(removed, ["k/stored"])
+  })
+)

@@ -215,11 +215,14 @@ const mayAllBePartial = (answers: ReadonlyArray<Nodes.Notes>): boolean =>
   answers.length > 0 && answers.every(({ current }) => !current)
 
 const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
-  const send: Send = (node, replaces) =>
-    Effect.as(
-      session.requests.ask(node, { request: { type: "map_remove", key, replaces }, reply: RemoveOk, isFollowUp: true }),
-      undefined
-    )
+  // A value may reach the node between the reads and the removal.
+  let hasRemoved = false
+  const send: Send = Effect.fnUntraced(function* (node, replaces) {
+    const request = { type: "map_remove", key, replaces }
+    const { removed } = yield* session.requests.ask(node, { request, reply: RemoveOk, isFollowUp: true })
+    hasRemoved = removed === true
+    return undefined
+  })
   const { failed, held } = yield* getAll(session, session.nodes, key)
   for (const { error, node } of failed) yield* skipNode(session, node, error)
   if (mayAllBePartial(held)) {
@@ -238,7 +241,7 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   // A node in its initial sync refuses to remove nothing. But another node has confirmed that there is nothing.
   const isNowhere = held.length > 0 && held.every(({ versions }) => versions.length === 0)
   const written = yield* writeOnce(session, key, held, isNowhere ? () => Effect.undefined : send)
-  return { wasThere, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
+  return { wasThere: wasThere || hasRemoved, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
 })
 
 /** Removes a key, at the given node or any. */

@@ -3,6 +3,7 @@
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import { constUndefined } from "effect/Function"
 import * as Ref from "effect/Ref"
 import * as Semaphore from "effect/Semaphore"
 import * as Stream from "effect/Stream"
@@ -18,6 +19,7 @@ import * as Version from "../../map/data/Version.ts"
 import * as Views from "../../map/data/Views.ts"
 import { limits as mapLimits } from "../../map/Messages.ts"
 import * as Reader from "../../map/Reader.ts"
+import { LocalRemover } from "../../map/Remover.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
 import * as Watchers from "../../map/Watchers.ts"
@@ -93,16 +95,19 @@ const maxRemovalsByPrefix = 2
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.WithValue) {
   const [map, reader, state] = [yield* ReplicatedMap.ReplicatedMap, yield* Reader.make, yield* NodeState]
+  const remover = yield* LocalRemover
   /** Reads a key. If a peer has the key, but its value is too large to reach this node, the answer is 503, not 404. */
-  const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> =>
-    Effect.flatMap(reader.snapshot, (snapshot) => {
+  const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> => {
+    // This is the state of the snapshot. The node goes on while the snapshot waits for the disk.
+    const gossip = mapIn(Ref.getUnsafe(state))
+    return Effect.flatMap(reader.snapshot, (snapshot) => {
       const versions = Views.visibleVersions(snapshot, key)
       if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
-      const gossip = mapIn(Ref.getUnsafe(state))
       if (gossip === undefined || !tooLargeLabels(gossip).has(key)) return Effect.succeed(noSuchKey)
       const detail = `the key's value is too large to reach this node: ${tooLargeAdvice}`
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
+  }
   const [writeBatch, batches] = [yield* BatchWriter, yield* BatchQueue.make]
   const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
@@ -127,26 +132,20 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
     get: ({ params: { key } }) => lookUp(key, valueOf),
 
     remove: Effect.fnUntraced(function* ({ params: { key }, query: { replaces = [] } }) {
-      const [snapshot, versions] = [yield* reader.snapshot, replaces.map(versionOf)]
-      const owners = Views.visibleVersions(snapshot, key).map(({ owner }) => owner)
-      // `map.remove` would wait for the initial sync. The gate turns this 404 into a 503 instead.
-      if (!Views.removesAny(snapshot, key, versions) && !gate.getAvailability().isInitialSyncDone) return noSuchKey
-      // Remove even a key without a visible value, because it may have expired or masked versions.
-      yield* Problems.mapRefusal(map.remove(key, { replaces: versions }))
-      if (replaces.length > 0 || owners.includes(undefined)) return empty(204)
-      return owners[0] === undefined ? noSuchKey : yield* announcedAt(owners[0])
+      const removal = yield* Problems.mapRefusal(remover.remove(key, replaces.map(versionOf)))
+      // The node is in its initial sync, so the gate turns this 404 into a 503.
+      if (removal === undefined) return noSuchKey
+      if (removal.removed || replaces.length > 0) return empty(204)
+      return removal.announcedAt === undefined ? noSuchKey : yield* announcedAt(removal.announcedAt)
     }),
 
     withdraw: Effect.fnUntraced(function* ({ params: { key } }) {
-      const owners = Views.visibleVersions(yield* reader.snapshot, key).flatMap(({ owner }) => owner ?? [])
-      if (!owners.includes(Ref.getUnsafe(state).identity?.self ?? "")) {
-        return yield* owners[0] === undefined
-          ? new Problems.NotFound({ detail: "no node announces this key" })
-          : announcedAt(owners[0])
-      }
-      // The key is valid, since it is announced.
-      yield* Effect.orDie(map.withdraw?.(key) ?? Effect.void)
-      return empty(204)
+      // The node refuses only an invalid key, and no node can announce such a key.
+      const removal = yield* Effect.orElseSucceed(remover.withdraw(key), constUndefined)
+      if (removal?.removed === true) return empty(204)
+      return yield* removal?.announcedAt === undefined
+        ? new Problems.NotFound({ detail: "no node announces this key" })
+        : announcedAt(removal.announcedAt)
     }),
 
     entries: ({ params: { key } }) => lookUp(key, entriesOf),

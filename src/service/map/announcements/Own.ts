@@ -20,7 +20,7 @@ import { heapBytesOf } from "../data/Keys.ts"
 import * as Version from "../data/Version.ts"
 import { type Announce, type Announced, limits, reply, send, type Sent, type Withdraw } from "../Messages.ts"
 import { type State, type Step, tableOf, updateAnnouncements, withTable } from "../State.ts"
-import { checkValueSize, nextStamp, refuse } from "../Writes.ts"
+import { announcedAtField, checkValueSize, nextStamp, refuse } from "../Writes.ts"
 import * as Leases from "./Leases.ts"
 
 /** Changes within this time are batched, because each message carries all entries. */
@@ -112,13 +112,15 @@ export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, e
 }
 
 /**
- * Ends this process's announcement of a key, if there is one. With `version`, it does so only if the announcement has
- * that version.
+ * `map_withdraw`: ends this process's announcement of a key, if there is one. With `version`, it does so only if the
+ * announcement has that version.
  */
-export const withdraw = (state: State, { key, version }: Omit<typeof Withdraw.Type, "type">, env: Env): State => {
-  const { versions } = state.announcements.own
+export const onWithdraw = (before: State, { key, version }: typeof Withdraw.Type, env: Env): Step => {
+  const { versions } = before.announcements.own
   const rest = versions.filter((own) => own.key !== key || (version !== undefined && version !== Version.format(own)))
-  return rest.length === versions.length ? state : replaceOwn(state, rest, env)
+  const removed = rest.length < versions.length
+  const state = removed ? replaceOwn(before, rest, env) : before
+  return [state, [reply({ type: "map_withdraw_ok", removed, ...announcedAtField(state, key) })]]
 }
 
 /**

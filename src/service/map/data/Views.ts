@@ -81,13 +81,6 @@ export const lookup = (snapshot: Snapshot, key: string): ReadonlyArray<Entry> =>
 export const heldVersions = ({ keys }: Snapshot, key: string): ReadonlyArray<Version.Version> =>
   contentsOf(keys.slots.get(key)).versions.filter(({ owner }) => owner === undefined)
 
-/**
- * Whether a removal would name any version: one that the table holds, or one in `replaces`. An invalid element of
- * `replaces` counts too, so that the removal goes on to be refused for it.
- */
-export const removesAny = (snapshot: Snapshot, key: string, replaces: ReadonlyArray<string>): boolean =>
-  heldVersions(snapshot, key).length > 0 || replaces.some((text) => Version.parse(text, key)?.length !== 0)
-
 /** The slots of the keys with a prefix, in order. */
 export function* slotsWith({ keys }: Snapshot, prefix: string, after?: string): Generator<Slot, undefined> {
   for (const slot of keys.slots.values(after !== undefined && after > prefix ? after : prefix)) {
