@@ -6,6 +6,8 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as ChildProcess from "effect/process/ChildProcess"
+import { ask } from "../cli/client/Ask.ts"
+import { assertMentions } from "../Mentions.ts"
 import { dist, emptyFolder, live } from "../process/Executable.ts"
 import { mapClient } from "./Keys.ts"
 import { freePort, node, run, server } from "./Servers.ts"
@@ -41,7 +43,7 @@ describe("the manual of backups", () => {
           yield* follow("mkdir backup")
           // The listing must have the stored value of a key that is announced too.
           yield* requests.announce("m1", "other", 2)
-          yield* follow("> keys.jsonl")
+          yield* follow("> keys.new")
           yield* run(url, "remove", "--all")
           yield* run(url, "put", "block/a", '"new"')
 
@@ -64,3 +66,29 @@ describe("the manual of backups", () => {
       )
   )
 })
+
+it.live("list and read at a node that has lost its peer print all that it has, and exit with 3", () =>
+  live(
+    Effect.gen(function* () {
+      const [{ url }, port] = [yield* server(), yield* freePort]
+      const requests = yield* mapClient(url)
+      yield* node(url, "m1", "--http-port", `${port}`)
+      const peer = yield* node(url, "m2")
+      yield* requests.ready("m1", "m2")
+      yield* requests.put("m1", "k", 1)
+      yield* requests.add(7, "m1")
+      yield* peer.kill
+      yield* requests.joined("m1", "m1")
+      const overHttp = (...args: ReadonlyArray<string>) => ask(`http://127.0.0.1:${port}`, args)
+      const overNats = (command: string, ...args: ReadonlyArray<string>) => run(url, command, ...args)
+      for (const command of [overHttp, overNats]) {
+        assert.deepInclude(yield* command("list", "--keys"), { exitCode: 3, stdout: "k\n" })
+        assert.deepInclude(yield* command("read"), { exitCode: 3, stdout: "7\n" })
+        assert.deepInclude(yield* command("get", "k"), { exitCode: 0, stdout: "1\n" })
+      }
+      const { exitCode, stderr, stdout } = yield* overHttp("list")
+      assert.deepStrictEqual([exitCode, JSON.parse(stdout).key], [3, "k"])
+      assertMentions(stderr, "not current")
+    })
+  )
+)

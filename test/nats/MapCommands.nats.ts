@@ -214,7 +214,7 @@ describe.concurrent("put, get, remove, list and watch", () => {
           assert.deepStrictEqual([got.exitCode, got.lines.length, listed.exitCode, listed.lines.length], [3, 1, 1, 1])
           assertMentions(got.stderr, "not current", "1 more")
           assertMentions(listed.stderr, "big")
-          assert.deepInclude(yield* ask("list", "--keys"), { exitCode: 0, stdout: "big\nk\n" })
+          assert.deepInclude(yield* ask("list", "--keys"), { exitCode: 3, stdout: "big\nk\n" })
         })
       )
   )

@@ -10,6 +10,7 @@ import * as Flag from "effect/cli/Flag"
 import * as Words from "../../node/text/Words.ts"
 import type { Client, Failure, Page } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
+import * as Listing from "../client/Listing.ts"
 import * as Output from "../client/Output.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
@@ -31,6 +32,7 @@ const withHiddenEntries = Effect.fnUntraced(function* (client: Client, page: Pag
   const hiddenByKey = new Map(hidden.flatMap((entry) => (entry === undefined ? [] : [[entry.key, entry]])))
   const unknown = announced.filter((_, index) => hidden[index] === undefined && lookups[index]?.omitted !== 0)
   return {
+    ...page,
     entries: page.entries.flatMap((entry) => [entry, hiddenByKey.get(entry.key) ?? []].flat()),
     tooLarge: [...page.tooLarge, ...unknown]
   }
@@ -70,17 +72,19 @@ export const list = Command.make(
     if (argument !== undefined && flag !== undefined) {
       return yield* Process.usage("--prefix: is the same as PREFIX; leave out one of the two")
     }
-    yield* Cluster.withClient(options, (client) => {
-      const pages = client.list(argument ?? flag ?? "")
+    const print = (client: Client, pages: Stream.Stream<Page, Failure>) => {
       if (keysOnly && !countOnly) return Output.print(Stream.map(pages, keysOf), Output.key)
       if (!countOnly) return printEntries(Stream.mapEffect(pages, (page) => withHiddenEntries(client, page)))
       return Effect.flatMap(Stream.runSum(Stream.map(pages, (page) => keysOf(page).length)), (count) =>
         Console.log(`${count}`)
       )
-    })
+    }
+    yield* Cluster.withClient(options, (client) =>
+      Listing.requireCurrent(client.list(argument ?? flag ?? ""), (pages) => print(client, pages))
+    )
   })
 ).pipe(
   Command.withDescription(
-    "Prints the keys of the map in order, with their values and versions, one JSON object per line. The command import accepts this output."
+    "Prints the keys of the map in order, with their values and versions, one JSON object per line. The command import accepts this output. The exit code is 3 if the node is not current, so that keys may be missing."
   )
 )

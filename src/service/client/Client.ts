@@ -47,6 +47,15 @@ export interface Page {
   readonly entries: ReadonlyArray<Entry>
   /** The keys in its range whose values no message can carry. */
   readonly tooLarge: ReadonlyArray<string>
+  /** Whether the node was up to date. */
+  readonly isCurrent: boolean
+}
+
+/** A part of the set. */
+export interface ValuePage {
+  readonly values: ReadonlyArray<Value>
+  /** Whether the node was up to date. */
+  readonly isCurrent: boolean
 }
 
 /** A value for a key. */
@@ -86,12 +95,13 @@ export interface Client {
   readonly add: (value: Value) => Effect.Effect<void, Failure>
   /** Adds values in their order, and returns an outcome for each. */
   readonly addAll: (values: ReadonlyArray<Value>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
-  /** The values of the set at one node, in pages. */
-  readonly values: Stream.Stream<ReadonlyArray<Value>, Failure>
+  /** The values of the set at one node, in at least one page. It prefers a node that is up to date. */
+  readonly values: Stream.Stream<ValuePage, Failure>
   /** The values of the set, and then new values. The stream survives a node's failure, but may then repeat values. */
   readonly watchValues: Stream.Stream<ReadonlyArray<Value>, Failure>
 
   readonly get: (key: string) => Effect.Effect<Lookup, Failure>
+  /** The keys with a prefix, in at least one page. It prefers a node that is up to date. */
   readonly list: (prefix: string) => Stream.Stream<Page, Failure>
   /** A put for each key with a prefix, and then each change once. The stream survives a node's failure. */
   readonly watch: (prefix: string) => Stream.Stream<ReadonlyArray<Change>, Failure>

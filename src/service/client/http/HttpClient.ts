@@ -12,7 +12,16 @@ import { printCompact } from "../../../node/protocol/JsonText.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { limits } from "../../http/Limits.ts"
 import { Entry } from "../../map/Messages.ts"
-import { type Client, makeStaleWarning, type Page, type Removal, type Status, type Write, writeAll } from "../Client.ts"
+import {
+  type Client,
+  makeStaleWarning,
+  type Page,
+  type Removal,
+  type Status,
+  type ValuePage,
+  type Write,
+  writeAll
+} from "../Client.ts"
 import * as Batches from "./Batches.ts"
 import * as Requests from "./Requests.ts"
 import { hasStatus, HttpError, isRefusal } from "./Requests.ts"
@@ -46,12 +55,17 @@ const getEntries = (requests: Requests.Requests, key: string) =>
     Effect.catchIf(hasStatus(404), () => Effect.succeed([]))
   )
 
-const list = (requests: Requests.Requests, prefix: string) =>
-  Stream.paginate<string | undefined, Page, HttpError>(undefined, (after) =>
-    Effect.map(
-      requests.json(Entries, { method: "GET", path: "/v1/keys", query: { prefix, after } }),
-      ({ entries, next }) => [[{ entries, tooLarge: [] }], Option.fromUndefinedOr(next)]
-    )
+const list = ({ decode, send }: Requests.Requests, prefix: string) =>
+  Stream.paginate<string | undefined, Page, HttpError>(
+    undefined,
+    Effect.fnUntraced(function* (after) {
+      const { headers, text } = yield* send({ method: "GET", path: "/v1/keys", query: { prefix, after } })
+      const { entries, next } = yield* decode(Entries, text)
+      return [
+        [{ entries, tooLarge: [], isCurrent: Requests.isCurrent(headers) }],
+        Option.fromUndefinedOr(next)
+      ] as const
+    })
   )
 
 /** Returns whether the key had a value that could be removed. */
@@ -111,8 +125,11 @@ export const connect = Effect.fnUntraced(function* (
     add,
     // On several connections, values would overtake each other.
     addAll: (values) => writeAll(values, add, { concurrency: 1, isRefusal }),
-    values: Stream.paginate<string | undefined, ReadonlyArray<Value>, HttpError>(undefined, (after) =>
-      Effect.map(Watch.readPage(requests, after), ({ next, values }) => [[values], Option.fromUndefinedOr(next)])
+    values: Stream.paginate<string | undefined, ValuePage, HttpError>(undefined, (after) =>
+      Effect.map(Watch.readPage(requests, after), ({ isCurrent, next, values }) => [
+        [{ values, isCurrent }],
+        Option.fromUndefinedOr(next)
+      ])
     ),
     watchValues: Watch.values(requests),
     get: (key) => Effect.map(getEntries(requests, key), (entries) => ({ entries, omitted: 0 })),

@@ -89,6 +89,9 @@ const explain = (error: unknown): string => {
     : reasonOf(error)
 }
 
+/** Whether a response is from a node that is up to date. A proxy may have dropped the header that says so. */
+export const isCurrent = (headers: IncomingMessage["headers"]): boolean => headers["gossip-current"] !== "false"
+
 const targetOf = (base: string, { path, query = {} }: Request): string => {
   const pairs = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}=${encodeURIComponent(value)}`]

@@ -29,7 +29,7 @@ const toLookup = ({ conflicts, entry, omitted = 0, too_large = [] }: typeof GetO
 
 /** `get` and `list` share their node, so that a key of a listing is looked up where it was listed. */
 const makeReads = (requests: Requests.Requests, given: string | undefined): Pick<Client, "get" | "list"> => {
-  const read = Nodes.reader(requests, given)
+  const { read, readCurrent } = Nodes.reader(requests, given)
   return {
     get: (key) =>
       Effect.map(
@@ -40,8 +40,13 @@ const makeReads = (requests: Requests.Requests, given: string | undefined): Pick
     list: (prefix) =>
       Stream.paginate<string | undefined, Page, Nodes.Failure>(undefined, (after) =>
         Effect.map(
-          read((node, isFollowUp) => Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)),
-          ({ entries, next, too_large = [] }) => [[{ entries, tooLarge: too_large }], Option.fromUndefinedOr(next)]
+          readCurrent((node, isFollowUp) =>
+            Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)
+          ),
+          ({ current, entries, next, too_large = [] }) => [
+            [{ entries, tooLarge: too_large, isCurrent: current }],
+            Option.fromUndefinedOr(next)
+          ]
         )
       )
   }

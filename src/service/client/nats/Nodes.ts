@@ -3,6 +3,7 @@
  * node that has no map.
  */
 import * as Effect from "effect/Effect"
+import { constTrue, constUndefined } from "effect/Function"
 import * as Random from "effect/Random"
 import * as Schedule from "effect/Schedule"
 import { GossipStatusOk } from "../../../node/api/Status.ts"
@@ -164,22 +165,76 @@ export const pick = Effect.fnUntraced(function* (requests: Requests, node: strin
   return name
 })
 
+/**
+ * An up-to-date node for which `isSuitable` holds: the given one, or else any. It waits for nodes that have just
+ * started. Undefined if there is none, or if the statuses cannot be had, as when NATS denies this user the request.
+ */
+export const findCurrent = (
+  { ask, askAll }: Requests,
+  given: string | undefined,
+  isSuitable: (status: Status) => boolean = constTrue
+): Effect.Effect<string | undefined> => {
+  const isWanted = (status: Status): boolean => status.current && isSuitable(status)
+  const statuses: Effect.Effect<ReadonlyArray<Status>, Failure> = given === undefined
+    ? Effect.map(
+        askAll(getStatus, (answers) => answers.replies.some(isWanted) || isComplete(answers)),
+        ({ replies }) => replies
+      )
+    : Effect.map(ask(given, { ...getStatus, isFollowUp: true }), (status) => [status])
+  return statuses.pipe(
+    Effect.repeat({
+      until: (found) => found.some(isWanted) || found.every(({ ready }) => ready),
+      schedule: startupSchedule
+    }),
+    Effect.map((found) => found.find(isWanted)?.node),
+    Effect.orElseSucceed(constUndefined)
+  )
+}
+
 const maxRetries = 2
 
-/** Makes a function that reads from one node, and fails over to another unless the user named the node. */
-export const reader = (requests: Requests, given: string | undefined) => {
+/** A read at one node. */
+type Read<A> = (node: string, isFollowUp: boolean) => Effect.Effect<A, Failure>
+
+/** The reads of one command. They go to one node, and fail over to another unless the user named the node. */
+export interface Reader {
+  /** Takes the node's answer, even if it is stale. */
+  readonly read: <A extends Notes>(read: Read<A>) => Effect.Effect<A, Failure>
+  /** After a stale answer, reads again at an up-to-date node. Once it has found none, it takes stale answers. */
+  readonly readCurrent: <A extends Notes>(read: Read<A>) => Effect.Effect<A, Failure>
+}
+
+/** Makes the reader of a command. */
+export const reader = (requests: Requests, given: string | undefined): Reader => {
   let node: string | undefined
+  let takesStale = false
   const warnIfStale = makeStaleWarning()
-  return Effect.fnUntraced(function* <A extends Notes>(
-    read: (node: string, isFollowUp: boolean) => Effect.Effect<A, Failure>
-  ) {
+  const readWithFailover = Effect.fnUntraced(function* <A>(read: Read<A>) {
     for (let retries = 0; ; retries++) {
       const name = (node ??= yield* pick(requests, given))
       const result = yield* Effect.result(awaitInitialSync(read(name, given === undefined)))
-      if (result._tag === "Success") return yield* Effect.as(warnIfStale(name, result.success), result.success)
+      if (result._tag === "Success") return { name, answer: result.success }
       const isFinal = given !== undefined || retries === maxRetries || result.failure._tag !== "NatsError"
       if (isFinal) return yield* explain(name)(result.failure)
       node = undefined
     }
   })
+  const readAtCurrentNode = Effect.fnUntraced(function* <A>(read: Read<A>) {
+    const current = yield* findCurrent(requests, given, ({ map }) => map !== undefined)
+    if (current === undefined) return undefined
+    node = current
+    return yield* readWithFailover(read)
+  })
+  const accept = <A extends Notes>({ answer, name }: { readonly name: string; readonly answer: A }) =>
+    Effect.as(warnIfStale(name, answer), answer)
+  return {
+    read: (read) => Effect.flatMap(readWithFailover(read), accept),
+    readCurrent: Effect.fnUntraced(function* (read) {
+      const first = yield* readWithFailover(read)
+      if (first.answer.current || takesStale) return yield* accept(first)
+      const best = (yield* readAtCurrentNode(read)) ?? first
+      takesStale = !best.answer.current
+      return yield* accept(best)
+    })
+  }
 }

@@ -11,11 +11,11 @@ import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
 import { type Value, Values } from "../../../node/protocol/Value.ts"
 import type { Call, Requests } from "../../nats/Requests.ts"
-import { type Client, ClientError, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
+import { type Client, ClientError, makeStaleWarning, type Outcome, type ValuePage, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as AnyNode from "./AnyNode.ts"
-import { awaitInitialSync, type Failure, isRefusal } from "./Nodes.ts"
+import { awaitInitialSync, type Failure, findCurrent, isRefusal } from "./Nodes.ts"
 
 const askGivenOrAny = <Reply extends Message.Tagged>(
   requests: Requests,
@@ -63,20 +63,23 @@ const readEnd = (requests: Requests, node: string) => readPage(requests, node, {
 /**
  * The pages of one node's values. New values may never stop arriving, so the pages end at a count of the node's values.
  * The count is taken after the first page, because a node answers that page only after its initial sync.
+ *
+ * A page does not say whether its node is up to date, so `checkCurrent` asks that after each page. It comes before the
+ * count, so that the count covers all that the node had when it was up to date.
  */
-const pages = (requests: Requests, node: string) => {
+const pages = (requests: Requests, node: string, checkCurrent: Effect.Effect<boolean, Failure>) => {
   const restarted = new ClientError({ message: `the node ${node} has restarted, so values may be missing; read again` })
   return Stream.unfold(
     { ...beginning, count: Infinity },
     Effect.fnUntraced(function* ({ count, ...cursor }) {
       if (cursor.after >= count) return undefined
-      const page = yield* readPage(requests, node, { after: cursor.after })
-      if (hasRestarted(cursor, page)) return yield* restarted
-      if (page.messages.length === 0) return count === Infinity ? undefined : yield* restarted
-      const next = { after: page.next, started: page.started, count }
-      if (count !== Infinity) return [page.messages, next] as const
+      const { messages, ...reply } = yield* readPage(requests, node, { after: cursor.after })
+      if (hasRestarted(cursor, reply) || (messages.length === 0 && count !== Infinity)) return yield* restarted
+      const page: ValuePage = { values: messages, isCurrent: yield* checkCurrent }
+      const next = { after: reply.next, started: reply.started, count }
+      if (count !== Infinity) return [page, next] as const
       const end = yield* readEnd(requests, node)
-      return hasRestarted(next, end) ? yield* restarted : ([page.messages, { ...next, count: end.next }] as const)
+      return hasRestarted(next, end) ? yield* restarted : ([page, { ...next, count: end.next }] as const)
     })
   )
 }
@@ -152,17 +155,21 @@ export const make = (
   given: string | undefined
 ): Pick<Client, "add" | "addAll" | "values" | "watchValues"> => {
   const warnIfStale = makeStaleWarning()
-  const pick = Effect.tap(askGivenOrAny(requests, given, AnyNode.getStatus), (status) =>
-    warnIfStale(status.node, status)
-  )
+  const askAny = askGivenOrAny(requests, given, AnyNode.getStatus)
+  const pick = Effect.tap(askAny, (status) => warnIfStale(status.node, status))
+  const pickCurrent = Effect.gen(function* () {
+    const { current, node } = yield* askAny
+    return current ? node : ((yield* findCurrent(requests, given)) ?? node)
+  })
+  const checkCurrent = (node: string): Effect.Effect<boolean, Failure> =>
+    Effect.flatMap(requests.ask(node, { ...AnyNode.getStatus, isFollowUp: true }), (status) =>
+      Effect.as(warnIfStale(node, status), status.current)
+    )
   const reported = new Set<string>()
   const followAt = ({ current, node }: { readonly current: boolean; readonly node: string }) => {
     // A page does not say whether its node is up to date. So after a warning, ask for the status until the node is.
     let isCurrent = current
-    const checkAgain = Effect.flatMap(requests.ask(node, { ...AnyNode.getStatus, isFollowUp: true }), (status) => {
-      isCurrent = status.current
-      return warnIfStale(node, status)
-    })
+    const checkAgain = Effect.map(checkCurrent(node), (found) => void (isCurrent = found))
     return Stream.tap(follow(requests, node, reported), () => (isCurrent ? Effect.void : checkAgain))
   }
   const followAny = Stream.unwrap(Effect.map(pick, followAt))
@@ -172,7 +179,7 @@ export const make = (
         given === undefined ? AnyNode.askOnce(requests, broadcast(value)) : requests.ask(given, broadcast(value))
       ),
     addAll: makeAddAll(requests, given),
-    values: Stream.unwrap(Effect.map(pick, ({ node }) => pages(requests, node))),
+    values: Stream.unwrap(Effect.map(pickCurrent, (node) => pages(requests, node, checkCurrent(node)))),
     // An unreachable cluster is an error only at the start; later failures are retried.
     watchValues: Stream.unwrap(Effect.as(pick, LongPoll.forever(followAny)))
   }

@@ -19,9 +19,9 @@ const replies: Record<string, object> = {
 
 const clientOf = (holdMs: number) => {
   const request: Connection["request"] = (_, payload, duration) => {
-    const { type } = JSON.parse(payload)
+    const { after, type } = JSON.parse(payload)
     return Effect.succeed(Buffer.from(JSON.stringify({ type: `${type}_ok`, ...replies[type] }))).pipe(
-      Effect.delay(type === "gossip_status" ? 0 : holdMs),
+      Effect.delay(type === "gossip_status" || after > 0 ? 0 : holdMs),
       Effect.timeoutOrElse({ duration, orElse: () => Effect.fail(new NatsError({ message: "timeout" })) })
     )
   }

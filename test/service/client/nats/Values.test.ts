@@ -8,11 +8,15 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as CallError from "../../../../src/node/runtime/contract/CallError.ts"
+import type { Client } from "../../../../src/service/client/Client.ts"
 import * as Values from "../../../../src/service/client/nats/Values.ts"
 import type { Requests } from "../../../../src/service/nats/Requests.ts"
 import { assertEachMentions } from "../../../Mentions.ts"
 
 const status = { node: "a", nodes: ["a"], current: true, ready: true }
+
+const collect = (pages: Client["values"]) =>
+  Stream.runCollect(Stream.flattenIterable(Stream.map(pages, ({ values }) => values)))
 
 it.effect.each([
   { later: [1, null, 3, 4, 5], isComplete: true },
@@ -30,7 +34,7 @@ it.effect.each([
       return Effect.orDie(Schema.decodeEffect(reply)(body))
     }
     const { values } = Values.make({ ask, askAll: () => Effect.never }, "a")
-    const result = yield* Effect.result(Stream.runCollect(Stream.flattenIterable(values)))
+    const result = yield* Effect.result(collect(values))
     assert.deepStrictEqual<unknown>(Result.getOrUndefined(result), isComplete ? later : undefined)
   })
 )
@@ -47,7 +51,7 @@ const readFrom = (valuesAt: (request: number) => ReadonlyArray<number>, ready = 
       const body = { type: `${request.type}_ok`, ...status, ready, messages, next: from + messages.length }
       return Effect.orDie(Schema.decodeEffect(reply)(body))
     })
-  return Stream.runCollect(Stream.flattenIterable(Values.make({ ask, askAll: () => Effect.never }, "a").values))
+  return collect(Values.make({ ask, askAll: () => Effect.never }, "a").values)
 }
 
 const range = (length: number) => Array.from({ length }, (_, index) => index)
@@ -68,7 +72,7 @@ it.effect.each([0, 1, 2, 3, 8])("read returns all %i values of a node that syncs
 
 it.effect("read fails if the node restarts with only the first of the values that it has counted", () =>
   Effect.gen(function* () {
-    const error = yield* Effect.flip(readFrom((request) => range(request <= 2 ? 8 : 4)))
+    const error = yield* Effect.flip(readFrom((request) => range(request <= 3 ? 8 : 4)))
     assert.strictEqual(error._tag, "ClientError")
   })
 )
@@ -153,4 +157,24 @@ it.effect("watch reads each value once from a node that keeps running, and logs 
     assert.deepStrictEqual(printed, ["a", "b"])
     assertEachMentions(log, ["not current"], ["current again"])
   })
+)
+
+it.effect.each([
+  { given: undefined, current: ["b"], expected: { values: ["b"], isCurrent: true } },
+  { given: undefined, current: [], expected: { values: ["a"], isCurrent: false } },
+  { given: "a", current: ["b"], expected: { values: ["a"], isCurrent: false } }
+])("if $current are current, read at the node $given returns $expected", ({ current, expected, given }) =>
+  Effect.gen(function* () {
+    const statusOf = (node: string) => ({
+      ...status,
+      node,
+      nodes: ["a", "b"],
+      current: current.some((one) => one === node)
+    })
+    // The queue group always chooses the node a.
+    const ask = (node = "a") => Effect.succeed({ ...statusOf(node), messages: [node], next: 1 })
+    const askAll = () => Effect.succeed({ replies: ["a", "b"].map(statusOf), errors: [] })
+    const { values } = Values.make({ ask, askAll } as unknown as Requests, given)
+    assert.deepStrictEqual(yield* Stream.runCollect(values), [expected])
+  }).pipe(Effect.provide(Logger.layer([])))
 )
