@@ -223,11 +223,15 @@ export const outliveTerminal = (): void => {
   for (const listener of listeners) self.off("SIGHUP", listener)
 }
 
-/** Sets the exit code to 1. A finalizer needs this after a signal, because the interruption would replace its error. */
-export const markFailed: Effect.Effect<void> = Effect.sync(() => {
-  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the exit code
-  process.exitCode = 1
-})
+/** Sets the exit code. A finalizer needs this after a signal, because the interruption would replace its error. */
+export const setExitCode = (code: number): Effect.Effect<void> =>
+  Effect.sync(() => {
+    // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the exit code
+    process.exitCode = code
+  })
+
+/** Sets the exit code to 1. */
+export const markFailed: Effect.Effect<void> = setExitCode(1)
 
 // oxlint-disable-next-line no-restricted-globals -- a Config reads only the variables that it names
 const unknownVariables = Effect.sync(() => Environment.describeUnknown(process.env))

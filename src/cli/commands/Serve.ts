@@ -84,7 +84,10 @@ const serve = Command.withHandler(
     yield* Monitor.withMetrics({ cluster, host: metricsHost, port: metricsPort }, name, (monitor) =>
       Node.withReports(
         options.gossip,
-        Effect.onInterrupt(Service.run(options, Layer.merge(api, monitor)), () => markIfUndelivered)
+        Service.run(options, Layer.merge(api, monitor)).pipe(
+          Effect.onInterrupt(() => markIfUndelivered),
+          Effect.onError(Storage.markJournalFailure)
+        )
       )
     ).pipe(
       (running) => (http === undefined ? running : withAcceptPriority(running)),

@@ -1,8 +1,10 @@
 /**
  * Where a node keeps its data: `--data` and `--durability`, and for `serve` also `--in-memory`.
  */
+import * as Cause from "effect/Cause"
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
+import * as Runtime from "effect/Runtime"
 import * as FileJournal from "../../service/journal/FileJournal.ts"
 import * as StorageChoice from "../../service/StorageChoice.ts"
 import * as Node from "./Node.ts"
@@ -54,6 +56,17 @@ export const toProcessError = ({
 }: FileJournal.JournalError): Process.UsageError | Process.OutputFailed =>
   during === "start" ? Process.usage(message) : new Process.OutputFailed({ message })
 
+/**
+ * Sets the exit code of a journal that has failed. It must come before any error handler, because after a signal Effect
+ * skips that handler, and drops the error.
+ */
+export const markJournalFailure = <E>(cause: Cause.Cause<E>): Effect.Effect<void> => {
+  const error = Cause.squash(cause)
+  return error instanceof FileJournal.JournalError
+    ? Process.setExitCode(toProcessError(error)[Runtime.errorExitCode])
+    : Effect.void
+}
+
 /** Runs a node on standard input and output, with a journal if it has a data folder. */
 export const serve = Effect.fnUntraced(function* (options: Flags & Node.Options) {
   const { data, durability } = yield* withVariables(options)
@@ -64,6 +77,7 @@ export const serve = Effect.fnUntraced(function* (options: Flags & Node.Options)
   }
   yield* Node.serve(options).pipe(
     FileJournal.keepIn({ folder: data, durability }),
+    Effect.onError(markJournalFailure),
     Effect.catchTag("JournalError", (error) => Effect.fail(toProcessError(error)))
   )
 })

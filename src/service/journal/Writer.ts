@@ -8,6 +8,7 @@ import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import type * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
@@ -162,7 +163,7 @@ const start = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
 })
 
-const make = Effect.fnUntraced(function* (options: Options) {
+const make = Effect.fnUntraced(function* (options: Options, failure: CommitQueue["failure"]) {
   const { checkName, cluster, folder: parent, platform, syncsEachCommit } = options
   const context = yield* Effect.context<FileSystem.FileSystem | Scope.Scope>()
   const commitQueue: CommitQueue = {
@@ -170,7 +171,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
     inFlight: undefined,
     sources: [],
     wakeUp: yield* Queue.sliding<void>(1),
-    failure: yield* Deferred.make<never, JournalError>()
+    failure
   }
 
   const watchdog = yield* Watchdog.make
@@ -231,15 +232,26 @@ const make = Effect.fnUntraced(function* (options: Options) {
       })
     )
   }
-  return { journal, failed: Deferred.await(commitQueue.failure) }
+  return journal
 })
 
-/** Gives a node a journal. Fails when the journal does. */
+const logShutdownFailure = ({ message }: JournalError): Effect.Effect<void> =>
+  Effect.logError(`the journal has failed during the shutdown, and may lack the last writes: ${message}`)
+
+/** Gives a node a journal. Fails when the journal does, also during the node's shutdown or in the last fsync. */
 export const keepIn =
   (options: Options) =>
   <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem> =>
-    Effect.scoped(
-      Effect.flatMap(make(options), ({ failed, journal }) =>
+    Effect.flatMap(Deferred.make<never, JournalError>(), (failure) => {
+      const failed = Deferred.await(failure)
+      const running = Effect.flatMap(make(options, failure), (journal) =>
         Effect.raceFirst(Effect.provideService(node, Journal.Journal, journal), failed)
       )
-    )
+      // The end of the node, or an interruption, decides the race before the journal has written its last records.
+      return Effect.onExit(Effect.scoped(running), (exit) => {
+        if (!Deferred.isDoneUnsafe(failure)) return Effect.void
+        if (Exit.isSuccess(exit)) return failed
+        // An interrupted fiber runs no error handlers, so nobody else would log the error.
+        return Cause.hasInterrupts(exit.cause) ? Effect.tapError(failed, logShutdownFailure) : Effect.void
+      })
+    })

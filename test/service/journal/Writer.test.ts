@@ -138,3 +138,18 @@ describe("the journal writer", () => {
     }
   )
 })
+
+it("a node that has ended fails if the last fsync of its journal does", () => {
+  const machine = new Machine()
+  let isBroken = false
+  onSync(
+    machine,
+    Effect.suspend(() => (isBroken ? failure({ code: "EIO" }) : Effect.void))
+  )
+  const node = open.pipe(
+    Effect.andThen(commit([add(1)])),
+    Effect.map(() => (isBroken = true))
+  )
+  const error = Effect.runSync(Effect.flip(machine.run(node, { syncsEachCommit: false })))
+  assert.include(error, { _tag: "JournalError", during: "work" })
+})
