@@ -36,15 +36,18 @@ export interface Inbox<A> {
   /** The messages, in chunks. */
   readonly messages: Stream.Stream<A>
   /**
-   * Ends `messages` after the messages that wait now, and waits until they have been read. Drops later offers, and the
-   * waiting messages that `keeps` rejects.
+   * Ends `messages` after the messages that wait now. Rejects later offers, and the waiting messages for which `keeps`
+   * is false.
    */
+  readonly close: (keeps: (message: A) => boolean) => void
+  /** Closes the inbox, and waits until `messages` has been read to its end. */
   readonly end: (keeps: (message: A) => boolean) => Effect.Effect<void>
 }
 
-/** Makes an inbox that calls `onDrop` for every message that it drops. */
+/** Makes an inbox. It calls `onDrop` for each message that overflows, and `onReject` for each that comes too late. */
 export const make = Effect.fnUntraced(function* <A extends { readonly payload: Uint8Array }>(
-  onDrop: () => void
+  onDrop: () => void,
+  onReject: (message: A) => void = constVoid
 ): Effect.fn.Return<Inbox<A>> {
   const waiting = MutableList.make<A>()
   let waitingBytes = 0
@@ -79,7 +82,7 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
   const pull = Effect.suspend(() => (waiting.length > 0 ? Effect.andThen(Effect.yieldNow, takeChunk) : takeChunk))
 
   const offer = (message: A): void => {
-    if (!Queue.offerUnsafe(wakeUp, undefined)) return
+    if (!Queue.offerUnsafe(wakeUp, undefined)) return onReject(message)
     MutableList.append(waiting, message)
     waitingBytes += message.payload.length
     reportBacklog(hasBacklog())
@@ -89,10 +92,20 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     }
   }
 
-  const end = Effect.fnUntraced(function* (keeps: (message: A) => boolean) {
-    for (const message of Array.from({ length: waiting.length }, take)) if (message && keeps(message)) offer(message)
-    yield* Effect.andThen(Queue.end(wakeUp), ended.await)
-  })
+  const close = (keeps: (message: A) => boolean): void => {
+    for (const message of Array.from({ length: waiting.length }, take)) {
+      if (message === undefined) continue
+      if (keeps(message)) offer(message)
+      else onReject(message)
+    }
+    Queue.endUnsafe(wakeUp)
+  }
 
-  return { offer, end, messages: Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open) }
+  const end = (keeps: (message: A) => boolean): Effect.Effect<void> =>
+    Effect.andThen(
+      Effect.sync(() => close(keeps)),
+      ended.await
+    )
+
+  return { offer, close, end, messages: Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open) }
 })

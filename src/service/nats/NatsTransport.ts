@@ -13,18 +13,15 @@
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
 import * as Layer from "effect/Layer"
-import * as Scope from "effect/Scope"
-import * as Stream from "effect/Stream"
 import * as Metrics from "../../node/runtime/diagnostics/Metrics.ts"
 import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { OutputClosed, Transport } from "../../node/runtime/transport/Transport.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
-import type { Line } from "../../node/protocol/Lines.ts"
 import { ErrorCode, ErrorReply } from "../../node/protocol/Message.ts"
 import type { Outgoing } from "../../node/protocol/Wire.ts"
 import * as Connection from "./Connection.ts"
 import * as FailureTimeout from "./FailureTimeout.ts"
-import * as Inbox from "./Inbox.ts"
+import * as Incoming from "./Incoming.ts"
 import * as Codec from "./Codec.ts"
 import * as Presence from "./Presence.ts"
 import * as Subjects from "./Subjects.ts"
@@ -96,7 +93,11 @@ const makeSender = (
   let unflushedBytes = 0
   /** A leaving node waits for its disk without a limit, but not for a frozen NATS server. It then stops sending. */
   let hasGivenUp = false
-  const giveUp = Effect.all([leaving.await, Effect.sleep(shutdownGrace), Effect.sync(() => void (hasGivenUp = true))])
+  const giveUp = Effect.gen(function* () {
+    yield* leaving.await
+    yield* Effect.sleep(shutdownGrace)
+    hasGivenUp = true
+  })
 
   /**
    * Publishes one message. A reply that is too large is replaced by an error reply. Any other message that is too large
@@ -164,53 +165,14 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const connection = yield* Connection.open({ ...options, name }, { waitForServer })
   const presence = yield* Presence.make(connection, cluster, self, failureTimeoutMs)
   const context = yield* Effect.context<never>()
-  const scope = yield* Effect.scope
   const onDrop = () => Metrics.messagesDropped.updateUnsafe(1, context)
   const count = Traffic.make(context)
-  const inbox = yield* Inbox.make<Connection.Message>(onDrop)
+  const incoming = yield* Incoming.make({ connection, presence, cluster, self, count, onDrop })
   const leaving = yield* Latch.make()
-
-  const enqueue = (message: Connection.Message): void => {
-    if (!message.isNoResponders && !presence.intercept(message)) inbox.offer(message)
-  }
-
-  const decode = ({ payload, reply, subject }: Connection.Message): Line => {
-    const from = Subjects.senderOf(subject)
-    if (from === undefined || (reply !== undefined && !Subjects.isSafeInbox(reply))) {
-      onDrop()
-      return ""
-    }
-    const line = Codec.toLine(
-      payload,
-      reply === undefined ? from : Subjects.atInbox(from, reply),
-      self,
-      reply !== undefined
-    )
-    count("in", typeof line === "string" ? Traffic.typeOf(line) : "other", payload.length)
-    return line
-  }
-
-  let leaveQueueGroup: (() => void) | undefined
-  const onServing = (isServing: boolean): void => {
-    if (isServing) {
-      leaveQueueGroup ??= connection.subscribe(Subjects.groupWildcard(cluster, Subjects.anyNode), enqueue, "nodes")
-    } else {
-      leaveQueueGroup?.()
-      leaveQueueGroup = undefined
-    }
-  }
 
   return Transport.of({
     members: presence.members,
-    incoming: Stream.unwrap(
-      Effect.gen(function* () {
-        // Subscribe only when the node starts reading, because replaying its journal may take a while.
-        connection.subscribe(Subjects.wildcard(cluster, self), enqueue)
-        connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), enqueue)
-        yield* Scope.provide(presence.join(onServing), scope)
-        return Stream.map(inbox.messages, decode)
-      })
-    ),
+    incoming: incoming.lines,
     send: acceptPrinted(makeSender(connection, presence, cluster, count, onDrop, leaving)),
     closed: Effect.mapError(
       Effect.raceFirst(presence.nameTaken, connection.refused),
@@ -223,13 +185,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
     },
     batches: true,
     farewell: shutdownGrace,
-    endIncoming: Effect.all([
-      leaving.open,
-      // On a busy machine, messages may still wait in the socket. The answer to a ping comes after them.
-      Effect.timeoutOption(connection.flush, "100 millis"),
-      // Only clients have a reply subject. They retry at another node, so their requests must not delay the exit.
-      inbox.end(({ reply }) => reply === undefined)
-    ])
+    endIncoming: Effect.andThen(leaving.open, incoming.end)
   })
 })
 

@@ -37,6 +37,11 @@ export const beginStop: Effect.Effect<void> = Current.use((lifecycle) =>
   lifecycle === undefined ? Effect.void : Effect.asVoid(Deferred.succeed(lifecycle.stopping, undefined))
 )
 
+/** Makes the function that says whether the current node has begun to stop. */
+export const makeIsStopping: Effect.Effect<() => boolean> = Current.useSync(
+  (lifecycle) => () => lifecycle !== undefined && Deferred.isDoneUnsafe(lifecycle.stopping)
+)
+
 /** How long a caller waits for the node before a warning is logged. */
 const warningDelay = "1 second"
 
