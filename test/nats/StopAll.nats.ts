@@ -4,10 +4,11 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Queue from "effect/Queue"
+import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { mockDisk } from "../service/journal/MockDisk.ts"
 import { eventually, mapClient } from "./Keys.ts"
-import { cluster, node, server } from "./Servers.ts"
+import { cluster, node, run, server } from "./Servers.ts"
 
 const writers = ["m1", "m2", "m3"]
 
@@ -133,6 +134,52 @@ it.live("a disk whose journal fails beside a peer in memory exits, and does not 
       writeFileSync(`${folder}/d1/journal`, "")
       yield* requests.put("m1", "k", 1)
       assert.strictEqual(yield* disk.exitCode, 3)
+    })
+  )
+)
+
+/** Starts a disk and a peer in memory, and sends the disk SIGTERM while the commit of a peer's write hangs. */
+const stopDuringCommit = Effect.gen(function* () {
+  const [{ url }, folder] = [yield* server(), yield* emptyFolder]
+  const requests = yield* mapClient(url)
+  const disk = yield* node(url, "d1", "--data", folder, mockDisk(folder))
+  yield* node(url, "m1")
+  yield* requests.ready("d1", "m1")
+  const hang = `${folder}/hang-fdatasync-journal`
+  writeFileSync(hang, "")
+  yield* requests.put("m1", "first", 1)
+  yield* eventually(
+    Effect.sync(() => statSync(hang).size),
+    (size) => assert.strictEqual(size, 1)
+  )
+  yield* disk.signal("SIGTERM")
+  yield* Effect.repeat(Queue.take(disk.log), { until: (line) => line.includes("storing") })
+  return { disk, folder, requests, url, resumeDisk: Effect.sync(() => rmSync(hang)) }
+})
+
+it.live("a leaving disk refuses writes while its commit hangs, and the commands succeed beside it", () =>
+  live(
+    Effect.gen(function* () {
+      const { disk, requests, resumeDisk, url } = yield* stopDuringCommit
+      assert.strictEqual((yield* Effect.flip(requests.put("d1", "late", 1)))._tag, "TemporarilyUnavailable")
+      const commands = [run(url, "put", "k", "1"), run(url, "remove", "k"), run(url, "get", "first"), run(url, "list")]
+      for (const { exitCode, stderr } of yield* Effect.all(commands, { concurrency: "unbounded" })) {
+        assert.strictEqual(exitCode, 0, stderr)
+      }
+      yield* resumeDisk
+      assert.strictEqual(yield* disk.exitCode, 130)
+    })
+  )
+)
+
+it.live("a journal that fails during the shutdown is logged, and gives exit code 3", () =>
+  live(
+    Effect.gen(function* () {
+      const { disk, folder, resumeDisk } = yield* stopDuringCommit
+      rmSync(`${folder}/d1/journal`)
+      yield* resumeDisk
+      assert.strictEqual(yield* disk.exitCode, 3)
+      assertMentions((yield* Queue.collect(disk.log)).join("\n"), "ERROR", `${folder}/d1/journal`)
     })
   )
 )

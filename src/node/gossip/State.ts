@@ -250,6 +250,8 @@ export interface Drain {
   readonly isDurable: boolean
   /** Whether the node had caught up when the shutdown began, and none of its peers was ready. */
   readonly isOnlyCopy?: boolean
+  /** The id of the last request for an acknowledgement that the node has made before the drain. */
+  readonly lastRequestId: number
   /** When the node stops waiting for its peers, in ms of `Env.now`. Undefined once the drain is over. */
   readonly deadlineMs: number | undefined
 }

@@ -19,7 +19,8 @@ import { print } from "../../../src/node/protocol/JsonText.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 import * as State from "../../../src/node/runtime/step/State.ts"
-import { init, lines, message, runIn } from "./Cluster.ts"
+import { assertEachMentions } from "../../Mentions.ts"
+import { init, layerLog, lines, message, runIn } from "./Cluster.ts"
 import { runNode, slowDisk, yieldToOthers } from "./SlowDisk.ts"
 
 const broadcast = (value: Value) => message({ type: "broadcast", message: value, msg_id: 2 })
@@ -144,5 +145,18 @@ it.live("a node ends with its input if its journal syncs in a child fiber of `op
     }
     const node = runIn(yield* Ref.make(State.initial), Gossip.layer, lines(init(1), broadcast(7)))
     assert.include((yield* Effect.provideService(node, Journal.Journal, journal)).join(), "broadcast_ok")
+  })
+)
+
+it.effect.each([
+  { sets: ["old-name", "old-name", "map"], warnings: [['"old-name"', '"map"']] },
+  { sets: ["initial-sync", "$peers"], warnings: [] }
+])("at its start, a node with records of $sets names those that no component claims", ({ sets, warnings }) =>
+  Effect.gen(function* () {
+    const log: Array<string> = []
+    const { journal } = slowDisk([added(["a"]), ...sets.map((set) => ({ set, kind: "any", at: 0 }))])
+    const { write } = yield* Effect.provide(runNode(journal), layerLog(log))
+    yield* write(init(1), read)
+    assertEachMentions(log, ...warnings)
   })
 )

@@ -1,6 +1,7 @@
 /** What a node's journal tells its peers, and its own next process, about the initial sync. */
 import { assert, it } from "@effect/vitest"
 import * as InitialSync from "../../../src/node/runtime/persistence/InitialSync.ts"
+import * as PeerSeen from "../../../src/node/runtime/persistence/PeerSeen.ts"
 import * as Cluster from "../../tools/starts/Cluster.ts"
 
 const { begun, done, flag, recordsOf, restore } = InitialSync
@@ -13,6 +14,7 @@ const waitingFor = (source: string) => [
 
 it.each([
   { has: "only the end of its initial sync", records: syncEnded, isDamaged: false, waits: false },
+  { has: "only the record of a peer", records: [...syncEnded, PeerSeen.recordAt(0)], isDamaged: false, waits: false },
   { has: "a value", records: [...syncEnded, value], isDamaged: false, waits: true },
   { has: "damage behind the end of its initial sync", records: syncEnded, isDamaged: true, waits: true }
 ])("if a peer is killed after replaying $has, a joining node waits for it: $waits", ({ isDamaged, records, waits }) => {
@@ -69,5 +71,18 @@ it("a new node reports hasData after its first put, but not after an announcemen
     [1, false],
     [2, true]
   ])
+  cluster.end()
+})
+
+it("the record that a node has had a peer survives a compaction, and does not end the initial sync", () => {
+  const joiner = new Cluster.Machine([flag(PeerSeen.recordAt(0), begun), ...waitingFor("lost")])
+  const cluster = Cluster.make({ joiner }, 4500, 1, () => undefined)
+  cluster.start("joiner")
+  cluster.advance(10_000)
+  const compacted = joiner.snapshotSources.flatMap(({ set, snapshot }) =>
+    Array.from(snapshot(), (record) => ({ ...record, set }))
+  )
+  assert.isTrue(compacted.some(PeerSeen.isRecord))
+  assert.isFalse(compacted.reduce(restore, begun).isDone)
   cluster.end()
 })

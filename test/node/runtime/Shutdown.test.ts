@@ -5,6 +5,7 @@ import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
+import { identity } from "effect/Function"
 import * as Latch from "effect/Latch"
 import * as Layer from "effect/Layer"
 import * as Queue from "effect/Queue"
@@ -13,11 +14,12 @@ import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
+import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import type { Identity } from "../../../src/node/runtime/transport/Identity.ts"
 import { connected } from "../gossip/transitions/ScriptedNode.ts"
-import { message } from "./Cluster.ts"
+import { layerLog, message } from "./Cluster.ts"
 import { runNode, slowDisk, yieldToOthers } from "./SlowDisk.ts"
 
 it.effect.each([
@@ -54,22 +56,37 @@ interface Setup {
   readonly parts?: Parameters<typeof runNode>[1]
   /** A further source of lines, which a program has merged into `incoming`. */
   readonly other?: Stream.Stream<string>
+  /** What a program does with `incoming`. */
+  readonly wrap?: (incoming: Stream.Stream<string>) => Stream.Stream<string>
 }
 
 /** A node whose commits take `commitMs`, on a transport that can end its input. It reads one line at a time. */
-const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, other, parts, peerHasDisk = false }: Setup) {
+const startWithInbox = Effect.fnUntraced(function* (setup: Setup) {
+  const { commitMs, keeper, other, parts, peerHasDisk = false, wrap = identity } = setup
+  const log: Array<string> = []
   const records: Array<Journal.Entry> = []
   let [syncedCount, delayMs] = [0, 0]
+  let inFlight: Fiber.Fiber<void> | undefined
+  /** Group commit: one commit at a time, for the records that were noted before it began. */
+  const awaitSynced = Effect.fnUntraced(function* (count: number) {
+    if (delayMs === 0) syncedCount = records.length
+    const isSynced = () => syncedCount >= count
+    while (!isSynced()) {
+      const coveredCount = records.length
+      const commit = Effect.map(Effect.sleep(delayMs), () => {
+        syncedCount = coveredCount
+        inFlight = undefined
+      })
+      inFlight ??= yield* Effect.forkDetach(commit, { startImmediately: true })
+      yield* Fiber.await(inFlight)
+    }
+  })
   const journal: Journal.Keeper = {
     ...Journal.none,
     // The record shows that the initial sync is done.
     open: (_, start, restore) => Effect.succeed(restore(start, { set: "gossip", kind: "add", at: 0, values: ["old"] })),
     note: (more) => void records.push(...more),
-    synced: Effect.suspend(() => {
-      const count = records.length
-      const commit = Effect.sync(() => void (syncedCount = Math.max(syncedCount, count)))
-      return count === syncedCount || delayMs === 0 ? commit : Effect.interruptible(Effect.delay(commit, delayMs))
-    }),
+    synced: Effect.interruptible(Effect.suspend(() => awaitSynced(records.length))),
     awaitFailed: Effect.never,
     ...keeper
   }
@@ -81,17 +98,19 @@ const startWithInbox = Effect.fnUntraced(function* ({ commitMs, keeper, other, p
   const pull = Effect.map(Queue.take(inbox), (line) => [line] as const)
   const incoming = Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open)
   const running = runNode(journal, parts, {
-    incoming: other === undefined ? incoming : Stream.merge(incoming, other),
+    incoming: other === undefined ? wrap(incoming) : Stream.merge(incoming, other),
     endIncoming: Effect.andThen(Queue.end(inbox), ended.await),
     members: Stream.fromQueue(identities),
     batches: true,
     farewell: 450
   })
-  const { sent } = yield* Scope.provide(running, scope)
+  const { sent } = yield* running.pipe(Scope.provide(scope), Effect.provide(layerLog(log)))
   yield* yieldToOthers
   delayMs = commitMs
   const receive = (body: Parameters<typeof message>[0]) => Queue.offer(inbox, print(message(body, "n2")))
   return {
+    log,
+    records,
     receive,
     sent,
     removePeer: Queue.offer(identities, { self: "n1", nodes: ["n1"], link: { ...link, peers: new Map() } }),
@@ -194,4 +213,101 @@ it.effect(
         5
       )
     })
+)
+
+const numbered = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
+
+it.effect("a leaving node stores a backlog of 100 chunks with a few commits, and acknowledges them in order", () =>
+  Effect.gen(function* () {
+    const { isStored, sent, stop, write } = yield* startWithInbox({ commitMs: 1000 })
+    for (const id of numbered(100)) yield* write(`v${id}`, id)
+    assert.isAtMost(yield* stop, 3000)
+    assert.isTrue(isStored("v100"))
+    const acks = (yield* sent).filter(({ body }) => body.type === "gossip_ack").map(({ body }) => body["id"])
+    assert.deepStrictEqual(acks, [...numbered(100), 0])
+  })
+)
+
+it.effect("a leaving node acknowledges no write, and reads only about 16 MB ahead, while its commit hangs", () =>
+  Effect.gen(function* () {
+    const keeper = { awaitFailed: Effect.sleep(2000) }
+    const { records, sent, stop, write } = yield* startWithInbox({ commitMs: Infinity, keeper })
+    const backlog = Effect.forEach(numbered(24), (id) => write(`${id}`.padEnd(1_000_000, "x"), id))
+    yield* Effect.forkChild(Effect.delay(backlog, 100))
+    yield* stop
+    assert.closeTo(records.filter(({ set }) => set === "gossip").length, 16, 2)
+    assert.isEmpty((yield* sent).filter(({ body }) => body.type === "gossip_ack"))
+  })
+)
+
+it.effect("a leaving node refuses a write at once, although its commit hangs", () =>
+  Effect.gen(function* () {
+    const keeper = { awaitFailed: Effect.sleep(2000) }
+    const { receive, sent, stop, write } = yield* startWithInbox({ commitMs: Infinity, keeper })
+    const requests = Effect.andThen(write("of a peer", 1), receive({ type: "broadcast", message: 1, msg_id: 7 }))
+    yield* Effect.forkChild(Effect.delay(requests, 100))
+    yield* stop
+    const refusals = (yield* sent).filter(({ body }) => body["code"] === 11).map(({ in_reply_to }) => in_reply_to)
+    assert.deepStrictEqual(refusals, [7])
+  })
+)
+
+it.effect.each([
+  { commitMs: 300, lineCount: 0 },
+  { commitMs: 5000, lineCount: 1 }
+])(
+  "with commits of $commitMs ms, a node logs $lineCount lines on storing its peers' writes",
+  ({ commitMs, lineCount }) =>
+    Effect.gen(function* () {
+      const { log, stop, write } = yield* startWithInbox({ commitMs })
+      yield* Effect.andThen(write("first", 1), write("second", 2))
+      yield* stop
+      yield* TestClock.adjust(5000)
+      assert.lengthOf(
+        log.filter((line) => line.includes("storing")),
+        lineCount
+      )
+    })
+)
+
+it.effect("a node whose disk is idle stops, although a wrapper holds its input back", () =>
+  Effect.gen(function* () {
+    const { stop, write } = yield* startWithInbox({ commitMs: 0, wrap: Stream.tap(() => Effect.never) })
+    yield* write("held back", 1)
+    assert.isAtMost(yield* stop, 1500)
+  })
+)
+
+it.effect("a leaving node keeps reading for as long as a slow wrapper delivers lines", () =>
+  Effect.gen(function* () {
+    const { isStored, stop, write } = yield* startWithInbox({ commitMs: 0, wrap: Stream.tap(() => Effect.sleep(800)) })
+    for (const id of numbered(6)) yield* write(`v${id}`, id)
+    yield* stop
+    assert.isTrue(isStored("v6"))
+  })
+)
+
+it.effect("a node leaves although a second source of its input never falls silent", () =>
+  Effect.gen(function* () {
+    const other = Stream.map(Stream.tick(100), () => print(message({ type: "read", msg_id: 1 })))
+    const { stop } = yield* startWithInbox({ commitMs: 0, other })
+    assert.isAtMost(yield* stop, 1000)
+  })
+)
+
+it.effect("a slow disk sends its digest even if its last step needs a commit of its own", () =>
+  Effect.gen(function* () {
+    const parts = Component.layer({
+      name: "checkpoint",
+      requests: Message.union(Message.body("unused", {})),
+      sends: Message.union(Message.body("unused_ok", {})),
+      initial: 0,
+      step: (count, { _tag }) => [_tag === "Ended" ? count + 1 : count, []],
+      persistence: { perStep: false, added: () => [{ kind: "end", at: 0 }], restore: identity, without: () => 0 }
+    })
+    const { sent, stop, write } = yield* startWithInbox({ commitMs: 2000, parts })
+    yield* write("last", 1)
+    yield* stop
+    assert.isTrue((yield* sent).some(({ body }) => body.type === "gossip_ack" && "digest" in body))
+  })
 )

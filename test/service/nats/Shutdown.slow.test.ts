@@ -176,3 +176,23 @@ it.effect.each([1, 2, 3, 4, 5, 6])(
       assert.strictEqual(losses.length > 0, !keys.every(cluster.isSaved), losses.join())
     }).pipe(Random.withSeed(seed))
 )
+
+it.effect.each([
+  { peers: ["disk2"], counts: [1, 2, 0] },
+  { peers: ["a"], counts: [1, 2, 0] },
+  { peers: [], counts: [0, 0, 0] }
+])("a disk that had the peers $peers, and restarts alone, counts $counts unconfirmed writes", ({ counts, peers }) =>
+  Effect.gen(function* () {
+    const cluster = yield* makeCluster()
+    yield* cluster.start("disk", ...peers)
+    yield* cluster.stop(...peers)
+    yield* (yield* cluster.mapOf("disk")).put("before", 1)
+    for (let restart = 0; restart < 2; restart++) yield* Effect.andThen(cluster.stop("disk"), cluster.start("disk"))
+    const afterRestart = cluster.unconfirmedAt("disk")
+    yield* (yield* cluster.mapOf("disk")).put("after", 1)
+    const afterPut = cluster.unconfirmedAt("disk")
+    yield* cluster.start("disk2")
+    yield* TestClock.adjust("3 seconds")
+    assert.deepStrictEqual<unknown>([afterRestart, afterPut, cluster.unconfirmedAt("disk")], counts)
+  })
+)

@@ -13,6 +13,7 @@ import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as Parts from "../../../src/node/api/Parts.ts"
+import { unconfirmedCount } from "../../../src/node/api/Replicas.ts"
 import type { Profile } from "../../../src/node/gossip/Settings.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
@@ -138,6 +139,7 @@ export const makeCluster = Effect.fnUntraced(function* (profile?: Profile) {
     }),
     /** From now on, nothing that the node sends arrives, not even its leave message. */
     crash: (name: string) => Effect.suspend(() => ((nodeOf(name).link.isCut = true), stop(name))),
+    unconfirmedAt: (name: string) => unconfirmedCount(Ref.getUnsafe(nodeOf(name).state)),
     mapOf: (name: string) => Deferred.await(nodeOf(name).map),
     /** Whether some disk has a put of this key. */
     isSaved: (key: string) => JSON.stringify([...disks.values()]).includes(JSON.stringify(key))

@@ -1,13 +1,26 @@
 /**
  * Data folders that releases have written open whole.
  *
- * Each folder beside this file has the name of the release that wrote it: 0.2.0 (e9df9bd), 0.3.0 (e3b42b3) or 0.8.17
- * (61d9faf). `values.jsonl` and `contents.json` have what that release answered before it stopped. A node's folder with
+ * Each folder beside this file has the name of the release that wrote it: 0.2.0 (e9df9bd), 0.3.0 (e3b42b3), 0.8.17
+ * (61d9faf) or 0.13.0. `values.jsonl` and `contents.json` have what that release answered before it stopped. A node's folder with
  * a `lock` was left by `kill -9`.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it, onTestFinished } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import * as Stream from "effect/Stream"
+import { Gossip } from "../../../src/node/api/Gossip.ts"
+import { unconfirmedCount } from "../../../src/node/api/Replicas.ts"
+import * as Node from "../../../src/node/runtime/loop/Node.ts"
+import * as State from "../../../src/node/runtime/step/State.ts"
+import { Transport } from "../../../src/node/runtime/transport/Transport.ts"
+import * as FileJournal from "../../../src/service/journal/FileJournal.ts"
+import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
+import { connected } from "../../node/gossip/transitions/ScriptedNode.ts"
 import { join } from "../../../src/promises.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 
@@ -41,7 +54,7 @@ const onlySet: Contents = {
 
 const folders = [
   ...["n1", "n2.example.org", "knoten-ü"].map((node) => ({ release: "0.2.0", node, expected: onlySet })),
-  ...["0.3.0", "0.8.17"].flatMap((release) =>
+  ...["0.3.0", "0.8.17", "0.13.0"].flatMap((release) =>
     Object.entries(contentsOf(release)).map(([node, expected]) => ({ release, node, expected }))
   )
 ]
@@ -80,5 +93,29 @@ it.each(folders)(
 
     const second = await join(options)
     await assertWhole(second, { ...expected, values: [...expected.values, "added later"] }).finally(second.close)
+  }
+)
+
+it.each([
+  { release: "0.13.0", node: "closed", standalone: false, unconfirmed: true },
+  { release: "0.13.0", node: "compacted", standalone: false, unconfirmed: true },
+  { release: "0.13.0", node: "closed", standalone: true, unconfirmed: false },
+  { release: "0.8.17", node: "closed", standalone: false, unconfirmed: false }
+])(
+  "alone with the folder $node of release $release, a node counts unconfirmed writes: $unconfirmed (standalone: $standalone)",
+  async ({ node, release, standalone, unconfirmed }) => {
+    const folder = mkdtempSync(`${tmpdir()}/stored-`)
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    cpSync(`${import.meta.dirname}/${release}`, folder, { recursive: true })
+    const link = { ...connected, isStandalone: standalone }
+    const members = Stream.make({ self: node, nodes: [node], link })
+    const state = Ref.makeUnsafe(State.initial)
+    await Node.runIn(state, Layer.merge(Gossip.layer, ReplicatedMap.layer)).pipe(
+      FileJournal.keepIn({ folder, cluster: contentsOf(release)[node]?.cluster }),
+      Effect.provideService(Transport, { members, incoming: Stream.empty, send: () => Effect.void }),
+      Effect.provide(NodeServices.layer),
+      Effect.runPromise
+    )
+    assert.strictEqual(unconfirmedCount(Ref.getUnsafe(state)) > 0, unconfirmed)
   }
 )

@@ -71,8 +71,11 @@ export const track = (state: State, items: ReadonlyArray<Item>, env: Env): State
  * Counts all items that the node has replayed from its journal as unacknowledged, in the overflow (see
  * Unacknowledged.ts). The journal does not record acknowledgements, so any of these items may exist only on this node.
  * Called when the node first gets its link.
+ *
+ * A node that had a peer before its restart reports these items even while it is alone, unless it is now standalone.
  */
-export const trackReplayed = (state: State, env: Env): State => {
+export const trackReplayed = (before: State, env: Env): State => {
+  const state = updateDelivery(before, { hasHadPeers: env.hasHadPeer === true && env.link?.isStandalone !== true })
   const { count } = state.store.digest
   if (count === 0) return state
   const overflow = Unacknowledged.addToOverflow(state.delivery.unacknowledged, { count, oldestMs: env.now })
@@ -149,10 +152,13 @@ const leavesWithoutFirstPeer = ({ delivery: { drain, hasHadPeers }, link }: Stat
  * How many unacknowledged writes would be lost with this node. If a node has never had a peer, and all that it wrote
  * has been removed or has expired, it has nothing that another node could miss.
  */
-const unacknowledgedCount = ({ delivery, store }: State): number =>
-  store.size === 0 && !delivery.hasHadPeers && !delivery.hasRemovedUnknown
-    ? 0
-    : Unacknowledged.size(delivery.unacknowledged)
+const unacknowledgedCount = ({ delivery, store }: State): number => {
+  if (store.size === 0 && !delivery.hasHadPeers && !delivery.hasRemovedUnknown) return 0
+  // The overflow counts a write again for each peer that has reported it, so it can exceed all that the node has. The
+  // items alone are no limit, because many overwrites or removals may have merged into one item.
+  const maxCount = Math.max(store.digest.count, delivery.unacknowledged.written)
+  return Math.min(Unacknowledged.size(delivery.unacknowledged), maxCount)
+}
 
 /**
  * Whether a draining node is alone, and need not wait for a peer. The last node of a cluster in memory is meant to drop
@@ -197,15 +203,23 @@ const settle = (
 }
 
 /**
+ * Whether an acknowledgement answers a request from before the drain. The node may have forgotten that request in an
+ * overflow, but the answer still shows that a peer is working through this node's writes.
+ */
+const answersEarlierRequest = ({ delivery: { drain } }: State, id: number): boolean =>
+  drain !== undefined && id > 0 && id <= drain.lastRequestId
+
+/**
  * `gossip_ack`: the writes of that request or offer are delivered. If a disk sends a digest that equals this node's,
  * all writes are, and a drain goes on only for a joiner.
  */
 export const onAck = (
-  state: State,
+  before: State,
   { digest, durable, id }: Omit<typeof GossipAck.Type, "type">,
   peer: NodeId,
   env: Env
 ): State => {
+  const state = answersEarlierRequest(before, id) ? onProgress(before, env) : before
   const { unacknowledged } = state.delivery
   if (durable !== true) return settle(state, Unacknowledged.acknowledge(unacknowledged, id), peer, env)
   return digest !== undefined && Digest.equals(digest, state.store.digest)
@@ -348,7 +362,8 @@ export const beginDrain = (before: State, isDurable: boolean, env: Env): Step =>
   const released = VolatileCopies.onShutdown(before, env.now)
   const pending = released.delivery.unacknowledged
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
-  const drain = { isDurable, isOnlyCopy: canHandOff && holdsOnlyCopy(before), deadlineMs: undefined }
+  const isOnlyCopy = canHandOff && holdsOnlyCopy(before)
+  const drain = { isDurable, isOnlyCopy, lastRequestId: pending.lastId, deadlineMs: undefined }
   const state = updateDelivery(released, { drain, unacknowledged })
   if (mayLeaveAlone(state, env)) return [leaveAlone(state), []]
   return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(resetDeadline(state, env), env)

@@ -81,6 +81,13 @@ export interface Env {
    * @since 0.7.0
    */
   readonly initialSync?: InitialSync | undefined
+  /**
+   * Set only at a membership update: whether the node has ever had a peer. With a journal, that includes the time
+   * before its last restart. Default: false.
+   *
+   * @since 0.13.0
+   */
+  readonly hasHadPeer?: boolean | undefined
 }
 
 /**

@@ -1,7 +1,11 @@
 /** Applies the steps on chunks of input lines, for a transport that allows batching. */
 import * as Effect from "effect/Effect"
+import * as Journal from "../persistence/Journal.ts"
+import * as Lifecycle from "../setup/Lifecycle.ts"
 import type { Lines } from "../step/Step.ts"
 import type { Apply } from "./Applier.ts"
+import type { ApplyPipelined } from "./PipelinedApplier.ts"
+import type { Taken } from "./Stepper.ts"
 
 /**
  * How many steps in a row may skip waiting for the journal. The next step waits, so that a slow disk causes
@@ -14,14 +18,23 @@ const maxUnsyncedSteps = 32
  * step without messages and actions acknowledges nothing to anyone, so it need not wait for the fsync. A later commit
  * syncs its records.
  */
-export const make = (apply: Apply, dispatch: (input: Lines) => Effect.Effect<void>): Apply => {
+export const make = Effect.fnUntraced(function* (
+  apply: Apply,
+  applyPipelined: ApplyPipelined,
+  dispatch: (input: Lines) => Effect.Effect<void>
+): Effect.fn.Return<(taken: Taken, input: Lines) => Effect.Effect<void>> {
+  const hasJournal = (yield* Journal.Journal) !== Journal.none
+  const isStopping = yield* Lifecycle.makeIsStopping
   let unsyncedSteps = 0
-  return (taken) => {
+  const applyInTurn = (taken: Taken): Effect.Effect<void> => {
     const hasNoOutputs = taken.turn.messages.length + taken.turn.actions.length === 0
     unsyncedSteps = hasNoOutputs && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
-    const { unread: lines = [] } = taken.turn
-    const applied = apply(taken, unsyncedSteps === 0)
-    if (lines.length === 0) return applied
-    return Effect.flatMap(Effect.andThen(applied, Effect.yieldNow), () => dispatch({ _tag: "Lines", lines }))
+    return apply(taken, unsyncedSteps === 0)
   }
-}
+  return (taken, { lines }) => {
+    const applied = hasJournal && isStopping() ? applyPipelined(taken, lines) : applyInTurn(taken)
+    const { unread = [] } = taken.turn
+    if (unread.length === 0) return applied
+    return Effect.flatMap(Effect.andThen(applied, Effect.yieldNow), () => dispatch({ _tag: "Lines", lines: unread }))
+  }
+})

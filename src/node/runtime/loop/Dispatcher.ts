@@ -17,6 +17,7 @@ import * as Actions from "./Actions.ts"
 import * as Applier from "./Applier.ts"
 import * as Batcher from "./Batcher.ts"
 import * as ChunkApplier from "./ChunkApplier.ts"
+import * as PipelinedApplier from "./PipelinedApplier.ts"
 import type { Rpc } from "./Rpc.ts"
 import { type Running, Self } from "./Self.ts"
 import type { Stepper, Taken } from "./Stepper.ts"
@@ -57,7 +58,10 @@ export const make = Effect.fnUntraced(function* (
   // A step's effects lead to further steps: a handler ends, a call returns, the timer fires. So the definitions here
   // are circular: the next three refer to constants below, which all exist before the first step runs.
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
-    Effect.flatMap(step(input), input._tag === "Lines" && batches === true ? applyChunk : apply)
+    Effect.flatMap(
+      step(input),
+      input._tag === "Lines" && batches === true ? (taken) => applyChunk(taken, input) : apply
+    )
   const tick = (atMs: number): Effect.Effect<void> =>
     Effect.flatMap(forkStep({ _tag: "Tick" }, atMs), ({ awaitApplied }) => awaitApplied)
   const signalAwake = Effect.suspend(() => Deferred.succeed(awake, running))
@@ -66,7 +70,8 @@ export const make = Effect.fnUntraced(function* (
   const timer = yield* Timer.make(stepper, tick)
   const perform = yield* Actions.make(stepper, tasks, dispatch)
   const apply = yield* Applier.make(parts, stepper, timer, perform, signalAwake)
-  const applyChunk = ChunkApplier.make(apply, dispatch)
+  const applyPipelined = yield* PipelinedApplier.make(apply, stepper, tasks)
+  const applyChunk = yield* ChunkApplier.make(apply, applyPipelined, dispatch)
 
   /**
    * Applies the effects of a step whose caller gets any defect, such as a `tell`. The node then goes on with the step's

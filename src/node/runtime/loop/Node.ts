@@ -53,9 +53,7 @@ const loop = Effect.gen(function* () {
     yield* onLines(lines)
   })
 
-  let hasHadPeerInMemory = false
   const onMembers = Effect.fnUntraced(function* (identity: Identity) {
-    hasHadPeerInMemory ||= Shutdown.hasPeerInMemory(identity)
     yield* stepper.recover(identity.self)
     yield* Effect.uninterruptible(dispatcher.dispatch({ _tag: "Members", identity }))
   })
@@ -70,10 +68,7 @@ const loop = Effect.gen(function* () {
         )
   // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
   const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
-  const serving =
-    farewell === undefined
-      ? reading
-      : Shutdown.gracefully(reading, stepper, dispatcher, farewell, () => hasHadPeerInMemory)
+  const serving = farewell === undefined ? reading : Shutdown.gracefully(reading, stepper, dispatcher, farewell)
   yield* stepper.untilFailure(Effect.andThen(serving, EndOfInput.finish(dispatcher)))
 }).pipe(Effect.scoped)
 

@@ -8,8 +8,11 @@ import * as Iterable from "effect/Iterable"
 import * as Ref from "effect/Ref"
 import { assertJson } from "../../protocol/JsonCheck.ts"
 import type { NodeId } from "../../protocol/Message.ts"
+import { oneLine } from "../../text/Untrusted.ts"
+import * as Words from "../../text/Words.ts"
 import * as InitialSync from "../persistence/InitialSync.ts"
 import { anew, type Entry, type JournalRecord, type Keeper, type SnapshotSource } from "../persistence/Journal.ts"
+import * as PeerSeen from "../persistence/PeerSeen.ts"
 import type { Persistence, Resolved } from "../contract/Registry.ts"
 import type { Slices } from "../contract/Slices.ts"
 import { type State, update } from "../step/State.ts"
@@ -53,13 +56,16 @@ export const recordsOf = (
   { parts }: Resolved,
   perStepRecords: PerStepRecords | undefined
 ): ReadonlyArray<Entry> => {
-  if (after.slices === before.slices) return []
-  const records = parts.flatMap((part) => {
+  // Only a replica, which has an initial sync, asks whether the node has had a peer.
+  const hasFirstPeer = after.hasHadPeer === true && before.hasHadPeer !== true && after.initialSync !== undefined
+  if (after.slices === before.slices && !hasFirstPeer) return []
+  const records: Array<Entry> = parts.flatMap((part) => {
     const { persistence, name } = part
     if (persistence === undefined) return []
     const added = perStepRecords?.get(part) ?? persistence.added(before.slices, after.slices)
     return added.map((record) => ({ set: name, ...validate(name, record) }))
   })
+  if (hasFirstPeer) records.push(PeerSeen.recordAt(after.time))
   const { initialSync: earlier = InitialSync.begun } = before
   if (earlier.isDone || after.initialSync === undefined) return records
   // The record that ends the initial sync comes last. Otherwise a torn write could keep that record, but lose data that
@@ -68,6 +74,18 @@ export const recordsOf = (
     ...records.map((record) => InitialSync.flag(record, earlier)),
     ...InitialSync.recordsOf(earlier, after.initialSync, after.time)
   ]
+}
+
+/** The sets of the records that belong to the node itself, and to no component. */
+const ownSets: ReadonlySet<string> = new Set([InitialSync.set, PeerSeen.set])
+
+const warnOfUnclaimed = (names: ReadonlySet<string>): Effect.Effect<void> => {
+  if (names.size === 0) return Effect.void
+  const quoted = Words.shortList(Array.from(names, (name) => `"${oneLine(name)}"`))
+  return Effect.logWarning(
+    `the journal has records of ${quoted}, which no component with persistence claims, so they are kept but not ` +
+      "restored; if you have renamed a component, give it its old name back"
+  )
 }
 
 /**
@@ -88,6 +106,7 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
     builder.add(record)
     return slices
   }
+  const unclaimed = new Set<string>()
   let [hasRecords, hasReported] = [false, false]
   const reportData = (): void => {
     if (!hasRecords || hasReported) return
@@ -99,12 +118,16 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
     apply: (state: State, entry: Entry): State => {
       const time = Math.max(state.time, entry.at)
       hasRecords = true
-      if (entry.set !== InitialSync.set && entry.kind !== anew) reportData()
+      const isData = !ownSets.has(entry.set) && entry.kind !== anew
+      if (isData) reportData()
+      if (isData && byName.get(entry.set) === undefined) unclaimed.add(entry.set)
+      const hasHadPeer = state.hasHadPeer === true || PeerSeen.isRecord(entry)
       const initialSync = InitialSync.restore(state.initialSync ?? InitialSync.begun, entry)
       // A node writes records only while it is awake, so any record shows that the node was awake before its restart.
-      return update(state, { time, awake: time, initialSync, slices: restore(state.slices, entry) })
+      return update(state, { time, awake: time, hasHadPeer, initialSync, slices: restore(state.slices, entry) })
     },
     finish: Effect.fnUntraced(function* (state: State) {
+      yield* warnOfUnclaimed(unclaimed)
       let { slices } = state
       for (const builder of begun.values()) {
         for (const _ of builder.prepare?.() ?? []) yield* Effect.yieldNow
@@ -130,17 +153,24 @@ const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyAr
   })
 
 /**
- * The snapshot source for the records of the initial sync. Without it, every compaction would have to search the whole
+ * The snapshot sources for the node's own records. Without them, every compaction would have to search the whole
  * journal for these records.
  */
-const initialSyncSource = (state: Ref.Ref<State>): SnapshotSource => ({
-  set: InitialSync.set,
-  liveBytes: () => 0,
-  snapshot: () => {
-    const { initialSync = InitialSync.begun, time } = Ref.getUnsafe(state)
-    return InitialSync.recordsOf(InitialSync.begun, initialSync, time)
-  }
-})
+const ownSources = (state: Ref.Ref<State>): ReadonlyArray<SnapshotSource> => {
+  const sourceOf = (set: string, snapshotOf: (node: State) => ReadonlyArray<Entry>): SnapshotSource => ({
+    set,
+    liveBytes: () => 0,
+    snapshot: () => snapshotOf(Ref.getUnsafe(state))
+  })
+  return [
+    sourceOf(InitialSync.set, ({ initialSync = InitialSync.begun, time }) =>
+      InitialSync.recordsOf(InitialSync.begun, initialSync, time)
+    ),
+    sourceOf(PeerSeen.set, ({ hasHadPeer, initialSync, time }) =>
+      hasHadPeer === true ? [InitialSync.flag(PeerSeen.recordAt(time), initialSync)] : []
+    )
+  ]
+}
 
 /**
  * Opens the journal of a node and replays it into the node's `Ref`. Returns the new state. From then on, code that
@@ -155,13 +185,17 @@ export const replay = Effect.fnUntraced(function* (
   transport: Transport["Service"]
 ) {
   const { apply, finish, reportData } = makeReplayer(resolved, transport)
-  const open = journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
+  const open = journal.open<State>(
+    node,
+    { ...(yield* Ref.get(state)), hasHadPeer: false, initialSync: undefined },
+    apply
+  )
   // If the journal is damaged, `open` interrupts the node. The journal may still hold data after its last readable
   // record, so the transport is told that this node has data.
   const replayed = yield* finish(yield* Effect.onError(open, () => Effect.sync(reportData)))
   yield* Ref.set(state, replayed)
   const sources = snapshotSources(state, resolved)
   const hasInitialSync = sources.length > 0 && transport.members !== undefined
-  journal.enableCompaction?.(hasInitialSync ? [...sources, initialSyncSource(state)] : sources)
+  journal.enableCompaction?.(hasInitialSync ? [...sources, ...ownSources(state)] : sources)
   return replayed
 })

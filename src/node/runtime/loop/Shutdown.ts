@@ -8,13 +8,14 @@ import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Ref from "effect/Ref"
-import type { Peer } from "../cluster/Link.ts"
 import type { Dispatcher } from "./Dispatcher.ts"
 import * as EndOfInput from "./EndOfInput.ts"
 import * as Journal from "../persistence/Journal.ts"
 import * as Lifecycle from "../setup/Lifecycle.ts"
-import { type Identity, NodeState, type State } from "../step/State.ts"
+import { NodeState, type State } from "../step/State.ts"
+import { peersOf } from "../transport/Identity.ts"
 import { Transport } from "../transport/Transport.ts"
+import * as RemainingInput from "./RemainingInput.ts"
 import type { Stepper } from "./Stepper.ts"
 
 /**
@@ -42,14 +43,11 @@ const pollInterval = "2 millis"
  */
 const lingerMs = 400
 
-const peersOf = (identity: Identity | undefined): ReadonlyArray<Peer> => [...(identity?.link?.peers?.values() ?? [])]
-
 const mayHavePeerInMemory = ({ identity }: State): boolean =>
   peersOf(identity).some(({ isDurable }) => isDurable !== true)
 
-/** Whether a peer has said that it has no disk. */
-export const hasPeerInMemory = (identity: Identity): boolean =>
-  peersOf(identity).some(({ isDurable }) => isDurable === false)
+/** How long a shutdown may take before the log says what the node waits for. */
+const noticeDelayMs = 1000
 
 /**
  * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
@@ -62,11 +60,11 @@ export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
   { hasFailed, nowMs, supervise, untilFailure }: Stepper,
   dispatcher: Dispatcher,
-  grace: Duration.Input,
-  hasHadPeerInMemory: () => boolean
+  grace: Duration.Input
 ) {
   const state = yield* NodeState
-  const [journal, { endIncoming }] = [yield* Journal.Journal, yield* Transport]
+  const journal = yield* Journal.Journal
+  const { endIncoming } = yield* Transport
   const isDurable = journal !== Journal.none
   const drain = Effect.fnUntraced(function* (untilMs: number) {
     yield* Lifecycle.beginStop
@@ -75,26 +73,34 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     if (nowMs() < untilMs) yield* Effect.sleep(untilMs - nowMs())
   })
   /** A phase runs in a detached fiber, so that the pending interruption of the node does not stop it. */
-  const runPhase = (phase: Effect.Effect<unknown>, limit: Effect.Effect<unknown> = Effect.sleep(grace)) =>
+  const runPhase = (phase: Effect.Effect<unknown>, limit: Effect.Effect<unknown>) =>
     Effect.flatMap(Effect.forkDetach(untilFailure(supervise(Effect.asVoid(phase)))), (fiber) =>
       Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
     )
+  const finish = (reader: Fiber.Fiber<void, E>, limit: Effect.Effect<unknown>) =>
+    Effect.andThen(Fiber.interrupt(reader), runPhase(EndOfInput.finishWithoutTicks(dispatcher), limit))
+  const storeAndFinish = Effect.fnUntraced(function* (
+    reader: Fiber.Fiber<void, E>,
+    endInput: Effect.Effect<void>,
+    beganMs: number
+  ) {
+    const notice = Effect.logInfo("shutting down: this node is still storing its peers' writes")
+    yield* Effect.forkScoped(Effect.delay(notice, Math.max(0, beganMs + noticeDelayMs - nowMs())))
+    const diskFailure = yield* Effect.forkScoped(journal.awaitFailed ?? Effect.sleep(grace))
+    const awaitGrace = RemainingInput.sleepBetweenCommits(grace, journal)
+    const readRest = Effect.raceFirst(Fiber.await(reader), RemainingInput.awaitRead(endInput, awaitGrace, state))
+    yield* runPhase(readRest, Fiber.await(diskFailure))
+    // The last step waits for the commit of all that was read. Its messages tell the peers what the disk has.
+    yield* finish(reader, Effect.raceFirst(awaitGrace, Effect.andThen(Fiber.await(diskFailure), Effect.sleep(grace))))
+  }, Effect.scoped)
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
+    const beganMs = nowMs()
     const lingers = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
-    yield* runPhase(drain(lingers ? nowMs() + lingerMs : -Infinity), isDurable ? undefined : Fiber.await(reader))
-    if ((lingers || (isDurable && hasHadPeerInMemory())) && endIncoming !== undefined) {
-      const awaitReader = Fiber.await(reader)
-      const storeRest = Effect.all([
-        Effect.raceFirst(endIncoming, awaitReader),
-        // The reader never ends if a program has merged another source into `incoming`.
-        Effect.timeoutOption(awaitReader, grace),
-        // The reader does not wait for the fsync of lines to which it sends no answer.
-        journal.synced
-      ])
-      yield* runPhase(storeRest, journal.awaitFailed)
-    }
-    yield* Fiber.interrupt(reader)
-    yield* runPhase(EndOfInput.finishWithoutTicks(dispatcher))
+    const drainLimit = isDurable ? Effect.sleep(grace) : Fiber.await(reader)
+    yield* runPhase(drain(lingers ? beganMs + lingerMs : -Infinity), drainLimit)
+    const mustStore = lingers || (isDurable && (yield* Ref.get(state)).hasHadPeerInMemory === true)
+    if (mustStore && endIncoming !== undefined) yield* storeAndFinish(reader, endIncoming, beganMs)
+    else yield* finish(reader, Effect.sleep(grace))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)

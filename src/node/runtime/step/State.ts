@@ -124,6 +124,18 @@ export interface State {
    * @since 0.7.0
    */
   readonly earlyReads?: ReadonlyArray<Received<Tagged>> | undefined
+  /**
+   * Whether the node has ever had a peer on a transport with a `link`. The journal keeps this across restarts.
+   *
+   * @since 0.13.0
+   */
+  readonly hasHadPeer?: boolean
+  /**
+   * Whether this process has had a peer without a disk. The unread input may then hold the only copy of a write.
+   *
+   * @since 0.13.0
+   */
+  readonly hasHadPeerInMemory?: boolean
 }
 
 /**
@@ -148,7 +160,9 @@ export const initial: State = {
   health: undefined,
   availability: undefined,
   initialSync: undefined,
-  earlyReads: undefined
+  earlyReads: undefined,
+  hasHadPeer: false,
+  hasHadPeerInMemory: false
 }
 
 /** New values for some fields of a state. No field can be reset to undefined. */

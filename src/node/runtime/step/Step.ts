@@ -28,6 +28,7 @@ import * as Output from "../contract/Output.ts"
 import type { Ended, Env, Outcome, Part, Resolved, Stepped, Tick } from "../contract/Registry.ts"
 import type { RequestError } from "../contract/RequestError.ts"
 import type { Slices } from "../contract/Slices.ts"
+import { peersOf } from "../transport/Identity.ts"
 import type { Identity, State, Waiter } from "./State.ts"
 import { Draft, type PerStepRecords, type Task, type Turn, wantsNoError } from "./Turn.ts"
 import * as UnhandledErrors from "./UnhandledErrors.ts"
@@ -325,7 +326,7 @@ const stepLocally = (
 
 /** Delivers a tick, a membership update, a drain request or the end of input to the components. */
 const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, env: StepEnv): void => {
-  const { awake, identity, initialSync } = next.state
+  const { awake, hasHadPeer, identity, initialSync } = next.state
   if (identity === undefined || awake === undefined) return
   for (const part of env.parts.parts) {
     const { name, hooks } = part
@@ -337,7 +338,7 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
       const stepped =
         input._tag === "Drain"
           ? hooks.drain?.(slices, partEnv, input.isDurable)
-          : hooks.members?.(slices, { ...partEnv, initialSync })
+          : hooks.members?.(slices, { ...partEnv, hasHadPeer, initialSync })
       return stepped ?? { slices, outputs: [] }
     })
     if (defect !== undefined) suspend(next, part, defect)
@@ -347,6 +348,18 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
       suspend(next, part, new Defect(`${name}, due`, new Error("after a tick, due is not later than that tick")))
     }
   }
+}
+
+/** Handles a membership update, which also wakes the node. */
+const onMembers = (next: Draft, input: Members, env: StepEnv): void => {
+  const { state } = next
+  const { identity } = input
+  next.log("Debug", `nodes: ${identity.nodes.join()}`)
+  state.awake = awakeSince(state) ?? env.now
+  state.identity = identity
+  state.hasHadPeer ||= identity.link !== undefined && identity.nodes.length > 1
+  state.hasHadPeerInMemory ||= peersOf(identity).some(({ isDurable }) => isDurable === false)
+  notifyComponents(next, input, env)
 }
 
 /** Runs a {@link LocalEvent} input, unless the node is not awake. */
@@ -399,10 +412,7 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
     case "Lines":
       return onLines(next, input.lines, env)
     case "Members":
-      next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
-      state.awake = awakeSince(state) ?? env.now
-      state.identity = input.identity
-      return notifyComponents(next, input, env)
+      return onMembers(next, input, env)
     case "Drain":
       return notifyComponents(next, input, env)
     case "Disk":

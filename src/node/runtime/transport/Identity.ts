@@ -1,6 +1,6 @@
 /** Who a node is, and who its peers are. */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Link } from "../cluster/Link.ts"
+import type { Link, Peer } from "../cluster/Link.ts"
 
 /**
  * The node's name and the cluster's members. Either they come once, from `init`, or the transport reports them, and
@@ -21,3 +21,8 @@ export interface Identity {
    */
   readonly link?: Link | undefined
 }
+
+/** What the peers say about themselves. Empty if the transport does not report that. */
+export const peersOf = (identity: Identity | undefined): ReadonlyArray<Peer> => [
+  ...(identity?.link?.peers?.values() ?? [])
+]

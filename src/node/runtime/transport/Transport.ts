@@ -116,7 +116,8 @@ export class Transport extends Context.Service<
     /**
      * Ends `incoming` after the peers' lines that have arrived so far, and waits until the stream has been read to that
      * end. A node with a journal runs it after its drain if a peer may have no disk, or a former peer had none. It
-     * stores these lines even if that outlasts `farewell`. Default: the node drops unread lines.
+     * stores these lines even if that outlasts `farewell`, but gives up if its disk is idle and no line comes for twice
+     * `farewell`. Default: the node drops unread lines.
      *
      * @since 0.12.0
      */

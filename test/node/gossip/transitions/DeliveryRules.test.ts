@@ -581,3 +581,43 @@ describe("the last complete copy", () => {
     assert.isFalse(LastCopy.isDropped(node.state, 2))
   })
 })
+
+describe("a node in memory whose writes have overflowed", () => {
+  /** Returns the id with which each of 15 large writes has asked for its acknowledgement. */
+  const overflow = (node: ScriptedNode): ReadonlyArray<number> =>
+    Arr.range(1, 15).flatMap((index) => {
+      const [list] = node.write(`${index}`.padEnd(900_000, "x"))
+      return list?.["ack"] === undefined ? [] : [Number(Reflect.get(Object(list["ack"]), "id"))]
+    })
+
+  it("a leaving node waits while a peer acknowledges requests that it has forgotten, and then for 3 s", () => {
+    const node = caughtUp()
+    const ids = overflow(node)
+    node.drain()
+    for (const id of ids.slice(0, 4)) {
+      node.wait(2000)
+      assert.isTrue(node.health.isDraining)
+      node.receive("n2", { type: "gossip_ack", id, durable: true })
+    }
+    assert.strictEqual(drainMs(node), 3000)
+    assert.strictEqual(node.health.undelivered, 15)
+  })
+
+  it("an acknowledgement that answers no request of a leaving node does not keep it waiting", () => {
+    const node = caughtUp()
+    overflow(node)
+    node.drain()
+    node.wait(2000)
+    node.receive("n2", { type: "gossip_ack", id: Number.MAX_SAFE_INTEGER, durable: true })
+    node.receive("n2", { type: "gossip_ack", id: 0, durable: true, digest: { count: 1, sum: 1 } })
+    assert.strictEqual(drainMs(node), 1000)
+  })
+})
+
+it("a node reports no more lost writes than it has, although peers have reported the same writes to it", () => {
+  const node = caughtUp({}, { clusterMayHaveDisk: true })
+  node.write("a", "b", "c")
+  node.receive("n2", { type: "gossip_offer", unsaved: 3 })
+  node.drain()
+  assert.strictEqual(node.health.undelivered, 3)
+})

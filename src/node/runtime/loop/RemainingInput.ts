@@ -1,0 +1,45 @@
+/**
+ * The time limits of a leaving node that stores the rest of its input. A slow disk may take as long as it needs, so
+ * these limits count only the time between commits.
+ */
+import * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Ref from "effect/Ref"
+import type { Keeper } from "../persistence/Journal.ts"
+import type { State } from "../step/State.ts"
+
+/** A node's end may need three commits in a row: for its input, for a last tick, and for its last step. */
+const commitCount = 3
+
+/**
+ * Sleeps for `duration` in slices, and waits for the disk before each slice. The number of slices is fixed, because a
+ * node that journals a record every second may never let a slow disk become idle.
+ */
+export const sleepBetweenCommits = Effect.fnUntraced(function* (duration: Duration.Input, journal: Keeper) {
+  for (let slice = 0; slice < commitCount; slice++) {
+    yield* journal.synced
+    yield* Effect.sleep(Duration.toMillis(duration) / commitCount)
+  }
+})
+
+/**
+ * Waits until the node has read no line for two grace periods. One is not enough, because a transport may hold the
+ * reader up for that long before it gives up on a frozen server.
+ */
+const awaitIdleReader = Effect.fnUntraced(function* (awaitGrace: Effect.Effect<void>, state: Ref.Ref<State>) {
+  for (let idlePeriods = 0; idlePeriods < 2;) {
+    const linesBefore = (yield* Ref.get(state)).lines
+    yield* awaitGrace
+    idlePeriods = (yield* Ref.get(state)).lines === linesBefore ? idlePeriods + 1 : 0
+  }
+})
+
+/**
+ * Ends the input, and waits until no more of it can be expected. It matters if a program has wrapped `incoming`, so
+ * that the node's reader never ends: the wrapper may merge an endless source into the stream, or hold its lines back.
+ */
+export const awaitRead = (
+  endIncoming: Effect.Effect<void>,
+  awaitGrace: Effect.Effect<void>,
+  state: Ref.Ref<State>
+): Effect.Effect<void> => Effect.raceFirst(Effect.andThen(endIncoming, awaitGrace), awaitIdleReader(awaitGrace, state))
