@@ -224,7 +224,10 @@ it.effect("a leaving node stores a backlog of 100 chunks with a few commits, and
     assert.isAtMost(yield* stop, 3000)
     assert.isTrue(isStored("v100"))
     const acks = (yield* sent).filter(({ body }) => body.type === "gossip_ack").map(({ body }) => body["id"])
-    assert.deepStrictEqual(acks, [...numbered(100), 0])
+    assert.deepStrictEqual(
+      acks.filter((id) => id !== 0),
+      numbered(100)
+    )
   })
 )
 
@@ -308,6 +311,6 @@ it.effect("a slow disk sends its digest even if its last step needs a commit of 
     const { sent, stop, write } = yield* startWithInbox({ commitMs: 2000, parts })
     yield* write("last", 1)
     yield* stop
-    assert.isTrue((yield* sent).some(({ body }) => body.type === "gossip_ack" && "digest" in body))
+    assert.containsSubset((yield* sent).at(-1)?.body, { type: "gossip_ack", id: 0, digest: { count: 2 } })
   })
 )

@@ -115,14 +115,21 @@ export const onOffer = (
 }
 
 /**
- * In its last step, a node with a disk acknowledges all that it has, by its digest. It may have stored writes for which
- * it was not asked yet, and their writers would otherwise report them as lost. No request has the id 0.
+ * A leaving node with a disk acknowledges all that it has, by its digest. It may have stored writes for which it was
+ * not asked, and their holders would otherwise report them as lost. No request has the id 0.
  */
-export const onEnd = (state: State, env: Env): Step => {
+export const acknowledgeAll = (state: State, env: Env): Step => {
   const { link, options, store } = state
   if (!options.isDurable || link?.all === undefined || env.nodes.length === 1) return [state, []]
   return [state, [send(link.all, { type: "gossip_ack", id: 0, durable: true, digest: store.digest })]]
 }
+
+/**
+ * Sends the digest of a leaving disk after each chunk of input that ends with new items. Peers that are leaving too then
+ * keep waiting for its last digest, even if they have asked it for no acknowledgement.
+ */
+export const reportProgress = (before: State, after: State, env: Env): Step =>
+  env.more === true || Digest.equals(after.store.digest, before.store.digest) ? [after, []] : acknowledgeAll(after, env)
 
 /**
  * Records that a peer is receiving this node's data. A node that drains without a disk extends its deadline for as long
@@ -203,11 +210,12 @@ const settle = (
 }
 
 /**
- * Whether an acknowledgement answers a request from before the drain. The node may have forgotten that request in an
- * overflow, but the answer still shows that a peer is working through this node's writes.
+ * Whether an acknowledgement shows that a peer is working through writes that this node would lose, even if it clears
+ * none. It may answer a request that the node has forgotten in an overflow, or be the digest of a leaving disk. Only
+ * requests from before the drain count, so that the drain's own retransmissions cannot prolong it for ever.
  */
-const answersEarlierRequest = ({ delivery: { drain } }: State, id: number): boolean =>
-  drain !== undefined && id > 0 && id <= drain.lastRequestId
+const showsProgress = (state: State, id: number): boolean =>
+  id <= (state.delivery.drain?.lastRequestId ?? -Infinity) && undeliveredCount(state) > 0
 
 /**
  * `gossip_ack`: the writes of that request or offer are delivered. If a disk sends a digest that equals this node's,
@@ -219,7 +227,7 @@ export const onAck = (
   peer: NodeId,
   env: Env
 ): State => {
-  const state = answersEarlierRequest(before, id) ? onProgress(before, env) : before
+  const state = showsProgress(before, id) ? onProgress(before, env) : before
   const { unacknowledged } = state.delivery
   if (durable !== true) return settle(state, Unacknowledged.acknowledge(unacknowledged, id), peer, env)
   return digest !== undefined && Digest.equals(digest, state.store.digest)

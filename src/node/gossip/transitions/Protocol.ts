@@ -57,10 +57,15 @@ const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =
 export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env: Env): Step => {
   const state = AntiEntropy.markPeerSeen(before)
   return PeerMessage.match(message, {
-    gossip: (gossip): Step =>
-      gossip.kind === "compare" || gossip.ack === undefined
-        ? onGossip(state, gossip, peer, env)
-        : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env)),
+    gossip: (gossip): Step => {
+      const stored =
+        gossip.kind === "compare" || gossip.ack === undefined
+          ? onGossip(state, gossip, peer, env)
+          : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env))
+      return state.delivery.drain === undefined
+        ? stored
+        : andThen(stored, (next) => Delivery.reportProgress(state, next, env))
+    },
     gossip_ack: (ack): Step => [Delivery.onAck(state, ack, peer, env), []],
     gossip_offer: (offer) => {
       const pulling = AntiEntropy.onOffer(Delivery.onOffer(state, offer, peer, env), offer, peer, env)
@@ -96,7 +101,7 @@ export const onTick = inOrder(
 )
 
 /** Handles the end of the node's input: sends the items that have not been sent anywhere yet. */
-export const onEnd = inOrder(Publish.flush, Meetings.flush, Delivery.onEnd)
+export const onEnd = inOrder(Publish.flush, Meetings.flush, Delivery.acknowledgeAll)
 
 /** Sends the batches that need not wait any longer. */
 export const flush = (state: State, env: Env): Step =>

@@ -609,7 +609,6 @@ describe("a node in memory whose writes have overflowed", () => {
     node.drain()
     node.wait(2000)
     node.receive("n2", { type: "gossip_ack", id: Number.MAX_SAFE_INTEGER, durable: true })
-    node.receive("n2", { type: "gossip_ack", id: 0, durable: true, digest: { count: 1, sum: 1 } })
     assert.strictEqual(drainMs(node), 1000)
   })
 })
@@ -620,4 +619,24 @@ it("a node reports no more lost writes than it has, although peers have reported
   node.receive("n2", { type: "gossip_offer", unsaved: 3 })
   node.drain()
   assert.strictEqual(node.health.undelivered, 3)
+})
+
+it("a leaving node in memory waits for the last digest of a leaving disk that is still storing", () => {
+  const disk = caughtUp({ options: { isDurable: true } })
+  const holder = caughtUp({}, { clusterMayHaveDisk: true })
+  const publish = (node: ScriptedNode, value: string) =>
+    node.receive("n3", { type: "gossip", kind: "list", values: [value], meeting: node.wallMs, wait: 0 })
+  const values = ["a", "b", "c"]
+  for (const value of values) publish(holder, value)
+  holder.receive("n3", { type: "gossip_offer", unsaved: 3 })
+  holder.drain()
+  disk.drain(true)
+  for (const value of values) {
+    holder.wait(2000)
+    assert.isTrue(holder.health.isDraining)
+    assert.deepStrictEqual(outline(publish(disk, value)), ["gossip_ack all"])
+    assert.isEmpty(publish(disk, value))
+    holder.receive("n2", { type: "gossip_ack", id: 0, durable: true, digest: disk.state.store.digest })
+  }
+  assert.include(holder.health, { isDraining: false, undelivered: 0 })
 })
