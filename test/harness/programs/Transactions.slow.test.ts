@@ -52,14 +52,14 @@ const txn = (node: string, ...steps: ReadonlyArray<readonly [string, number, num
 
 /** Appends to so many new keys that all older lists are archived. */
 const flushLists = (node: string, firstKey: number) =>
-  Effect.forEach(Array.from({ length: 30 }), (_, index) => txn(node, ["append", firstKey + index, 1]))
+  Effect.forEach(Array.from({ length: 60 }), (_, index) => txn(node, ["append", firstKey + index, 1]))
 
 it.effect("a node that archives a list late does not overwrite what was appended to it since", () =>
   Effect.gen(function* () {
     const { delay, request } = yield* TestCluster
-    for (let key = 0; key <= 20; key++) yield* txn("n0", ["append", key, 1])
+    for (let key = 0; key < 39; key++) yield* txn("n0", ["append", key, 1])
     const rule = yield* delay(({ body, src }) => src === "n1" && body["key"] === 0, "500 millis")
-    const late = yield* request("n1", { type: "txn", txn: [["append", 21, 1]] })
+    const late = yield* request("n1", { type: "txn", txn: [["append", 39, 1]] })
     yield* TestClock.adjust("100 millis")
     assert.isNotEmpty(yield* rule.met)
     yield* txn("n0", ["append", 0, 2])
@@ -68,6 +68,44 @@ it.effect("a node that archives a list late does not overwrite what was appended
     assert.propertyVal(yield* late.reply, "type", "txn_ok")
     assert.deepStrictEqual(yield* txn("n0", ["r", 0, null]), [["r", 0, [1, 2]]])
   }).pipe(Effect.provide(TestCluster.layer(lists, { nodes: 2, seed: 1 })))
+)
+
+it.effect("a list that grows while it is archived stays in the root", () =>
+  Effect.gen(function* () {
+    const { delay } = yield* TestCluster
+    for (let key = 0; key < 39; key++) yield* txn("n0", ["append", key, 1])
+    const rule = yield* delay(({ body, src }) => src === "n1" && body["key"] === 0, "500 millis")
+    yield* txn("n1", ["append", 39, 1])
+    yield* TestClock.adjust("100 millis")
+    assert.isNotEmpty(yield* rule.met)
+    yield* txn("n0", ["append", 0, 2])
+    yield* Effect.replicateEffect(TestClock.adjust("100 millis"), 30)
+    assert.deepStrictEqual(yield* txn("n0", ["r", 0, null]), [["r", 0, [1, 2]]])
+  }).pipe(Effect.provide(TestCluster.layer(lists, { nodes: 2, seed: 1 })))
+)
+
+it.effect("with two appends a key, archiving loses no request, and costs fewer than 12 messages per request", () =>
+  Effect.gen(function* () {
+    const scenario = { ...Scenario.defaults, rate: 20, latency: 20, time_limit: 20_000 }
+    const workload = txnListAppend({ maxWritesPerKey: 2 })
+    const { verdict } = yield* Simulation.simulate({ scenario, parts: lists, workload })
+    assert.strictEqual(verdict.availability, 1)
+    assert.isBelow(verdict.net.servers.msgs_per_op, 12)
+  })
+)
+
+it.effect("a node whose registers have not changed answers no pull", () =>
+  Effect.gen(function* () {
+    const options = { profile: "default", settings: {}, peers: "all" } as const
+    const requests = [{ at: 10, node: "n0", request: { type: "txn", txn: [["r", 0, null]] } }]
+    const { verdict } = yield* Programs.simulate(
+      "txn-rw-register",
+      { ...Scenario.defaults, rate: 0, requests },
+      options
+    )
+    assert.property(verdict.by_type, "pull")
+    assert.notProperty(verdict.by_type, "merge")
+  })
 )
 
 it.effect("a read of an archived list and a recent one sees both appends of a transaction, or neither", () =>
@@ -79,16 +117,16 @@ it.effect("a read of an archived list and a recent one sees both appends of a tr
     const read = yield* request("n1", {
       type: "txn",
       txn: [
-        ["r", 129, null],
+        ["r", 159, null],
         ["r", 0, null]
       ]
     })
     yield* TestClock.adjust("100 millis")
-    yield* txn("n0", ["append", 0, 2], ["append", 129, 2])
+    yield* txn("n0", ["append", 0, 2], ["append", 159, 2])
     yield* flushLists("n0", 200)
     yield* Effect.replicateEffect(TestClock.adjust("100 millis"), 30)
     assert.deepStrictEqual((yield* read.reply)["txn"], [
-      ["r", 129, [1, 2]],
+      ["r", 159, [1, 2]],
       ["r", 0, [1, 2]]
     ])
   }).pipe(Effect.provide(TestCluster.layer(lists, { nodes: 2, seed: 1 })))

@@ -112,10 +112,11 @@ export const parts = Component.layer({
             })
             return [store(state, writes, env), [reply({ type: "txn_ok", txn: done })]]
           },
-          pull: ({ since }): Step => [
-            state,
-            [send(input.from, { type: "merge", registers: changedSince(changes, since), since, until: changes.id })]
-          ],
+          pull: ({ since }): Step => {
+            if (since === changes.id) return [state, []]
+            const registers = changedSince(changes, since)
+            return [state, [send(input.from, { type: "merge", registers, since, until: changes.id })]]
+          },
           merge: ({ registers, since, until }): Step => {
             const merged = store(state, registers, env)
             // The answer to a pull from before a crash lacks the earlier changes, so it must not move the cursor.
