@@ -83,7 +83,7 @@ export const election: Component.Component<State, Body, Body> = {
   sends: Messages,
   initial,
   due: ({ dueMs }, awake) => dueMs ?? awake,
-  step: (state, input, env) => {
+  step: (state, input, env): Step => {
     if (input._tag === "Tick") return onTick(state, env)
     return input._tag === "Received" ? onMessage(state, input.from, input.message, env) : [state, []]
   },

@@ -95,15 +95,15 @@ const statistics = ({ broadcasts, gossipSent, seen }: State): typeof Sent.Type =
 const step = (state: State, input: Component.Input<typeof Request.Type>, env: Component.Env): Step => {
   if (input._tag !== "Received") return [state, []]
   return Request.match(input.message, {
-    broadcast: ({ message }): Step => {
+    broadcast: ({ message }) => {
       const [next, forwards] = spread(state, [message], input.from, env)
       return [{ ...next, broadcasts: next.broadcasts + 1 }, [...forwards, reply({ type: "broadcast_ok" })]]
     },
-    gossip: ({ messages }): Step => spread(state, messages, input.from, env),
-    read: (): Step => [state, [reply({ type: "read_ok", messages: Chunk.toReadonlyArray(state.log) })]],
+    gossip: ({ messages }) => spread(state, messages, input.from, env),
+    read: () => [state, [reply({ type: "read_ok", messages: Chunk.toReadonlyArray(state.log) })]],
     // Any node may be a peer, so the suggested neighbours are ignored.
-    topology: (): Step => [state, [reply({ type: "topology_ok" })]],
-    gossip_stats: (): Step => [state, [reply(statistics(state))]]
+    topology: () => [state, [reply({ type: "topology_ok" })]],
+    gossip_stats: () => [state, [reply(statistics(state))]]
   })
 }
 

@@ -57,14 +57,14 @@ const beginRound = ({ known }: State, { nodes, now, random, self }: Component.En
 
 const receive = (state: State, request: typeof Request.Type, from: Message.NodeId): Step =>
   Request.match(request, {
-    push: ({ messages }): Step => {
+    push: ({ messages }) => {
       const lacking = [...state.active.difference(new Set(messages))]
       return [learn(state, messages), lacking.length === 0 ? [] : [send(from, { type: "answer", messages: lacking })]]
     },
-    answer: ({ messages }): Step => [learn(state, messages), []],
-    broadcast: ({ message }): Step => [learn(state, [message]), [reply({ type: "broadcast_ok" })]],
-    read: (): Step => [state, [reply({ type: "read_ok", messages: [...state.known] })]],
-    topology: (): Step => [state, [reply({ type: "topology_ok" })]]
+    answer: ({ messages }) => [learn(state, messages), []],
+    broadcast: ({ message }) => [learn(state, [message]), [reply({ type: "broadcast_ok" })]],
+    read: () => [state, [reply({ type: "read_ok", messages: [...state.known] })]],
+    topology: () => [state, [reply({ type: "topology_ok" })]]
   })
 
 export const parts = Component.layer({

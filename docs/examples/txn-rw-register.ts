@@ -104,7 +104,7 @@ export const parts = Component.layer({
     switch (input._tag) {
       case "Received":
         return Request.match(input.message, {
-          txn: ({ txn }): Step => {
+          txn: ({ txn }) => {
             const writes: Record<string, Register> = {}
             const done = txn.map(([f, key, value]) => {
               if (f === "w") writes[key] = { value, version: state.version + 1, node: self }
@@ -112,12 +112,12 @@ export const parts = Component.layer({
             })
             return [store(state, writes, env), [reply({ type: "txn_ok", txn: done })]]
           },
-          pull: ({ since }): Step => {
+          pull: ({ since }) => {
             if (since === changes.id) return [state, []]
             const registers = changedSince(changes, since)
             return [state, [send(input.from, { type: "merge", registers, since, until: changes.id })]]
           },
-          merge: ({ registers, since, until }): Step => {
+          merge: ({ registers, since, until }) => {
             const merged = store(state, registers, env)
             // The answer to a pull from before a crash lacks the earlier changes, so it must not move the cursor.
             if (since !== (cursors[input.from] ?? 0)) return [merged, []]

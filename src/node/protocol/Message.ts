@@ -107,6 +107,20 @@ export interface Bodies<Body extends Tagged = Tagged> extends BodySchema<Body> {
 }
 
 /**
+ * A `match` whose cases all return the type that its context expects. With Effect's own signature, a case that returns
+ * `[state, outputs]` has no context, and so would be an array instead of a pair.
+ *
+ * @category models
+ * @since 0.13.0
+ */
+export interface Matching<Body extends Tagged> {
+  readonly match: <Result>(
+    body: Body,
+    cases: { readonly [One in Body as One["type"]]: (body: One) => Result }
+  ) => Result
+}
+
+/**
  * A union of bodies, tagged by `type`.
  *
  * @example
@@ -127,8 +141,11 @@ export interface Bodies<Body extends Tagged = Tagged> extends BodySchema<Body> {
  * @category constructors
  * @since 0.1.0
  */
-export const union = <const Members extends ReadonlyArray<BodySchema>>(...members: Members) =>
-  Schema.Union(members).pipe(Schema.toTaggedUnion("type"))
+export const union = <const Members extends ReadonlyArray<BodySchema>>(...members: Members) => {
+  const tagged = Schema.Union(members).pipe(Schema.toTaggedUnion("type"))
+  // The compiler cannot relate the two signatures while the members are generic.
+  return tagged as Matching<Members[number]["Type"]> & typeof tagged
+}
 
 /**
  * The first message to a node. It tells the node its own name, and the names of all nodes.

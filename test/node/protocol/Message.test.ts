@@ -114,3 +114,13 @@ describe("Message", () => {
     assert.deepStrictEqual([right, type, field, id].map(accepts), [false, false, false, false])
   })
 })
+
+it("each case of a union's match has the type that its context expects, so a pair needs no annotation", () => {
+  const Request = Message.union(Message.body("add", { delta: Schema.Int }), Message.body("read", {}))
+  const step = (sum: number, request: typeof Request.Type): readonly [number, ReadonlyArray<string>] =>
+    Request.match(request, { add: ({ delta }) => [sum + delta, ["add_ok"]], read: () => [sum, []] })
+  assert.deepStrictEqual(step(1, { type: "add", delta: 2 }), [3, ["add_ok"]])
+  // @ts-expect-error: the case `read` is missing
+  assert.throws(() => Request.match({ type: "read" }, { add: () => 0 }))
+  assert.strictEqual<number | string>(Request.match({ type: "read" }, { add: () => 0, read: () => "none" }), "none")
+})
