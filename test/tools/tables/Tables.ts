@@ -16,6 +16,7 @@ import * as TestFlags from "../../../src/cli/flags/TestFlags.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Range from "../../../src/node/text/Range.ts"
 import { sources } from "../../package/Sources.ts"
+import * as ClientFlags from "./ClientFlags.ts"
 import * as Markdown from "./Markdown.ts"
 import * as Sections from "./Sections.ts"
 
@@ -81,7 +82,8 @@ const tables = {
   test: flagTable(TestFlags.described),
   search: flagTable(SearchFlags.described),
   plan: flagTable(Plan.described),
-  serve: flagTable(Record.map(Serve.described, withVariable))
+  serve: flagTable(Record.map(Serve.described, withVariable)),
+  clients: ClientFlags.table
 }
 
 /** The documents that have such tables. */
