@@ -141,7 +141,9 @@ const warnIfUnusable = (map: NodeMap, key: string): void => {
  * elsewhere. So the last good state holds: such a block stays until the node is current again.
  */
 export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) => {
-  const [blocks, expired, networks] = [new Set<string>(), new Set<string>(), new Networks()]
+  const blocks = new Set<string>()
+  const expired = new Set<string>()
+  const networks = new Networks()
   let isCurrent = false
   const count = (key: string, change: 1 | -1) => {
     const address = addressIn(key)

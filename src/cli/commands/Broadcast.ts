@@ -18,7 +18,8 @@ import * as Process from "../Process.ts"
 const addInput = Effect.fnUntraced(function* ({ addAll, limit }: Client) {
   // Without values, this only finds a node: a wrong cluster should not go unnoticed until there is input.
   yield* addAll([])
-  let [total, rejected] = [0, 0]
+  let total = 0
+  let rejected = 0
   const addItems = Effect.fnUntraced(function* (items: ReadonlyArray<ValueLines.Item>) {
     total += items.length
     const outcomes = (yield* addAll(

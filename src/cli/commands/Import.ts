@@ -128,7 +128,8 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
   yield* check(input, options)
   yield* Output.note(`format: ${input.list?.description ?? "entries as JSON"}`)
   if (options.keepsExisting) yield* Output.note("warning: --dry-run asks no node, so it also prints keys that exist")
-  const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
+  const selection = new Selection()
+  const printed = new Fingerprints(String(yield* Random.next))
   const takeNewKeys = (batch: ReadonlyArray<Placed>): ReadonlyArray<string> =>
     selection
       .select(batch)
@@ -149,7 +150,8 @@ const dryRun = Effect.fnUntraced(function* (options: Options) {
 const putSorted = Effect.fnUntraced(function* (puts: Puts, entries: ReadonlyArray<Placed>, ttlMs: number | undefined) {
   const writes = entries.map(({ key, ttl_ms, value }, index) => ({ key, value, ttlMs: ttl_ms ?? ttlMs, index }))
   const sorted = writes.toSorted((a, b) => (a.key < b.key ? -1 : 1))
-  const [sent, outcomes] = [yield* puts.putAll(sorted), Array.from<Outcome | undefined>({ length: entries.length })]
+  const sent = yield* puts.putAll(sorted)
+  const outcomes = Array.from<Outcome | undefined>({ length: entries.length })
   sorted.forEach(({ index }, at) => (outcomes[index] = sent[at]))
   return outcomes
 })
@@ -160,14 +162,16 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
   let unsent = yield* check(input, options)
   // The two sets keep a fingerprint of each distinct key, so they grow with the map, and not with the input's size.
   const salt = String(yield* Random.next)
-  const [existing, written] = [new Fingerprints(salt), new Fingerprints(salt)]
+  const existing = new Fingerprints(salt)
+  const written = new Fingerprints(salt)
   if (keepsExisting) {
     yield* Stream.runForEach(client.list(template?.prefix ?? ""), ({ entries, tooLarge }) =>
       Effect.sync(() => [...entries.map(({ key }) => key), ...tooLarge].forEach((key) => existing.add(key)))
     )
   }
   const selection = new Selection(keepsExisting ? existing : undefined)
-  const [refused, puts] = [new Notes(), yield* client.beginPuts]
+  const refused = new Notes()
+  const puts = yield* client.beginPuts
   const unanswered: Array<string> = []
 
   /** Returns whether to go on. */

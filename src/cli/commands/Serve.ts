@@ -62,7 +62,8 @@ const serve = Command.withHandler(
   Effect.fnUntraced(function* (flags) {
     yield* Process.refuseUnknownVariables
     const { cluster, maxMemoryMb, metricsPort, node, refuseConfigure } = flags
-    const [nats, failureTimeout] = [yield* natsOptionsOf(flags), yield* failureTimeoutOf(flags.failureTimeout)]
+    const nats = yield* natsOptionsOf(flags)
+    const failureTimeout = yield* failureTimeoutOf(flags.failureTimeout)
     const metricsHost = yield* Sidecar.addressOf("--metrics-host", flags.metricsHost)
     const http = yield* Sidecar.configure(flags)
     const journal = yield* Storage.choose(flags)

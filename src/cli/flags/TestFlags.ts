@@ -88,7 +88,8 @@ const positive = Range.integer(1, 1_000_000)
 /** `--max-writes-per-key` has no upper limit, because users give a huge number so that keys are never replaced. */
 const maxWritesPerKey = (): Flags.Described<number> => {
   const description = `${withKeys}: the number of writes to a key after which clients replace it with a new key`
-  const [name, accepts] = ["max-writes-per-key", "1 or more"]
+  const name = "max-writes-per-key"
+  const accepts = "1 or more"
   const parser = Flags.last(Flag.String(name)).pipe(
     Flag.withMetavar("number"),
     Flag.mapEffect((text) =>

@@ -44,7 +44,8 @@ const gzip = NodeStream.pipeThroughDuplex({ evaluate: () => Zlib.createGzip() })
 
 /** The completion marker: this file stays empty until all others are written. */
 const markerFile = "results.json"
-const [plainMessages, zippedMessages] = ["messages.jsonl", "messages.jsonl.gz"]
+const plainMessages = "messages.jsonl"
+const zippedMessages = "messages.jsonl.gz"
 /** The file that holds a run as a script. */
 export const scriptFile = "script.json"
 /** The CSV of `spread`, with a row for each value. */
@@ -75,18 +76,16 @@ export const write = Effect.fnUntraced(function* (
   const saveBytes = <E>(name: string, bytes: Stream.Stream<Uint8Array, E>) =>
     Effect.andThen(Stream.run(bytes, fs.sink(path.join(folder, name))), written(name))
   yield* fs.writeFileString(path.join(folder, markerFile), "")
-  return yield* Effect.all([
-    save("index.html", page({ ...pageData(result, command), challenge }, parent)),
-    ...(hasScript ? [save(scriptFile, Script.format(Script.fromReport(result)))] : []),
-    saveBytes("operations.jsonl", lines(Pending.allOperations(result.history))),
-    shouldCompress(transmissions)
-      ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))
-      : saveBytes(plainMessages, lines(transmissions)),
-    save(
-      markerFile,
-      `${JSON.stringify({ scenario: result.scenario, ...outline(result), challenge, faults }, null, 2)}\n`
-    )
-  ])
+  const saved = [yield* save("index.html", page({ ...pageData(result, command), challenge }, parent))]
+  if (hasScript) saved.push(yield* save(scriptFile, Script.format(Script.fromReport(result))))
+  saved.push(yield* saveBytes("operations.jsonl", lines(Pending.allOperations(result.history))))
+  const saveMessages = shouldCompress(transmissions)
+    ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))
+    : saveBytes(plainMessages, lines(transmissions))
+  saved.push(yield* saveMessages)
+  const results = { scenario: result.scenario, ...outline(result), challenge, faults }
+  saved.push(yield* save(markerFile, `${JSON.stringify(results, null, 2)}\n`))
+  return saved
 })
 
 /**

@@ -37,7 +37,8 @@ const withoutReferences = (text: string, operations: ReadonlyArray<OperationRef>
 /** Formats a finding as a sentence that stands alone. An anomaly also names the operations that its text does not. */
 export const format = (result: Findings, finding: Finding): string => {
   const { count, operations, text } = finding
-  const [sentence, total] = [withoutReferences(text, operations), count > 1 ? ` (one of ${number(count)})` : ""]
+  const sentence = withoutReferences(text, operations)
+  const total = count > 1 ? ` (one of ${number(count)})` : ""
   if (!isAnomaly(result, finding)) return sentence + total
   const cited = new Set(text.matchAll(reference).map(([, digits]) => Number(digits)))
   const others = operations.filter((_, index) => !cited.has(index + 1)).map(describe)

@@ -83,7 +83,8 @@ const plotDataOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>)
 
 const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>, pageOf: Origin["pageOf"]): string => {
   const { of = "runs", rows } = comparison
-  const [names, counts] = [Rows.namesOf(comparison), Rows.countsOf(comparison)]
+  const names = Rows.namesOf(comparison)
+  const counts = Rows.countsOf(comparison)
   const ranks = names.map((name) => new Map(valuesOf(rows, name).map((value, rank) => [value, rank])))
   const cellsOf = (row: Rows.Row, index: number): ReadonlyArray<string> => [
     ...names.map((name, at) => {

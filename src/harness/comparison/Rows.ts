@@ -178,7 +178,8 @@ export const findIneffective = (
     const isMeasured = rows.some(({ figures }) => mainColumns.some(({ key }) => key in figures))
     if (!isMeasured || groups.length === rows.length) return []
     if (changes((row) => [row.valid, row.complete]) || mainColumns.some(isChanged)) return []
-    const [other, description] = [otherColumns.find(isChanged), descriptions.get(name)]
+    const other = otherColumns.find(isChanged)
+    const description = descriptions.get(name)
     const text = `${name} changed no figure${other === undefined ? "" : ` in the table, but it changed ${other.key}`}`
     return description === undefined ? text : `--${text}. About this flag: "${description}"`
   })

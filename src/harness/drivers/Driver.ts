@@ -221,7 +221,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
 
   /** Runs the workload, and then waits until no scripted request has been sent for the quiet period. */
   const work = (until: number, scripted: ReadonlyArray<SlotRequest<Op>>) => {
-    let [quietSince, unsent] = [until, scripted.length]
+    let quietSince = until
+    let unsent = scripted.length
     if (scenario.rate > 0) world.work(until, pickSlot)
     world.replay(scripted, () => {
       quietSince = Math.max(quietSince, time.now)

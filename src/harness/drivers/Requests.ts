@@ -81,7 +81,8 @@ const converse = <Op extends Operation>(
 ) => {
   const random = new KeyedRng(seed, "requests")
   const { last, learn, next, replay } = start(size, random)
-  let [generatedCount, finalCount] = [0, 0]
+  let generatedCount = 0
+  let finalCount = 0
   const generate = (id: Cause, turn: Workload.Turn) => {
     random.seek(id)
     return next(turn)

@@ -105,7 +105,8 @@ export const cutUnheard = (heard: Heard): Cut => {
 const formatHeard = (heard: Heard): string => {
   if (heard.length <= 5) return heard.map(([node, others]) => `${node} hears ${others.join() || "nobody"}`).join("; ")
   const counts = heard.map(([, others]) => others.length)
-  const [min, max] = [Math.min(...counts), Math.max(...counts)]
+  const min = Math.min(...counts)
+  const max = Math.max(...counts)
   return `each node hears ${min === max ? min : `${min} to ${max}`} of the ${heard.length - 1} others`
 }
 

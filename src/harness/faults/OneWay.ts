@@ -20,7 +20,8 @@ export const descriptor = ({ deaf, others }: OneWay): Descriptor => ({
   impact: Impact.ofNodes(deaf, "deaf to the others"),
   nodes: [...deaf, ...others],
   inflict: ({ cut }) => {
-    const [isDeaf, isOther] = [new Set(deaf), new Set(others)]
+    const isDeaf = new Set(deaf)
+    const isOther = new Set(others)
     return cut((src, dest) => isOther.has(src) && isDeaf.has(dest))
   }
 })

@@ -56,7 +56,8 @@ export const find = ({
   services,
   transmissions
 }: Pick<History, "nodes" | "services" | "transmissions">): Calls => {
-  const [isNode, isService] = [new Set(nodes), new Set(services)]
+  const isNode = new Set(nodes)
+  const isService = new Set(services)
   const ids = new Map<Transmission, string>()
   const requests = new Map<Transmission, Transmission>()
   /** A node reuses ids after a restart, so a reply answers the latest request with its id. */
@@ -87,7 +88,8 @@ export const find = ({
       )
         return
       const body = bodyOf({ text: sealNumbers(message.text) })
-      const [id, request] = [printId(body["msg_id"]), findRequest(message, printId(body["in_reply_to"]))]
+      const id = printId(body["msg_id"])
+      const request = findRequest(message, printId(body["in_reply_to"]))
       if (id !== undefined) ids.set(message, id)
       if (request !== undefined) requests.set(message, request)
     },

@@ -82,7 +82,8 @@ const describePython = (all: Lines): string => {
     .slice(report.findLastIndex((line) => groupMember.test(line)) + 1)
     .map((line) => line.replace(/^ +\| /, ""))
   const errors: Array<{ readonly text: string; readonly place: string | undefined }> = []
-  let [isOpen, place]: [boolean, string | undefined] = [true, undefined]
+  let isOpen = true
+  let place: string | undefined
   for (const [index, line] of lines.entries()) {
     const [, file, number] = /^ {2}File "(.*)", line (\d+)/.exec(line) ?? []
     if (isTraceback(line)) {
@@ -92,7 +93,8 @@ const describePython = (all: Lines): string => {
       if (place === undefined || !/\/lib\/python\d|maelstrom_lockstep|^</.test(file)) place = `${file}:${number}`
     } else if (isOpen && !line.startsWith(" ")) {
       errors.push({ text: line, place })
-      ;[isOpen, place] = [false, undefined]
+      isOpen = false
+      place = undefined
     }
   }
   return format(errors.at(-1)?.text ?? all[0] ?? "", errors[0]?.text, errors[0]?.place)

@@ -39,7 +39,8 @@ export class TextPool {
     const shared = this.#share(source, text.slice(from, to))
     // A V8 substring keeps its parent string alive. Concatenate first, so that the slices refer to a short copy.
     const rest = text.slice(0, from) + text.slice(to)
-    const [head, tail] = [rest.slice(0, from), rest.slice(from)]
+    const head = rest.slice(0, from)
+    const tail = rest.slice(from)
     return () => head + shared.text.slice(0, to - from) + tail
   }
 

@@ -129,7 +129,8 @@ const tabulate = (shares: ReadonlyArray<Share>, missed: OfTime, end: number): Of
   return (ms) => {
     if (ms < 0) return 1
     const bin = Math.floor(ms / step)
-    const [before = 0, after = 0] = [table[bin], table[bin + 1]]
+    const before = table[bin] ?? 0
+    const after = table[bin + 1] ?? 0
     return before + (ms / step - bin) * (after - before)
   }
 }
@@ -181,7 +182,8 @@ const anyOf = (values: number, probability: number): number => 1 - (1 - Math.min
 const medianOf = (all: ReadonlyArray<Outcome>, longest: number): number => {
   const longer: OfTime = (ms) =>
     all.reduce((sum, { delayMs, longerThan, share }) => sum + share * longerThan(ms - delayMs), 0)
-  let [low, high] = [0, longer(0) < 0.5 ? 0 : longest]
+  let low = 0
+  let high = longer(0) < 0.5 ? 0 : longest
   while (high - low > precisionMs) {
     const middle = (low + high) / 2
     if (longer(middle) < 0.5) high = middle

@@ -60,7 +60,8 @@ const logistic = 1.702
  * variable is nearly normal (Wilson and Hilferty 1931).
  */
 const neededShares = (guests: number, rank: number): ReadonlyArray<number> => {
-  let [mean, variance] = [0, 0]
+  let mean = 0
+  let variance = 0
   for (let index = rank; index <= guests; index++) {
     mean += 1 / index
     variance += 1 / index ** 2

@@ -64,14 +64,18 @@ export const counter = Layer.merge(
   Layer.unwrap(
     Effect.map(makeGetStore, (getStore) => {
       // The sum of the first `count` increments. While a process runs, its set only grows at the end.
-      let [count, sum] = [0, 0]
+      let count = 0
+      let sum = 0
       return Handler.layer({
         request: Counter.Read,
         sends: [Counter.ReadOk],
         override: true,
         handle: (_, { reply }) =>
           Effect.map(getStore, (store) => {
-            for (const increment of store.valuesFrom(count)) [count, sum] = [count + 1, sum + deltaOf(increment)]
+            for (const increment of store.valuesFrom(count)) {
+              sum += deltaOf(increment)
+              count++
+            }
             return [reply({ type: "read_ok", value: sum })]
           })
       })

@@ -83,7 +83,8 @@ const nodeOf = ({ node, process }: Event, cluster: Cluster | undefined): string 
  * `recoveryMs`. Infinite if there are none.
  */
 const findFinalReadsStart = (pairs: ReadonlyArray<Pair>): number => {
-  let [start, busyUntil] = [Infinity, 0]
+  let start = Infinity
+  let busyUntil = 0
   for (const { completed, f, invoked } of pairs) {
     if (f !== "read") start = Infinity
     else if (invoked - busyUntil >= recoveryMs) start = invoked

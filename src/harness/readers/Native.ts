@@ -39,7 +39,8 @@ export const decode = (fields: unknown, readTime = Numbers.makeTimeReader()): Re
   const decoded = decodeLine(fields)
   if (Result.isFailure(decoded)) return Result.fail(Issue.format(decoded.failure.issue))
   const line = decoded.success
-  const [invoked, completed] = [readTime(line.invoked), readTime(line.completed)]
+  const invoked = readTime(line.invoked)
+  const completed = readTime(line.completed)
   if (completed < invoked) {
     const [end, start] = [line.completed, line.invoked].map((time) => Numbers.digitsOf(String(time)))
     return Result.fail(

@@ -74,7 +74,8 @@ const toRestored = <Op extends Operation>(
   make: (options?: Workloads.Options) => Workload<Op>,
   all: ReadonlyArray<Op>
 ): Restored => {
-  const [operations, pending] = [all.filter((one) => !isPending(one)), all.filter(isPending)]
+  const operations = all.filter((one) => !isPending(one))
+  const pending = all.filter(isPending)
   const { final, mustSucceed } = make()
   return {
     workload,

@@ -23,8 +23,13 @@ export interface Entry {
  */
 type Mode = "code" | "character" | "comment" | "tag"
 
-const [lineFeed, carriageReturn, semicolon, backslash] = [codeOf("\n"), codeOf("\r"), codeOf(";"), codeOf("\\")]
-const [openParenthesis, closeParenthesis, hash] = [codeOf("("), codeOf(")"), codeOf("#")]
+const lineFeed = codeOf("\n")
+const carriageReturn = codeOf("\r")
+const semicolon = codeOf(";")
+const backslash = codeOf("\\")
+const openParenthesis = codeOf("(")
+const closeParenthesis = codeOf(")")
+const hash = codeOf("#")
 
 /** The nesting limit of an operation: the limit for values, plus a few levels for the operation's own structure. */
 const maxNesting = maxDepth + 10

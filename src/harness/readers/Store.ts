@@ -45,7 +45,8 @@ export const findRuns = Effect.fnUntraced(function* (
 export const ofLatestLink = Effect.fnUntraced(function* (
   folder: string
 ): Effect.fn.Return<string | undefined, never, FileSystem.FileSystem | Path.Path> {
-  const [fs, path] = [yield* FileSystem.FileSystem, yield* Path.Path]
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
   if (path.basename(folder) !== "latest") return undefined
   const target = yield* Effect.orElseSucceed(fs.realPath(folder), () => folder)
   const store = path.dirname(folder)

@@ -22,7 +22,8 @@ const formatSteps = (steps: ReadonlyArray<EvidenceStep>): ReadonlyArray<string> 
     const time = `  ${number(step.at).padStart(timeWidth)} ms `
     if (step._tag === "Fault") return Terminal.entry(`${time}   `, `** ${step.text}`)
     const text = step.remark === "" ? step.text : `${step.text} ** ${step.remark}`
-    const [heading, route] = [`${time}${step.label.padEnd(2)} `, routeOf(step)]
+    const heading = `${time}${step.label.padEnd(2)} `
+    const route = routeOf(step)
     return route.length > routeWidth
       ? Terminal.entry(heading, `${route} ${text}`)
       : Terminal.entry(`${heading}${route.padEnd(routeWidth)} `, text)

@@ -10,7 +10,8 @@ const maxSentenceChars = 600
 /** Shortens a sentence of a verdict, which may quote a node or a value. */
 export const shortenSentence = (text: string): string => shorten(text, maxSentenceChars)
 
-const [maxLogLines, maxLogLineChars] = [12, 200]
+const maxLogLines = 12
+const maxLogLineChars = 200
 
 /** The last line often says why the node exited, and may quote a whole message. */
 const maxLastLogLineChars = 4000

@@ -99,7 +99,8 @@ const describeIn = (script: Script, condition: Condition): string => {
 
 /** `shown` is the run whose evidence is printed. If shrinking has changed the condition, the sentence gives both. */
 const formatCondition = ({ changed, condition, failing, passing }: Cause, failure: Failure, shown: Failure): string => {
-  const [drawn, words] = [wordsFor(failing)[condition].text, wordsFor(passing)]
+  const drawn = wordsFor(failing)[condition].text
+  const words = wordsFor(passing)
   const shrunk = describeIn(shown.script, condition)
   const exposing = shrunk === describeIn(failure.script, condition) ? drawn : `${shrunk} (${drawn} before shrinking)`
   const flags = changed.map((one) => words[one].flag).join(" ")

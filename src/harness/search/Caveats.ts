@@ -36,7 +36,8 @@ const larger = Order.max<NonNullable<Effectiveness["idle"]>>(
 export const add = (caveats: Caveats, index: number, outcome: Outcome): Caveats => {
   const { failure, ineffectiveFaults = [], nodeCount, overload, requestCount } = outcome
   if (failure !== undefined) return caveats
-  const [warnings, faults] = [new Map(caveats.warnings), new Map(caveats.faults)]
+  const warnings = new Map(caveats.warnings)
+  const faults = new Map(caveats.faults)
   for (const [kind, lines] of outcome.warnings ?? []) warnings.getOrInsert(kind, { index, lines })
   for (const kind of new Set(outcome.faults)) {
     const before = faults.get(kind) ?? { runs: 0 }

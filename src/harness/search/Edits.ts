@@ -135,7 +135,8 @@ export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault
       return groups.length > 1 ? [{ ...fault, groups }] : []
     }
     case "OneWay": {
-      const [deaf, others] = [fault.deaf.flatMap(rename), fault.others.flatMap(rename)]
+      const deaf = fault.deaf.flatMap(rename)
+      const others = fault.others.flatMap(rename)
       return deaf.length > 0 && others.length > 0 ? [{ ...fault, deaf, others }] : []
     }
     case "MajoritiesRing": {

@@ -74,9 +74,11 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const cores = availableParallelism()
   const machine = options.machine ?? (yield* Machine.watch)
   const queue = yield* Semaphore.make(1)
-  const [running, starting] = [new Set<Script>(), new Set<Script>()]
+  const running = new Set<Script>()
+  const starting = new Set<Script>()
   // Starting its processes is the most expensive part of a run, so the runs that are starting have their own limit.
-  let [maxRunning, maxStarting] = [jobs, cores]
+  let maxRunning = jobs
+  let maxStarting = cores
 
   const isBelowFloor = (): boolean =>
     [...running].reduce((sum, { nodes }) => sum + nodes.length, 0) < minNodesPerCore * cores

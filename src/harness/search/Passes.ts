@@ -165,7 +165,8 @@ const densestWindows = (requests: Requests, size: number, count: number): Readon
  * finding names. The requests around the suspects probably wrote the values that the suspects saw.
  */
 const surroundingsOf = (suspects: Requests, requests: Requests): ReadonlyArray<Requests> => {
-  const [first, last] = [suspects.at(0), suspects.at(-1)]
+  const first = suspects.at(0)
+  const last = suspects.at(-1)
   if (first === undefined || last === undefined || first === last) return []
   return [0, 300, 1500].map((leadMs) => requests.filter(({ at }) => first.at - leadMs <= at && at <= last.at))
 }
@@ -284,7 +285,8 @@ export const removeNodes: Pass = untilUnchanged(
   firstOf(function* (script) {
     const { nodes, requests } = script
     const asked = new Set(requests.map(({ node }) => node))
-    const [busy, idle] = [nodes.filter((node) => asked.has(node)), nodes.filter((node) => !asked.has(node))]
+    const busy = nodes.filter((node) => asked.has(node))
+    const idle = nodes.filter((node) => !asked.has(node))
     for (let spare = 0; spare < idle.length; spare = Math.max(1, 2 * spare)) {
       const kept = new Set([...busy, ...idle.slice(0, spare)])
       if (kept.size > 0)

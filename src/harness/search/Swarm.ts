@@ -164,7 +164,8 @@ export const smallRuns = 2 * runsPerDoubling
 /** Cuts a shape down to the size that the run with this index may have. */
 const limitSize = (shape: Shape, settings: ShapeSettings, index: number): ShapeSettings => {
   const scale = 2 ** (index / runsPerDoubling)
-  const [maxRequests, maxMs] = [25 * scale, 3000 * scale]
+  const maxRequests = 25 * scale
+  const maxMs = 3000 * scale
   const { nemesis_interval, node_count, rate } = settings
   // To stay within `maxRequests`, shapes that need a long duration lower their rate. The other shapes end earlier.
   const keepsRate = !["long", "quorum", "ring", "sick"].includes(shape)
@@ -259,7 +260,8 @@ const drawFaults = <Kind extends Faults.Kind>(
   }
   if (shape === "sick") {
     const [lasting, ...others] = shuffle(random, kinds)
-    const [from, to] = [Math.floor(settings.time_limit / 10), settings.time_limit]
+    const from = Math.floor(settings.time_limit / 10)
+    const to = settings.time_limit
     const faults =
       lasting === undefined ? [] : [{ from, to, fault: Faults.draw(lasting, random, nodes, settings, from) }]
     return { nemesis: others.slice(0, pick(random, [0, 1, 1])), faults }

@@ -105,7 +105,8 @@ const maxStretchedDelayMs = 1000
 /** Moves moments apart, so that there is at least a margin between any two. The first stays where it is. */
 const spreadOut = (moments: ReadonlyArray<number>, marginMs: number): ((moment: number) => number) => {
   const moved = new Map<number, number>()
-  let [last, now] = [-Infinity, 0]
+  let last = -Infinity
+  let now = 0
   for (const moment of [...new Set(moments)].toSorted((a, b) => a - b)) {
     now = last === -Infinity ? moment : now + Math.max(marginMs, moment - last)
     moved.set(moment, Math.round(now))

@@ -148,7 +148,8 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
   // Omit the finding `stuck` if the script has no liveness probes, because a replay would not show that finding.
   const repeated = others.filter(({ kind }) => kind !== stuck || script.liveness_timeout !== undefined)
   const all = Evidence.collect(history, [finding, ...repeated], 1)
-  const [evidence, further] = [all.slice(0, 1), all.slice(1).filter((one) => isWorthShowing(verdict, one))]
+  const evidence = all.slice(0, 1)
+  const further = all.slice(1).filter((one) => isWorthShowing(verdict, one))
   const named = evidence
     .flatMap(({ operations }) => operations)
     .filter(({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt))

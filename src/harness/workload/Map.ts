@@ -313,7 +313,8 @@ const learnCursors = (cursors: State["cursors"], operation: MapOperation): State
   if (operation.ending !== "ok") return cursors
   const { client } = operation
   if (operation.f === "map_watch") {
-    const [watcher, { cursor }] = [watcherOf(client, operation.request.prefix), operation.reply]
+    const watcher = watcherOf(client, operation.request.prefix)
+    const { cursor } = operation.reply
     return cursor === null ? HashMap.remove(cursors, watcher) : HashMap.set(cursors, watcher, cursor)
   }
   if (operation.f !== "map_list") return cursors

@@ -48,7 +48,8 @@ export const plan = function* (options: {
   let hasLastedLong = false
   do {
     const fault = Fault.draw(kind, random, nodes, severity, from)
-    const [drawnMs, gapMs] = [drawIntervalMs(), drawIntervalMs()]
+    const drawnMs = drawIntervalMs()
+    const gapMs = drawIntervalMs()
     const isLastChance: boolean = !hasLastedLong && from + drawnMs + gapMs + minDurationMs > workloadMs
     const to = Math.min(from + Math.max(drawnMs, isLastChance ? minDurationMs : 0), latestEnd)
     hasLastedLong ||= isLastChance || to - from >= minDurationMs

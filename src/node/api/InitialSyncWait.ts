@@ -36,7 +36,9 @@ export interface InitialSyncWait {
 export const make = Effect.fnUntraced(function* (
   replicaIn: (node: Node) => State | undefined
 ): Effect.fn.Return<InitialSyncWait, never, NodeState | Scope.Scope | Self> {
-  const [self, ref, lifecycle] = [yield* Self, yield* NodeState, yield* Lifecycle.Current]
+  const self = yield* Self
+  const ref = yield* NodeState
+  const lifecycle = yield* Lifecycle.Current
   // Only a transport that reports members can start an initial sync, and it does so with its first report.
   const reportsMembers = Option.exists(yield* Effect.serviceOption(Transport), ({ members }) => members !== undefined)
   const isDone = (): boolean => {

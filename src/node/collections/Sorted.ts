@@ -7,7 +7,8 @@
  * some index, and true from there on.
  */
 export const firstIndexWhere = <A>(sorted: ArrayLike<A>, holds: (element: A) => boolean): number => {
-  let [low, high] = [0, sorted.length]
+  let low = 0
+  let high = sorted.length
   while (low < high) {
     const middle = (low + high) >>> 1
     const element = sorted[middle]

@@ -88,7 +88,8 @@ const decodeValue = Schema.decodeUnknownSync(Value)
 const toWire = <Header>(policy: Policy<Header>): WirePolicy => {
   const schema: Schema.Codec<Header, unknown> = policy.header ?? NoHeader
   const Body = Message.body("gossip", { header: schema })
-  const [decodeBody, encodeBody] = [Compiled.decode(Body), Compiled.encode(Body)]
+  const decodeBody = Compiled.decode(Body)
+  const encodeBody = Compiled.encode(Body)
   const decode = (header: unknown): Header | undefined => {
     const body = header === undefined ? undefined : decodeBody({ type: "gossip", header })
     return body instanceof Compiled.DecodeFailure ? undefined : body?.header

@@ -168,7 +168,8 @@ export const make = (dest: NodeId): Effect.Effect<Kv<Value, Value>, never, Rpc.R
  */
 const codec = <A>(name: NodeId, schema: Schema.Codec<A, unknown>): Codec<A> => {
   const json = Schema.toCodecJson(schema)
-  const [encode, decode] = [Schema.encodeEffect(json), Schema.decodeUnknownEffect(json)]
+  const encode = Schema.encodeEffect(json)
+  const decode = Schema.decodeUnknownEffect(json)
   const toBadReply = ({ issue }: Schema.SchemaError) =>
     new BadReply({ dest: name, request: "read", text: `the value does not fit its schema: ${Issue.format(issue)}` })
   return {

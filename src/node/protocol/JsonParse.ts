@@ -16,12 +16,15 @@ const altersFieldNames = (): boolean => {
   return Object.keys(first)[1] === Object.keys(second)[1]
 }
 
-const [quote, colon] = [codeOf('"'), codeOf(":")]
+const quote = codeOf('"')
+const colon = codeOf(":")
 
 /** Splits valid JSON into its quoted field names, at the odd indexes, and the texts around them. */
 const splitAtNames = (text: string): ReadonlyArray<string> => {
-  const [scanner, parts] = [new Scanner(), new Array<string>()]
-  let [partStart, stringStart] = [0, 0]
+  const scanner = new Scanner()
+  const parts = new Array<string>()
+  let partStart = 0
+  let stringStart = 0
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (!scanner.scan(code)) continue

@@ -76,10 +76,12 @@ interface Problem {
 
 /** Yields the number literals for which `findProblem` returns a reason. It takes no memory for the other tokens. */
 function* problemsIn(text: string, findProblem = precisionProblem): Generator<Problem, undefined> {
-  const [outsideString, insideString] = [/"|-?\d[\d.eE+-]*/g, /"|\\./g]
+  const outsideString = /"|-?\d[\d.eE+-]*/g
+  const insideString = /"|\\./g
   let pattern = outsideString
   for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
-    const [token, end] = [match[0], pattern.lastIndex]
+    const token = match[0]
+    const end = pattern.lastIndex
     if (token === '"') pattern = pattern === outsideString ? insideString : outsideString
     else if (pattern === outsideString) {
       const reason = findProblem(token)
@@ -98,7 +100,8 @@ const replaceNumbers = (
   replace: (literal: string, reason: string, at: number) => string,
   findProblem = precisionProblem
 ): string => {
-  let [replaced, end] = ["", 0]
+  let replaced = ""
+  let end = 0
   for (const { at, literal, reason } of problemsIn(text, findProblem)) {
     replaced += text.slice(end, at) + replace(literal, reason, at)
     end = at + literal.length

@@ -7,8 +7,12 @@ import { maxDepth } from "./Depth.ts"
 /** The code of an ASCII character, which is the same as a byte of UTF-8 and as a unit of a string. */
 export const codeOf = (character: string): number => character.charCodeAt(0)
 
-const [quote, backslash] = [codeOf('"'), codeOf("\\")]
-const [openBracket, closeBracket, openBrace, closeBrace] = [codeOf("["), codeOf("]"), codeOf("{"), codeOf("}")]
+const quote = codeOf('"')
+const backslash = codeOf("\\")
+const openBracket = codeOf("[")
+const closeBracket = codeOf("]")
+const openBrace = codeOf("{")
+const closeBrace = codeOf("}")
 
 /** Scans bytes, or the units of a string, one at a time. Mutable. */
 export class Scanner {
@@ -54,6 +58,7 @@ export class Scanner {
 
   /** Ends a string that lacks its closing quote. */
   endString(): void {
-    this.#isInString = this.#isEscaped = false
+    this.#isInString = false
+    this.#isEscaped = false
   }
 }

@@ -55,7 +55,9 @@ const isJsonWithin = (u: unknown, depth: number): boolean => {
   if (typeof u !== "object") return typeof u === "string" || typeof u === "boolean" || Number.isFinite(u)
   if (u === null) return true
   if (depth === 0 || !(Array.isArray(u) || isPlain(u))) return false
-  for (const member of Array.isArray(u) ? u : Object.values(u)) if (!isJsonWithin(member, depth - 1)) return false
+  for (const member of Array.isArray(u) ? u : Object.values(u)) {
+    if (!isJsonWithin(member, depth - 1)) return false
+  }
   return true
 }
 
@@ -79,7 +81,9 @@ export const Value = Schema.Unknown.pipe(
  */
 export const areValues = (list: ReadonlyArray<unknown>): list is ReadonlyArray<Value> => {
   // An index loop, because this list may be a read's reply with all values, and `every` takes ten times as long in V8.
-  for (let index = 0; index < list.length; index++) if (!isValue(list[index])) return false
+  for (let index = 0; index < list.length; index++) {
+    if (!isValue(list[index])) return false
+  }
   return true
 }
 

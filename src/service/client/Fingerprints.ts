@@ -53,8 +53,10 @@ export class Fingerprints {
 
   /** Adds a value, and returns whether it is new. */
   add(value: Value): boolean {
-    if (!this.#insert(...this.#fingerprintOf(value))) return false
-    if (2 * ++this.#size > this.#words.length * maxLoadFactor) this.#grow()
+    const isNew = this.#insert(...this.#fingerprintOf(value))
+    if (!isNew) return false
+    this.#size++
+    if (2 * this.#size > this.#words.length * maxLoadFactor) this.#grow()
     return true
   }
 

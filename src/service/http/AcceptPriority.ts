@@ -51,7 +51,8 @@ export const make = ({ nowMs, setImmediate }: EventLoop, hasBacklog: () => boole
   const heldTasks = new Set<() => void>()
   let isHolding = false
   let hasAcceptedInTurn = false
-  let [tokensMs, updatedAtMs] = [maxHoldMs, nowMs()]
+  let tokensMs = maxHoldMs
+  let updatedAtMs = nowMs()
 
   /**
    * A hold lasts at least until the end of its first turn, so the bucket can go into debt. If new connections take

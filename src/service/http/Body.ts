@@ -55,7 +55,9 @@ const parse = (bytes: Uint8Array): Result.Result<Value, string> =>
     Result.mapError(readValue(text, "value", ""), (flaw) => flaw || whyNotJson(text))
   )
 
-const [comma, openBracket, openBrace] = [0x2c, 0x5b, 0x7b]
+const comma = 0x2c
+const openBracket = 0x5b
+const openBrace = 0x7b
 
 /**
  * Estimates the heap that a body needs until its write is done: a few copies of its text, plus an overhead for each

@@ -125,7 +125,8 @@ const makeConnection = (
   let unsent: ReadonlyArray<ServerResponse> = []
   let hasFailed = false
   /** The responses to the last two requests. Only the last request can be incomplete. */
-  let [previous, last]: ReadonlyArray<ServerResponse | undefined> = []
+  let previous: ServerResponse | undefined
+  let last: ServerResponse | undefined
 
   const { stalledMs, tick } = Stalls.makeTimer(socket)
   const reset = (reason: ResetLog.Reason): void => {
@@ -170,7 +171,8 @@ const makeConnection = (
       if (stalledMs() >= limits.sendTimeoutMs) reset("stalled")
     },
     onRequest: (incoming, outgoing) => {
-      ;[previous, last] = [last, outgoing]
+      previous = last
+      last = outgoing
       pipeline.onRequest(incoming)
       start(
         app.handle({
@@ -229,7 +231,8 @@ export const listen = Effect.fnUntraced(function* (
   Object.assign(server, { httpAllowHalfOpen: true })
 
   const connections = new Map<Duplex, Connection>()
-  const [admitted, surplus] = [new Set<Connection>(), new Set<Connection>()]
+  const admitted = new Set<Connection>()
+  const surplus = new Set<Connection>()
   /** Resets a connection, and frees its slot at once instead of waiting for the socket's `close` event. */
   const evict = (connection: Connection | undefined, reason: ResetLog.Reason): void => {
     if (connection === undefined) return

@@ -35,7 +35,8 @@ export const make = (capacity: number): FifoSemaphore => {
     Effect.uninterruptibleMask((restore) => {
       const waiter: Waiter = { weight, admitted: Latch.makeUnsafe() }
       const leave = Effect.sync(() => {
-        if (!waiting.delete(waiter)) used -= weight
+        const wasWaiting = waiting.delete(waiter)
+        if (!wasWaiting) used -= weight
         admit()
       })
       waiting.add(waiter)

@@ -30,7 +30,9 @@ export interface Gate {
 
 /** Makes the gate of the local node. */
 export const make: Effect.Effect<Gate, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
-  const [self, state, getAvailability] = [yield* Self, yield* NodeState, yield* AvailabilityNow.make]
+  const self = yield* Self
+  const state = yield* NodeState
+  const getAvailability = yield* AvailabilityNow.make
   const awaitGrace = AvailabilityNow.until(self, state, ({ graceSinceMs }) => graceSinceMs === undefined)
   const firstGrace = yield* Effect.forkScoped(awaitGrace)
   return {

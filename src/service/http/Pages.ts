@@ -20,7 +20,8 @@ const reservedBytes = 8 * 1024
 /** Takes up to `limit` elements, as many as fit into a body, and at least one. */
 export const first = <A>(all: Stream.Stream<A>, limit: number, print: Print<A>): Effect.Effect<Page<A>> =>
   Effect.suspend(() => {
-    let [bytes, hasMore] = [reservedBytes, false]
+    let bytes = reservedBytes
+    let hasMore = false
     const fitting = Stream.takeWhile(all, (element, index) => {
       for (const part of print(element)) bytes += Buffer.byteLength(part)
       bytes += ",".length

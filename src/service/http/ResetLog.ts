@@ -41,7 +41,8 @@ export const make = Effect.fnUntraced(function* (port: ListenError["server"]) {
   yield* Effect.forkScoped(Effect.forever(Effect.delay(summarize, "1 second")))
 
   return ((client, reason) => {
-    if (loggedCount++ < maxPerSecond) warn(`the connection of ${client}`, reason)
+    loggedCount++
+    if (loggedCount <= maxPerSecond) warn(`the connection of ${client}`, reason)
     else suppressed.set(reason, (suppressed.get(reason) ?? 0) + 1)
   }) satisfies Log
 })

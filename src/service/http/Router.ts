@@ -155,7 +155,8 @@ export const make = (handlers: Handlers<"map"> & Handlers<"set"> & Handlers<"nod
       // Reflection has lost the types by which `Handlers` ties each handler to its endpoint.
       const name = endpoint.identifier as Route["name"]
       const handle = handlers[name] as AnyHandler
-      const [decodeParams, decodeQuery] = [paramsDecoder(endpoint), queryDecoder(endpoint)]
+      const decodeParams = paramsDecoder(endpoint)
+      const decodeQuery = queryDecoder(endpoint)
       routes.push({
         group: group.identifier as Route["group"],
         name,

@@ -47,8 +47,12 @@ const writeParts = Effect.fnUntraced(function* (outgoing: ServerResponse, parts:
   let count = 0
   for (const piece of piecesOf(parts)) {
     // Write a Buffer, so that unsent data is held outside the JavaScript heap.
-    if (piece !== "" && !outgoing.write(Buffer.from(piece))) yield* drained
-    if (++count % piecesPerTurn === 0) yield* Effect.yieldNow
+    if (piece !== "") {
+      const hasRoom = outgoing.write(Buffer.from(piece))
+      if (!hasRoom) yield* drained
+    }
+    count++
+    if (count % piecesPerTurn === 0) yield* Effect.yieldNow
   }
 })
 
@@ -70,7 +74,9 @@ const sendStream = (exchange: Exchange, body: Stream.Stream<Text>, track: Track)
     return Effect.map(writeText(exchange, text, track), () => (isWriting = false))
   }
   // Heartbeats, so that a client can distinguish a quiet stream from a dead one, and proxies keep it open.
-  const keepAlive = Effect.sync(() => isWriting || outgoing.writableNeedDrain || outgoing.write(": keep-alive\n\n"))
+  const keepAlive = Effect.sync(() => {
+    if (!isWriting && !outgoing.writableNeedDrain) outgoing.write(": keep-alive\n\n")
+  })
   const keepAlives = Effect.forever(Effect.delay(keepAlive, limits.keepAliveIntervalMs))
   return Effect.raceAllFirst([Stream.runForEach(body, write), Deferred.await(ending), keepAlives]).pipe(
     Effect.onExit((exit) =>

@@ -75,8 +75,10 @@ const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> =
 }
 
 const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
-  const [clock, gate] = [yield* Clock.Clock, yield* Gate.make]
-  const [withValue, trackSlowClient] = [Body.make(), yield* SlowClients.make]
+  const clock = yield* Clock.Clock
+  const gate = yield* Gate.make
+  const withValue = Body.make()
+  const trackSlowClient = yield* SlowClients.make
   const router = Router.make({
     ...(yield* MapHandlers.make(gate, withValue)),
     ...(yield* SetHandlers.make(withValue)),

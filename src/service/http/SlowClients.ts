@@ -34,9 +34,12 @@ export const findExcess = <A extends Pin>(
   roomBytes: number
 ): ReadonlyArray<A> => {
   let bytes = 0
-  return [...pins]
-    .toSorted((a, b) => b.sinceBytes - a.sinceBytes)
-    .filter(({ maxBytes, sinceBytes }) => Math.min((bytes += maxBytes), garbageBytes - sinceBytes) > roomBytes)
+  const excess: Array<A> = []
+  for (const pin of [...pins].toSorted((a, b) => b.sinceBytes - a.sinceBytes)) {
+    bytes += pin.maxBytes
+    if (Math.min(bytes, garbageBytes - pin.sinceBytes) > roomBytes) excess.push(pin)
+  }
+  return excess
 }
 
 /** Short enough that a node overwrites only a few megabytes between two checks. */

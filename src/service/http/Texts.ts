@@ -43,7 +43,8 @@ const maxPartsPerPiece = 4096
  * so that the memory that it retains is tracked.
  */
 export const measure = (parts: () => Iterable<string>, snapshot?: Snapshot): string | Measured => {
-  let [short, bytes] = ["", 0]
+  let short = ""
+  let bytes = 0
   for (const part of parts()) {
     bytes += Buffer.byteLength(part)
     if (bytes <= pieceLength / 4) short += part
@@ -57,17 +58,20 @@ const isHighSurrogate = (code: number): boolean => code >= 0xd800 && code < 0xdc
 
 /** Joins and cuts parts into pieces, of which each is valid Unicode. A piece may be empty. */
 export function* piecesOf(parts: Iterable<string>): Iterable<string> {
-  let [piece, count] = ["", 0]
+  let piece = ""
+  let count = 0
   for (const part of parts) {
     let from = 0
     while (piece.length + part.length - from > pieceLength) {
       const end = from + pieceLength - piece.length
       const to = isHighSurrogate(part.charCodeAt(end - 1)) ? end + 1 : end
       yield piece + part.slice(from, to)
-      ;[piece, from] = ["", to]
+      piece = ""
+      from = to
     }
     piece += part.slice(from)
-    if (++count % maxPartsPerPiece !== 0) continue
+    count++
+    if (count % maxPartsPerPiece !== 0) continue
     yield piece
     piece = ""
   }

@@ -91,7 +91,8 @@ const openIn = Effect.fnUntraced(function* (scope: Scope.Closeable, path: string
       if (operation.call === "fdatasync") syncedSize = size
     }
     if (failure === undefined) return undefined
-    const [index, error] = [results.length, Executor.toIoError(failure)]
+    const index = results.length
+    const error = Executor.toIoError(failure)
     const isRemoved = operations[index]?.call === "stat" && isNotFound(error)
     return { index, error: isRemoved ? new FileChanged({ message: "it or its folder was removed or renamed" }) : error }
   }, Effect.uninterruptible)

@@ -55,7 +55,9 @@ export const marker: Uint8Array = Uint8Array.of(lineFeed)
 /** Whether a line, without its line feed, has the right checksum. */
 export const isIntact = (line: Uint8Array): boolean => {
   const crc = Crc32.compute(line.subarray(checksumBytes))
-  for (let index = 0; index < checksumBytes; index++) if (line[index] !== checksumByte(crc, index)) return false
+  for (let index = 0; index < checksumBytes; index++) {
+    if (line[index] !== checksumByte(crc, index)) return false
+  }
   return true
 }
 

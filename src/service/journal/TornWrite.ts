@@ -42,7 +42,12 @@ export const damageDetector = (mayHaveHoles: boolean): ((line: Line) => boolean)
     // A sync marker proves that the bad line before it had been fsynced, so that line is not a torn write.
     if (line.bytes.length === 0) return true
     const record = Records.decode(line.bytes)
-    if (record !== undefined) return !recordsMayFollow || (Records.isCheckpoint(record) && ++checkpoints === 2)
+    if (record !== undefined) {
+      if (!recordsMayFollow) return true
+      if (!Records.isCheckpoint(record)) return false
+      checkpoints++
+      return checkpoints === 2
+    }
     if (hasHole(line)) return false
     recordsMayFollow = false
     return resemblesRecord(line)

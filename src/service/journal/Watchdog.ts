@@ -55,13 +55,15 @@ interface Running {
 export const make: Effect.Effect<Watchdog> = Effect.map(Clock.Clock, (clock) => {
   const nowMs = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
   const lists = new Set<Running>()
-  const [stalled, responsive] = [Latch.makeUnsafe(false), Latch.makeUnsafe(true)]
+  const stalled = Latch.makeUnsafe(false)
+  const responsive = Latch.makeUnsafe(true)
 
   /** Waits for the next sample, and returns the longest time for which one operation has held up a commit. */
   const sample = Effect.fnUntraced(function* (getCommit: () => object | undefined) {
     const beganMs = nowMs()
     yield* Effect.sleep(sampleIntervalMs)
-    const [commit, elapsedMs] = [getCommit(), Math.min(nowMs() - beganMs, maxSampleMs)]
+    const commit = getCommit()
+    const elapsedMs = Math.min(nowMs() - beganMs, maxSampleMs)
     for (const list of lists) {
       const progress = list.getProgress()
       const isHeldUp = commit !== undefined && commit === list.commit && progress === list.progress

@@ -133,7 +133,8 @@ const start = Effect.fnUntraced(function* (
     const began = clock.monotonicTimeNanosUnsafe()
     // No `yield*` until the plan is made: the changes of a step that ran in between would be in the snapshots, but not
     // in this batch.
-    const batch = (commitQueue.inFlight = commitQueue.pending)
+    const batch = commitQueue.pending
+    commitQueue.inFlight = batch
     commitQueue.pending = undefined
     const records = batch?.records ?? []
     const bytes = Records.encode(records)

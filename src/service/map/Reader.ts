@@ -39,7 +39,9 @@ export const snapshotAt = (state: State | undefined, nowMs: number | undefined):
 
 /** Makes a reader of the local node's map. */
 export const make = Effect.gen(function* () {
-  const [self, node, clock] = [yield* Self, yield* NodeState, yield* Clock.Clock]
+  const self = yield* Self
+  const node = yield* NodeState
+  const clock = yield* Clock.Clock
   const journal = yield* Placement.bindLate(Journal)
   let nowMs: (() => number) | undefined
   const started = Effect.map(running(self, "a read of the map"), (found) => (nowMs = found.nowMs))

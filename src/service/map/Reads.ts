@@ -92,7 +92,10 @@ export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => 
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
-  for (const other of entry === null ? [] : others) if (!page.add(Views.entryOf(other, table.uptimeMs))) break
+  for (const other of entry === null ? [] : others) {
+    const isAdded = page.add(Views.entryOf(other, table.uptimeMs))
+    if (!isAdded) break
+  }
   const conflicts = page.elements.slice(1)
   const omitted = others.length - conflicts.length
   return [
@@ -113,7 +116,8 @@ export const onList = (state: State, list: typeof List.Type): Step => {
     cursor: cursorOf(state, table.keys.changes.next)
   } as const
   if (after === undefined) page.addUnreachable((key) => key.startsWith(prefix))
-  let [next, scanned] = ["", 0]
+  let next = ""
+  let scanned = 0
   for (const [key, entry] of Views.scan(table, prefix, after)) {
     // `next` should be the key of an entry, because `page.add` has reserved space in the reply only for those keys.
     const isFull = entry === undefined ? scanned >= maxScannedKeys : page.elements.length === limit || !page.add(entry)
@@ -152,11 +156,14 @@ const poll = (state: State, from: number, prefix: string): Polled => {
   const logged = keys.changes.since(from)
   if (logged === undefined) return noChanges(state, undefined)
   const page = new Page<ChangeLog.Change>(state)
-  let [next, bytes] = [from, 0]
+  let next = from
+  let bytes = 0
   for (const change of logged) {
     if (change.key.startsWith(prefix)) {
       const changeBytes = Views.printChange(change, uptimeMs).reduce((sum, part) => sum + byteLength(part), 0)
-      if (page.elements.length === limits.pageSize || !page.add(change, changeBytes)) break
+      if (page.elements.length === limits.pageSize) break
+      const isAdded = page.add(change, changeBytes)
+      if (!isAdded) break
       bytes += changeBytes
     }
     next++

@@ -509,7 +509,8 @@ export const schema = <A>(map: Api<Value>, values: Schema.Codec<A, unknown>): Ap
   const json = Schema.toCodecJson(values)
   const misfit = (key: string) =>
     Effect.mapError(({ issue }: Schema.SchemaError) => invalid(Issue.format(issue, [key])))
-  const [encodeJson, decodeJson] = [Schema.encodeEffect(json), Schema.decodeEffect(json)]
+  const encodeJson = Schema.encodeEffect(json)
+  const decodeJson = Schema.decodeEffect(json)
   const encode = (key: string, value: A) => misfit(key)(encodeJson(value))
   const decode = (entry: Entry): Effect.Effect<Entry<A>, MapError> =>
     Effect.map(misfit(entry.key)(decodeJson(entry.value)), (value) => ({ ...entry, value }))

@@ -76,7 +76,8 @@ export const make = Effect.fnUntraced(function* (
 
   /** Reads the node, and wakes the watchers that its changes concern. */
   const refresh = (): View => {
-    const [before, view] = [last, getView()]
+    const before = last
+    const view = getView()
     last = view
     const log = view.snapshot.keys.changes
     const logged = before?.current === view.current ? log.since(before.snapshot.keys.changes.next) : undefined
@@ -127,7 +128,8 @@ export const make = Effect.fnUntraced(function* (
         const emit = (advance: Advance) => Effect.as(fsynced, [advance] as const)
         /** The changes wait for a stalled disk. But the watcher must learn now that its node is not up to date. */
         const reportStall = (from: View): Advance => {
-          const to = (watcher.behindSince = { ...from, current: false })
+          const to = { ...from, current: false }
+          watcher.behindSince = to
           watcher.wakeUp.openUnsafe()
           return { from, to }
         }

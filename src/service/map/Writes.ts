@@ -102,7 +102,9 @@ const putAll = (
 ): readonly [Step, ReadonlyArray<Result.Result<Version.Dot, Admission.Refusal>>] => {
   const table = tableOf(state)
   const deltas: Array<Deltas.Delta> = []
-  let [nextDot, admittedBytes, hasRemovedUnknown] = [state.nextDot, 0, false]
+  let nextDot = state.nextDot
+  let admittedBytes = 0
+  let hasRemovedUnknown = false
   const results = puts.map(({ key, replaces = [], ttl_ms, value }) => {
     const packed = Packed.pack(value)
     const tooLarge = checkValueSize(state, key, packed)
@@ -176,9 +178,12 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
 export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePrefix.Type, env: Env): Step => {
   if (!state.gossip.initialSync.isDone) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
   const table = tableOf(state)
-  const [keys, deltas]: [Array<string>, Array<Deltas.Delta>] = [[], []]
-  let [scanned, leftBytes] = [0, Batches.roomBytes(boundsOf(state.gossip))]
-  let [last, next]: ReadonlyArray<string | undefined> = []
+  const keys: Array<string> = []
+  const deltas: Array<Deltas.Delta> = []
+  let scanned = 0
+  let leftBytes = Batches.roomBytes(boundsOf(state.gossip))
+  let last: string | undefined
+  let next: string | undefined
   for (const slot of slotsWith(table, prefix, after)) {
     const keyBytes = Batches.bytesOf(slot.key)
     // Leave space for the key twice, because the reply may repeat it as `next`.
@@ -186,7 +191,9 @@ export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePre
       next = last
       break
     }
-    ;[scanned, leftBytes, last] = [scanned + 1, leftBytes - keyBytes, slot.key]
+    scanned++
+    leftBytes -= keyBytes
+    last = slot.key
     if (visible(slot, table.uptimeMs).every(({ owner }) => owner !== undefined)) continue
     const delta = removalOf(heldVersions(table, slot.key))
     const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), 0)

@@ -61,7 +61,8 @@ const httpUrl = (path: string): Kind<string> => ({
 const parsePair = (text: string): readonly [string, string] | undefined => {
   const at = text.indexOf("=")
   const decode = (part: string) => Result.getOrUndefined(Result.try(() => decodeURIComponent(part.trim())))
-  const [name, value] = [decode(text.slice(0, Math.max(0, at))), decode(text.slice(at + 1))]
+  const name = decode(text.slice(0, Math.max(0, at)))
+  const value = decode(text.slice(at + 1))
   return name && value !== undefined ? [name, value] : undefined
 }
 

@@ -69,7 +69,8 @@ const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConf
  */
 const makeSend = (config: OtelConfig) => {
   const { origin } = new URL(config.url)
-  const [outage, rejection] = [ConditionLog.make(), ConditionLog.make()]
+  const outage = ConditionLog.make()
+  const rejection = ConditionLog.make()
   const warn = (kind: unknown, reason: string) =>
     outage.warn(`metrics cannot be exported to ${origin} (${reason})`, { oncePer: kind })
   return Effect.fnUntraced(

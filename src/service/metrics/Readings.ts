@@ -68,7 +68,8 @@ const lastHosted = (node: Node) => setIn(node)?.meetings.hosted ?? neverHosted
 export const observe =
   (context: Context.Context<never>): Observer =>
   (before, { messages }, after) => {
-    const [last, hosted] = [lastHosted(before), lastHosted(after)]
+    const last = lastHosted(before)
+    const hosted = lastHosted(after)
     if (hosted !== last && hosted !== neverHosted) {
       const isAnother = hosted.beginMs !== last.beginMs
       if (isAnother) meetings.updateUnsafe(1, context)
@@ -95,7 +96,8 @@ const registerReadings = Effect.fnUntraced(function* (
   stateOf: (node: Node) => State | undefined,
   readings: Readonly<Record<"gauges" | "counters", ReadonlyArray<Reading>>>
 ) {
-  const [ref, clock] = [yield* NodeState, yield* Clock.Clock]
+  const ref = yield* NodeState
+  const clock = yield* Clock.Clock
   let nowMs: (() => number) | undefined
   yield* Effect.forkScoped(Effect.map(Deferred.await((yield* Self).awake), (running) => (nowMs = running.nowMs)))
   const scrape = (read: Read): number => {

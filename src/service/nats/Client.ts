@@ -240,7 +240,8 @@ const handshake = async (
     // The client calls this before it dials a server, and gives up if it throws. Another server may have room if this
     // one is full. But a refused login must be reported without delay, and TLS first has only one socket.
     reconnectToServer: () => {
-      if (++serversDialled > 1 && (isTlsFirst || Diagnosis.isMisconfiguration(explainServerError()))) {
+      serversDialled++
+      if (serversDialled > 1 && (isTlsFirst || Diagnosis.isMisconfiguration(explainServerError()))) {
         throw new Error("no other server is dialled")
       }
       return null

@@ -102,7 +102,8 @@ const explainLogin = ({ endpoint: { login } }: Attempt): string =>
 export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (!(error instanceof Error)) return error
   const { bytesRead, endpoint, options } = attempt
-  const [code, text] = [codeOf(error), textOf(error)]
+  const code = codeOf(error)
+  const text = textOf(error)
   if (isNotTls(error)) {
     // Without `tlsFirst`, the greeting has offered TLS. The text was then an `-ERR`, whose cause may pass.
     return options.tlsFirst === true

@@ -82,7 +82,8 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
   const pull = Effect.suspend(() => (waiting.length > 0 ? Effect.andThen(Effect.yieldNow, takeChunk) : takeChunk))
 
   const offer = (message: A): void => {
-    if (!Queue.offerUnsafe(wakeUp, undefined)) return onReject(message)
+    const isOpen = Queue.offerUnsafe(wakeUp, undefined)
+    if (!isOpen) return onReject(message)
     MutableList.append(waiting, message)
     waitingBytes += message.payload.length
     reportBacklog(hasBacklog())
@@ -101,11 +102,10 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     Queue.endUnsafe(wakeUp)
   }
 
-  const end = (keeps: (message: A) => boolean): Effect.Effect<void> =>
-    Effect.andThen(
-      Effect.sync(() => close(keeps)),
-      ended.await
-    )
+  const end = Effect.fnUntraced(function* (keeps: (message: A) => boolean) {
+    close(keeps)
+    yield* ended.await
+  })
 
   return { offer, close, end, messages: Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open) }
 })

@@ -49,12 +49,19 @@ export const make: Effect.Effect<(peer: NodeId, change: Change) => void, never, 
   const wakeUp = yield* Queue.sliding<void>(1)
   const logPending = Effect.suspend(() => Effect.forEach(pending.splice(0), write))
   lossCount.updateUnsafe(0, context)
-  yield* Effect.forkScoped(Effect.forever(Effect.all([Queue.take(wakeUp), logPending, Effect.sleep(pause)])))
+  const logOnce = Effect.gen(function* () {
+    yield* Queue.take(wakeUp)
+    yield* logPending
+    yield* Effect.sleep(pause)
+  })
+  yield* Effect.forkScoped(Effect.forever(logOnce))
   return (peer, reported) => {
-    const change = lost.delete(peer) && reported === "joined" ? "returned" : reported
+    const wasLost = lost.delete(peer)
+    const change = wasLost && reported === "joined" ? "returned" : reported
     if (change === "lost") {
       lossCount.updateUnsafe(1, context)
-      const [earliest = peer] = lost.add(peer)
+      lost.add(peer)
+      const [earliest = peer] = lost
       if (lost.size > maxLostPeers) lost.delete(earliest)
     }
     // The changes of one peer must keep their order, so that its last line is true.

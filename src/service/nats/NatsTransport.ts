@@ -106,7 +106,8 @@ const makeSender = (
   const publish = (message: Outgoing, print: (message: Outgoing) => string): string | undefined => {
     const { body, dest, in_reply_to, src } = message
     const text = print(message)
-    const [bytes, maxBytes] = [byteLength(text), maxBytesTo(dest)]
+    const bytes = byteLength(text)
+    const maxBytes = maxBytesTo(dest)
     if (bytes > maxBytes) {
       const reason = `${body.type} has ${bytes} bytes, and a server on its way has a max_payload of ${maxBytes}`
       if (in_reply_to === undefined || body.type === "error") {

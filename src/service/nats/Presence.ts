@@ -103,7 +103,10 @@ const makeTimer = (nowMs: () => number, dueMs: () => number, action: Effect.Effe
     const delayMs = sleepsUntilMs - nowMs()
     return delayMs > 0 ? Effect.raceFirst(Effect.sleep(Math.ceil(delayMs)), moved.await) : action
   })
-  return { run: Effect.forever(once), onChange: () => void (dueMs() < sleepsUntilMs && moved.openUnsafe()) }
+  const onChange = (): void => {
+    if (dueMs() < sleepsUntilMs) moved.openUnsafe()
+  }
+  return { run: Effect.forever(once), onChange }
 }
 
 /**
@@ -134,7 +137,9 @@ export const make = Effect.fnUntraced(function* (
     nowMs()
   )
   let summary = summarize(state, nowMs())
-  let [hasJoined, hasStoredData, connects] = [false, false, 0]
+  let hasJoined = false
+  let hasStoredData = false
+  let connects = 0
   let isDiskStalled = false
   let onServing: (isServing: boolean) => void = constVoid
 
@@ -193,7 +198,8 @@ export const make = Effect.fnUntraced(function* (
     nowMs,
     () => (runsTimers() ? roundDueMs(state) : Infinity),
     Effect.gen(function* () {
-      const [beganMs, session] = [nowMs(), connects]
+      const beganMs = nowMs()
+      const session = connects
       yield* connection.flush
       // `flush` also returns when the session ends. The round must not count then.
       if (runsTimers() && connects === session) apply(Membership.onRound(state, beganMs, nowMs()))
@@ -259,7 +265,11 @@ export const make = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Stream.runForEach(connection.changes, () => onConnectionChange))
   // A node whose name is taken fails here, before it opens a journal or joins. If this process is paused during the
   // sleep, the second flush makes sure that a rival's answer is read before the check ends.
-  const checkName = Effect.all([connection.flush, Effect.sleep(debounce), connection.flush])
+  const checkName = Effect.gen(function* () {
+    yield* connection.flush
+    yield* Effect.sleep(debounce)
+    yield* connection.flush
+  })
   yield* Effect.raceAllFirst([checkName, Deferred.await(nameTaken), connection.refused])
 
   const identity = Effect.sync((): Identity => {
@@ -275,7 +285,12 @@ export const make = Effect.fnUntraced(function* (
     return { self, nodes, link: { ...ofConnection, ...ofMembers, all: Subjects.allAddress } }
   })
   const debounced = Effect.forever(
-    Effect.all([Queue.take(changed), Effect.sleep(debounce), Queue.clear(changed), Queue.offer(linkChanged, undefined)])
+    Effect.gen(function* () {
+      yield* Queue.take(changed)
+      yield* Effect.sleep(debounce)
+      yield* Queue.clear(changed)
+      yield* Queue.offer(linkChanged, undefined)
+    })
   )
 
   return {

@@ -134,7 +134,7 @@ export const run = Effect.fnUntraced(function* (
   }
   const connectOnce = Effect.gen(function* () {
     const [endpoint, session] = yield* Dialer.dial(endpoints, (one) =>
-      Effect.all([Effect.succeed(one), Effect.tapError(attempt(one), logOnce)])
+      Effect.map(Effect.tapError(attempt(one), logOnce), (opened) => [one, opened] as const)
     )
     const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
     yield* state.outage.end(`connected to NATS at ${endpoint.address}`)

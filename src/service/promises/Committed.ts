@@ -36,13 +36,17 @@ export const make = (node: Ref.Ref<Node>): Committed => {
     wrap: (journal) => ({
       ...journal,
       synced: Effect.suspend(() => {
-        const covered = { state: getLatest(), wait: ++waits }
+        waits++
+        const covered = { state: getLatest(), wait: waits }
         // Fibers that wait for the same commit may go on in any order.
-        return Effect.map(journal.synced, () => void (covered.wait > committed.wait && (committed = covered)))
+        return Effect.map(journal.synced, () => {
+          if (covered.wait > committed.wait) committed = covered
+        })
       })
     }),
     follow: Effect.gen(function* () {
-      const [self, journal] = [yield* Self, yield* Journal.Journal]
+      const self = yield* Self
+      const journal = yield* Journal.Journal
       const { nowMs } = yield* running(self, "a read of the map")
       if (journal === Journal.none) return () => snapshotAt(getLatest(), nowMs())
       yield* journal.synced

@@ -65,7 +65,8 @@ export const iterate = <A, E>(
     let iterator = toIterable(listening)[Symbol.asyncIterator]()
     return {
       next: async () => {
-        const [asked, result] = [iterator, await iterator.next()]
+        const asked = iterator
+        const result = await iterator.next()
         return asked === iterator ? result : iterator.next()
       },
       return: async () => iterator.return?.() ?? { done: true, value: undefined },

@@ -46,7 +46,8 @@ const progressOf = (node: State): string => {
  * initial sync: its data may then be stale, but it answers "not found" for no key that it has yet to copy.
  */
 export const awaitData: Effect.Effect<void, NatsError, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
-  const [getNode, journal] = [Ref.get(yield* NodeState), yield* Journal.Journal]
+  const getNode = Ref.get(yield* NodeState)
+  const journal = yield* Journal.Journal
   const getAvailability = Effect.map(getNode, availability)
   const hasCopy = ({ isInitialSyncDone }: Availability): boolean => journal !== Journal.none && isInitialSyncDone
   const availabilities = changesOf(yield* Self).pipe(

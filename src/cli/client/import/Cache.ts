@@ -37,7 +37,9 @@ const decode = (chunk: Buffer, value: Value): ReadonlyArray<Finding> => {
  * entries and its invalid rows.
  */
 export const cached = (pass: Pass, value: Value, maxBytes = maxCachedBytes): Pass => {
-  let [chunks, bytes, isComplete] = [new Array<Buffer>(), 0, false]
+  let chunks = new Array<Buffer>()
+  let bytes = 0
+  let isComplete = false
   const keep = (findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> => {
     if (bytes > maxBytes) return findings
     const chunk = encode(findings)

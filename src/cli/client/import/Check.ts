@@ -35,9 +35,14 @@ export const refuseCompressed = (source: Source, { file }: Rules): Effect.Effect
 
 /** Runs a whole pass, and sums up what it finds. `fatal` is the first mistake that `--skip-invalid` cannot skip. */
 const collect = Effect.fnUntraced(function* ({ list, pass }: Recognised, template: List.Template | undefined) {
-  const [invalid, warnings, unread] = [new Notes(), new Notes(), list && new Unread(list)]
-  const [summaries, counts] = [new Array<string>(), new Array<string>()]
-  let [entryCount, localCount, hostBitsCount] = [0, 0, 0]
+  const invalid = new Notes()
+  const warnings = new Notes()
+  const unread = list && new Unread(list)
+  const summaries = new Array<string>()
+  const counts = new Array<string>()
+  let entryCount = 0
+  let localCount = 0
+  let hostBitsCount = 0
   let firstLocal: Placed | undefined
   let fatal: string | undefined
   const add = (finding: Finding): void => {

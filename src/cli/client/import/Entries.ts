@@ -39,7 +39,8 @@ const toFinding = ({ place, value }: Parsed): Finding => {
 /** Reads JSON Lines or a JSON array. Leading blank chunks go to both parsers, to keep their line numbers right. */
 const readJson = (source: Source, limit: Client["limit"]): Pass =>
   Stream.suspend(() => {
-    const [lines, array] = [new ValueLines.Reader(limit), new JsonArray(limit)]
+    const lines = new ValueLines.Reader(limit)
+    const array = new JsonArray(limit)
     const placed = (item: ValueLines.Item): Parsed => ({ place: ValueLines.placeOf(item), value: item.value })
     let isArray: boolean | undefined
     const split = (chunk: Uint8Array): ReadonlyArray<Parsed> => {

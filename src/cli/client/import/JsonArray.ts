@@ -17,7 +17,10 @@ export interface Parsed {
   readonly isFatal?: boolean
 }
 
-const [comma, lineFeed, openBracket, closeBracket] = [codeOf(","), codeOf("\n"), codeOf("["), codeOf("]")]
+const comma = codeOf(",")
+const lineFeed = codeOf("\n")
+const openBracket = codeOf("[")
+const closeBracket = codeOf("]")
 
 /** White space, and the bytes of a byte order mark. */
 const blanks = new Set(Buffer.from(" \t\r\n\uFEFF"))

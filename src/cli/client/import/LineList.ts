@@ -41,7 +41,8 @@ export const toRow = (line: Lines.Line, layout: Layout.Layout, place: string): R
   const semicolonHeaderLine = isDueToHeader ? layout.semicolonHeaderLine : undefined
   const read: Row["read"] = () =>
     Result.map(outcome, ({ addresses, warning }) => ({ addresses, warning, remark: "", unread, semicolonHeaderLine }))
-  const [{ text }, isHeader] = [line, line.number === layout.header?.number]
+  const { text } = line
+  const isHeader = line.number === layout.header?.number
   return findSection(text, place) ?? { _tag: "Row", place, text, isHeader, cells, read }
 }
 

@@ -72,13 +72,16 @@ const headerOf = ({ header, separator }: Shape.Shape): Layout.Layout["header"] =
     : { number: header.firstLine, fields: Lines.fieldsOf(header.cells.join()) }
 
 const openText = Effect.fnUntraced(function* (source: Source, query: Query): Opening {
-  const [text, names] = [Lines.decode(source), [query.column ?? [], query.conditions.map(({ name }) => name)].flat()]
-  const [shape, sample] = [yield* Shape.detect(text, names, query.column), yield* Lines.sample(text)]
+  const text = Lines.decode(source)
+  const names = [query.column ?? [], query.conditions.map(({ name }) => name)].flat()
+  const shape = yield* Shape.detect(text, names, query.column)
+  const sample = yield* Lines.sample(text)
   // `--column` says where the addresses are, so the first line is enough: it shows a page of HTML.
   const found = yield* Layout.detect(query.column === undefined ? Lines.read(text) : Stream.make(sample.slice(0, 1)))
   const firstRow = sample.find((line) => Result.getOrUndefined(Forms.read(line, found))?.addresses.length)
   const semicolonHeaderLine = yield* Semicolons.findHeaderLine(text, firstRow)
-  const [{ format }, layout] = [found, { ...found, semicolonHeaderLine }]
+  const { format } = found
+  const layout = { ...found, semicolonHeaderLine }
   const hasSemicolonColumns = sample.some((line) => Semicolons.cellsOf(line, found).length > 0)
   const mayTestComment = names.length > 0 && semicolonHeaderLine === undefined && !hasSemicolonColumns
   const isTabular = needsTable(query, hasSemicolonColumns) || isTable(shape, layout, sample, mayTestComment)
@@ -146,7 +149,8 @@ const hasAddress = (row: Row): boolean =>
 /** One pass over a list. */
 export const read = (list: List, template: Template): Pass =>
   Stream.suspend(() => {
-    const [{ conditions, rows }, shape] = [list, shapeOf(list)]
+    const { conditions, rows } = list
+    const shape = shapeOf(list)
     const matches = new Where.Matches(conditions)
     const isHeading = (row: Row) => Layout.isPhraseWithColon(row.text, list.table !== undefined) && !hasAddress(row)
     let isBelowAddress = false

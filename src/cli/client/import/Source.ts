@@ -44,14 +44,18 @@ const readFile = (name: string, handle: FileSystem.File, sizeBytes: number): Sou
 
 /** Opens a file and unlinks it at once, so that nothing is left behind even if the process is killed. */
 const openSpool = Effect.gen(function* () {
-  const [fs, path] = [yield* FileSystem.FileSystem, `${tmpdir()}/maelstrom-gossip-${randomUUID()}`]
+  const fs = yield* FileSystem.FileSystem
+  const path = `${tmpdir()}/maelstrom-gossip-${randomUUID()}`
   return yield* Effect.tap(fs.open(path, { flag: "wx+", mode: 0o600 }), () => fs.remove(path))
 }).pipe(Effect.uninterruptible)
 
 const readPipe = Effect.fnUntraced(function* (file: string) {
-  const [name, spool] = [Input.nameOf(file), yield* Effect.result(openSpool)]
+  const name = Input.nameOf(file)
+  const spool = yield* Effect.result(openSpool)
   const unspooled: Array<Uint8Array> = []
-  let [writable, spooledBytes, unspooledBytes] = [spool, 0, 0]
+  let writable = spool
+  let spooledBytes = 0
+  let unspooledBytes = 0
   const keep = Effect.fnUntraced(function* (chunk: Uint8Array) {
     if (Result.isSuccess(writable)) {
       writable = yield* Effect.result(Effect.as(writable.success.writeAll(chunk), writable.success))

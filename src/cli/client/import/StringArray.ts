@@ -50,7 +50,8 @@ export const read = Effect.fnUntraced(function* (source: Source) {
   // An array has no header.
   const layout = { ...(yield* Layout.detect(lines)), header: undefined }
   const toRows = (element: Parsed): ReadonlyArray<Row | Finding> => {
-    const [{ isFatal, place }, line] = [element, toLine(element)]
+    const { isFatal, place } = element
+    const line = toLine(element)
     if (Result.isFailure(line)) return [invalid(place, line.failure, isFatal)]
     return line.success === undefined ? [] : [LineList.toRow(line.success, layout, place)]
   }

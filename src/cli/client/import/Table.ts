@@ -54,7 +54,8 @@ const readFirstCells = (table: Table, { cells, firstLine }: Csv.Row): Outcome =>
   return Result.map(Forms.read(line, table.layout), ({ addresses, remark, warning }) => {
     // Offsets count from the start of `line.text`, which lacks the tabs of leading empty cells.
     const readLength = line.text.length - remark.length
-    let [end, restOfCell] = [joined.trimStart().length - joined.length - 1, ""]
+    let end = joined.trimStart().length - joined.length - 1
+    let restOfCell = ""
     const unread = cells.map((cell) => {
       const start = end + 1
       end = start + cell.length
@@ -87,7 +88,8 @@ const readData = (table: Table, whole: Csv.Row, place: string, text: string): Ro
 
 /** Reports a comment, a title or the header, if the user may expect it to be imported. */
 const checkNonData = ({ column = 0, shape }: Table, row: Csv.Row, place: string): Finding | undefined => {
-  const [cell = "", headerLine = 0] = [row.cells[column], shape.header?.firstLine]
+  const cell = row.cells[column] ?? ""
+  const headerLine = shape.header?.firstLine ?? 0
   if (row.firstLine <= headerLine && hasDefanged(cell)) return invalid(place, Forms.explainDefanged(cell))
   const isTitle = row.firstLine < headerLine
   const isMistyped = isTitle && addressLike.test(cell.replace(/[^\w.-].*/s, ""))
@@ -115,7 +117,8 @@ const checkSwallowed = ({ column = 0, shape }: Table, row: Csv.Row, place: strin
 }
 
 const toRows = (table: Table, row: Csv.Row): ReadonlyArray<Row | Finding> => {
-  const [place, text] = [`line ${row.firstLine}`, Lines.withoutComment(row.raw)]
+  const place = `line ${row.firstLine}`
+  const text = Lines.withoutComment(row.raw)
   const own =
     LineList.findSection(text, place) ??
     (Shape.isData(table.shape, row) ? readData(table, row, place, text) : checkNonData(table, row, place))

@@ -125,7 +125,8 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
   const additions = operations.filter((operation) => operation.f === "add")
   const deltas = (ending: Operation["ending"]) =>
     additions.filter((addition) => addition.ending === ending).map(({ request }) => request.delta)
-  const [acknowledged, indeterminate] = [deltas("ok"), deltas("info")]
+  const acknowledged = deltas("ok")
+  const indeterminate = deltas("info")
   const sum = acknowledged.reduce((total, delta) => total + delta, 0)
   const possible = Sums.of(sum, indeterminate)
   const finalReads = finalReadsOf(operations)

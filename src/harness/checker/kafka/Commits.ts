@@ -41,7 +41,8 @@ const findStaleOffsets = (operations: ReadonlyArray<LogOperation>): ReadonlyArra
     } else if (one.lacksOffsets !== true) {
       const offsets = new Map(Object.entries(one.reply.offsets))
       for (const key of one.request.keys) {
-        const [commit, listed] = [highest.get(key), offsets.get(key)]
+        const commit = highest.get(key)
+        const listed = offsets.get(key)
         // A client that gets no offset for a key begins at 0.
         if (commit !== undefined && (listed ?? 0) < commit.offset) stale.push({ listing: one, key, listed, commit })
       }

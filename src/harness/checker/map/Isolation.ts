@@ -71,7 +71,8 @@ export class Isolation {
       sinceMs = Math.max(sinceMs, silent.coveredSince(atMs))
       if (sinceMs === Infinity) return Infinity
     }
-    const [fromMs, toMs] = [sinceMs - heartbeatIntervalMs(nodes.length) - disturbances.delayMs, sinceMs - instantMs]
+    const fromMs = sinceMs - heartbeatIntervalMs(nodes.length) - disturbances.delayMs
+    const toMs = sinceMs - instantMs
     const wasMember = (peer: NodeId) =>
       disturbances.wasRunning(peer, fromMs, toMs) && disturbances.wasReliable(node, peer, fromMs, toMs)
     const hasLostPeer = peers.some(wasMember) && disturbances.wasRunning(node, fromMs, atMs)

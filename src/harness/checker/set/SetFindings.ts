@@ -76,7 +76,8 @@ export const find = <Op extends Operation>(
   }
   /** How often an operation lists the value; undefined unless it is a successful read. */
   const countIn = (operation: Op, value: Value): number | undefined => {
-    const [id, list] = [key(value), shown(operation)]
+    const id = key(value)
+    const list = shown(operation)
     return list && Arr.countBy("source" in list ? list.get() : list, (element) => key(element) === id)
   }
   const shows = (operation: Op, value: Value): boolean | undefined => {

@@ -138,7 +138,8 @@ const lastInvoked = (reads: ReadonlyArray<Read>): number => reads.at(-1)?.invoke
 
 /** For each suffix of `reads`: the earliest completion (`known`) and the latest invocation (`shown`). */
 const suffixBounds = (reads: ReadonlyArray<Read>) => {
-  let [known, shown] = [Infinity, -Infinity]
+  let known = Infinity
+  let shown = -Infinity
   return reads
     .toReversed()
     .map(({ completed, invoked }) => {

@@ -58,7 +58,8 @@ export const find = (history: History): string | undefined => {
   if (quiet === undefined) return undefined
   // In the first half of the quiet time, correct nodes may still work off their retries.
   const isLate = ({ sent }: Transmission): boolean => sent >= (quiet.from + quiet.to) / 2 && sent < quiet.to
-  const [minBodies, maxCopies] = [minCirclingBodies(history), maxUsualCopies(history.nodes.length)]
+  const minBodies = minCirclingBodies(history)
+  const maxCopies = maxUsualCopies(history.nodes.length)
   // The most frequent type comes first, so that the text quotes a value, and not its acknowledgement.
   const types = Object.values(Arr.groupBy(history.transmissions.filter(betweenServers(history)), ({ type }) => type))
     .filter(({ length }) => length > maxCopies)

@@ -81,7 +81,8 @@ export const find = (history: History): string | undefined => {
   if (!isOverloaded || transmissions.length < minCopies) return undefined
   const firstRequestAt = operations[0]?.invoked ?? 0
   let requestCount = 0
-  const [allMessages, nonRepliesBetweenNodes] = [new TypeCounts(), new TypeCounts()]
+  const allMessages = new TypeCounts()
+  const nonRepliesBetweenNodes = new TypeCounts()
   /** The latest flood of each type other than `error`. */
   const floods = new Map<string, Copies>()
   const isFlood = ({ backToBackCount, copies: { count, first, hasComeBack }, earlierRequests }: Tally): boolean =>

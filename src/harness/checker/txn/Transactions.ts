@@ -189,7 +189,8 @@ const classifyCycle = (cycle: ReadonlyArray<Link>, time: Models.Model["time"]): 
 /** Explains one edge of a cycle. */
 const explainEdge = ({ kind, why }: Link, from: string, to: string): string => {
   if (why === undefined) return `${from} had ended before ${to} began`
-  const [name, value] = [canonical(why.key), canonical(why.value)]
+  const name = canonical(why.key)
+  const value = canonical(why.value)
   if (kind === "wr") return `${to} read ${value} of key ${name}, which ${from} wrote`
   if (kind === "ww") return `${to} wrote key ${name} after the ${value} of ${from}`
   return why.value === null
@@ -269,7 +270,8 @@ const answers = (step: TxnStep | undefined, [f, key, value]: TxnStep): boolean =
  */
 const findWrongSteps = (transactions: ReadonlyArray<Transaction>): ReadonlyArray<Anomaly.Anomaly> =>
   transactions.flatMap((transaction) => {
-    const [asked, answered] = [transaction.request.txn, steps(transaction)]
+    const asked = transaction.request.txn
+    const answered = steps(transaction)
     if (asked.length === answered.length && asked.every((step, index) => answers(answered[index], step))) return []
     const text = `#1 was answered with other steps than it asked for, which were ${Words.shortList(asked.map(canonical))}`
     return [{ name: "wrong-steps", text, requests: [transaction] }]

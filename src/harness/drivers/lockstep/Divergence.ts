@@ -11,7 +11,8 @@ const contextLength = 40
 /** The first index at which two sequences differ; undefined if they are equal. */
 const firstDifference = <A>(a: ArrayLike<A>, b: ArrayLike<A>, isEqual: (x: A, y: A) => boolean): number | undefined => {
   for (let index = 0; index < Math.max(a.length, b.length); index++) {
-    const [x, y] = [a[index], b[index]]
+    const x = a[index]
+    const y = b[index]
     if (x === undefined || y === undefined || !isEqual(x, y)) return index
   }
   return undefined
@@ -20,7 +21,8 @@ const firstDifference = <A>(a: ArrayLike<A>, b: ArrayLike<A>, isEqual: (x: A, y:
 const describeMessage = (message: Transmission | undefined, column: number): string => {
   if (message === undefined) return "there was no further message"
   const { by, dest, sent, src, text } = message
-  const [from, to] = [Math.max(0, column - contextLength), column + contextLength]
+  const from = Math.max(0, column - contextLength)
+  const to = column + contextLength
   const excerpt = `${from > 0 ? "…" : ""}${text.slice(from, to)}${to < text.length ? "…" : ""}`
   return `${by ?? src} wrote to ${dest} at ${number(sent)} ms: ${excerpt}`
 }
@@ -47,11 +49,13 @@ export const find = (first: History, second: History): Divergence | undefined =>
     (a, b) => a.sent === b.sent && a.text === b.text
   )
   if (index !== undefined) {
-    const [a, b] = [first.transmissions[index], second.transmissions[index]]
+    const a = first.transmissions[index]
+    const b = second.transmissions[index]
     const column = firstDifference(a?.text ?? "", b?.text ?? "", Object.is) ?? 0
     return { first: describeMessage(a, column), second: describeMessage(b, column) }
   }
-  const [failures = [], others = []] = [first.failures, second.failures]
+  const failures = first.failures ?? []
+  const others = second.failures ?? []
   const failure = firstDifference(failures, others, (a, b) => a.at === b.at && a.node === b.node && a.text === b.text)
   return failure === undefined
     ? undefined

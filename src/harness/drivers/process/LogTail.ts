@@ -8,7 +8,8 @@ import * as Crashes from "../../history/Crashes.ts"
 const keptChars = 65_536
 
 /** How much of a log's tail goes into the run's history. */
-const [maxChars, maxLines] = [4096, 25]
+const maxChars = 4096
+const maxLines = 25
 
 /** How much of a tail is searched again with the next chunk, because a line may span both. */
 const overlapChars = 600

@@ -76,7 +76,8 @@ export interface Machine {
 const spinMs = 200
 
 const measureSlowdown: Effect.Effect<number> = Effect.sync(() => {
-  const [startedAt, before] = [performance.now(), cpuUsage()]
+  const startedAt = performance.now()
+  const before = cpuUsage()
   while (performance.now() - startedAt < spinMs);
   const { system, user } = cpuUsage(before)
   return Math.max(1, (performance.now() - startedAt) / Math.max(1, (system + user) / 1000))
@@ -86,10 +87,13 @@ const measureSlowdown: Effect.Effect<number> = Effect.sync(() => {
 export const watch = Effect.gen(function* () {
   const cores = Math.max(1, cpus().length)
   const watchers = new Set<{ stallMs: number; samples: number; crowded: number }>()
-  let [lagMs, utilization, threads] = [0, 0, 0]
+  let lagMs = 0
+  let utilization = 0
+  let threads = 0
   const isCrowded = () => threads > maxThreadsPerCore * cores
   const sample = Effect.gen(function* () {
-    const [before, loop] = [performance.now(), performance.eventLoopUtilization()]
+    const before = performance.now()
+    const loop = performance.eventLoopUtilization()
     yield* Effect.sleep(sampleMs)
     const lateMs = performance.now() - before - sampleMs
     for (const watcher of watchers) {

@@ -15,7 +15,8 @@ const maxQuotedLength = 100
 /** Shortens a long line to its beginning and the part around `position`, which defaults to the end of the line. */
 const excerpt = (line: string, position = line.length): string => {
   if (line.length <= maxQuotedLength) return line
-  const [headLength, partLength] = [0.4 * maxQuotedLength, 0.6 * maxQuotedLength]
+  const headLength = 0.4 * maxQuotedLength
+  const partLength = 0.6 * maxQuotedLength
   const from = Math.max(headLength, Math.min(position - partLength / 2, line.length - partLength))
   const to = from + partLength
   return `${line.slice(0, headLength)}${from > headLength ? "…" : ""}${line.slice(from, to)}${to < line.length ? "…" : ""}`

@@ -68,6 +68,7 @@ export const between =
   (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Predicate<Envelope> =>
   ({ dest, src }) => {
     const groupOf = (name: NodeId) => groups.findIndex((group) => group.includes(name))
-    const [from, to] = [groupOf(src), groupOf(dest)]
+    const from = groupOf(src)
+    const to = groupOf(dest)
     return from !== -1 && to !== -1 && from !== to
   }

@@ -91,7 +91,8 @@ class EventLoop {
   #fanningOut({ dest, sent, type }: Transmission): Task | undefined {
     const task = this.#caller
     if (task === undefined || sent - task.activeAt > burstMs) return undefined
-    const [first, last] = [task.calls[0], task.calls.at(-1)]
+    const first = task.calls[0]
+    const last = task.calls.at(-1)
     return last?.type === type && last.dest !== dest && first?.dest !== dest ? task : undefined
   }
 
@@ -214,7 +215,8 @@ export const attribute = (
       messages.getOrInsert(operation, []).push(message)
     },
     (message, at) => {
-      const [loop, handle] = [loops.get(message.dest), handlers.get(message)]
+      const loop = loops.get(message.dest)
+      const handle = handlers.get(message)
       handlers.delete(message)
       if (loop === undefined) return
       if (handle === undefined) loop.resume(undefined, at, false)

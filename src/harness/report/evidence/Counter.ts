@@ -65,7 +65,8 @@ const noteLostUpdate = (found: Case, finalRead: Operation, value: number): void 
     write.request.type === "cas" || open.get(write)?.some((one) => addsTo(write.previous, one, write))
   let last = Services.lastWriteSeen(found, finalRead, value)
   while (last !== undefined && isIncrement(last)) last = last.previous
-  const [write, overwritten] = [last, last?.previous]
+  const write = last
+  const overwritten = last?.previous
   if (write === undefined || overwritten === undefined) return
   const { location, request } = write
   for (const addition of open.get(write) ?? []) {

@@ -37,7 +37,8 @@ const explainTimeout = (found: Case, operation: Operation): string | undefined =
   const { completed, node } = operation
   const [request, ...others] = found.clientMessagesOf(operation)
   if (request === undefined || request.fate._tag === "InFlight") return undefined
-  const [label, at] = [found.cite(operation), endedAt(request)]
+  const label = found.cite(operation)
+  const at = endedAt(request)
   if (request.fate._tag === "Dropped") return `${label} was ${formatDrop(request)}`
   if (at >= completed) return `${node} read ${label} only at ${ms(at)}, after the timeout`
   if (others.length > 0 || wasIgnored(found, node, completed)) return undefined

@@ -59,7 +59,8 @@ const findOtherFields = (history: History): ReadonlySet<string> => {
   const received = new Map([...history.nodes, ...history.services].map((name) => [name, new Set<number>()]))
   const others = new Set(["error.code"])
   for (const message of history.transmissions.slice(0, sampleSize)) {
-    const [sender, receiver] = [received.get(message.src), received.get(message.dest)]
+    const sender = received.get(message.src)
+    const receiver = received.get(message.dest)
     if (receiver === undefined) continue
     walk(message, (part, path) => {
       if (typeof part !== "number") return
@@ -193,7 +194,8 @@ const noteUnreached = (
     return same === undefined ? [] : [same]
   })
   for (const same of attempts.slice(0, maxNodes)) {
-    const [first, last] = [same[0], Arr.lastNonEmpty(same)]
+    const first = same[0]
+    const last = Arr.lastNonEmpty(same)
     const pending = same.find(({ fate }) => fate._tag !== "Dropped")
     found.highlight(first)
     found.highlight(pending ?? last)

@@ -47,7 +47,8 @@ const maxRemarkChars = 160
 
 const faultSteps = (period: FaultPeriod): ReadonlyArray<FaultStep> => {
   const { detail, isPermanent, nodes } = descriptorOf(period.fault)
-  const [names, crash] = [abbreviate(nodes, ", "), describeCrash(period)]
+  const names = abbreviate(nodes, ", ")
+  const crash = describeCrash(period)
   const [start, end] =
     crash !== undefined
       ? [`${names} ${crash}`, `${names} restarted`]

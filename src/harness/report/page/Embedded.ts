@@ -18,7 +18,9 @@ const chunkChars = 500_000
  */
 export const toChunks = (texts: ReadonlyArray<string>, maxBytes: number): ReadonlyArray<Chunk> => {
   const chunks: Array<Chunk> = []
-  let [first, length, bytes] = [0, 0, 0]
+  let first = 0
+  let length = 0
+  let bytes = 0
   for (const [index, text] of texts.entries()) {
     length += text.length
     if (length < chunkChars && index < texts.length - 1) continue
@@ -26,7 +28,8 @@ export const toChunks = (texts: ReadonlyArray<string>, maxBytes: number): Readon
     bytes += (chunk.length * 3) / 4
     if (bytes > maxBytes) return chunks
     chunks.push([first, chunk])
-    ;[first, length] = [index + 1, 0]
+    first = index + 1
+    length = 0
   }
   return chunks
 }

@@ -99,7 +99,8 @@ export const overview = (data: OverviewData): string => {
   const { columns, command, heading, parent, runs } = data
   const outlines = runs.map(({ outline }) => outline)
   const figures = measures(runs)
-  const [good, all] = [outlines.filter(hasPassed).length, runs.length]
+  const good = outlines.filter(hasPassed).length
+  const all = runs.length
   const challenge = outlines[0]?.challenge
   const goal = challenge === undefined ? "valid and complete" : `passed challenge ${challenge.name}`
   const hasStar = columns.some(({ key }) => isStarred(figures[key], all))

@@ -10,7 +10,8 @@ import { shorten } from "../../../node/text/Untrusted.ts"
 import { escape, sentence } from "./Html.ts"
 
 /** The preferred width of a lane, and the limit for all together, in pixels. */
-const [maxLaneWidth, maxWidth] = [68, 476]
+const maxLaneWidth = 68
+const maxWidth = 476
 
 /** The vertical centre of a row's first line of text. */
 const middle = 11
@@ -42,7 +43,8 @@ const cell = ({ laneWidth, names, width }: Lanes, shapes: string): string => {
 }
 
 const arrow = ({ laneWidth, x }: Lanes, { dest, isDelivered, src }: MessageStep): string => {
-  const [from, to] = [x(src), x(dest)]
+  const from = x(src)
+  const to = x(dest)
   const direction = to < from ? -1 : 1
   const start = from === to ? from - laneWidth / 3 : from
   // The arrow of a dropped message ends in a cross, short of its receiver.

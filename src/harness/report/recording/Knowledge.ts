@@ -101,13 +101,15 @@ export const lags = (recording: Recording): ReadonlyArray<ReadonlyArray<Lag>> =>
   const changes = Array.from({ length: nodeCount }, (): Array<readonly [at: number, by: number]> => [])
   for (const value of values.keys()) {
     for (const { from, node, to } of gaps(recording, value)) {
-      const [since, until] = [from + lagThresholdUs, Math.min(to, end)]
+      const since = from + lagThresholdUs
+      const until = Math.min(to, end)
       if (since < until) changes[node]?.push([since, 1], [until, -1])
     }
   }
   return changes.map((ofNode) => {
     const found: Array<Lag> = []
-    let [count, from] = [0, 0]
+    let count = 0
+    let from = 0
     for (const [at, by] of ofNode.toSorted(([a], [b]) => a - b)) {
       if (count > 0 && at > from) found.push({ from, to: at, count })
       count += by

@@ -96,12 +96,10 @@ export const record = (
   const operations = allOperations(history).filter((one) => (isRequest(one) && !isPending(one)) || cited.has(one))
   const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
   const isReadable = withValues && Report.isBroadcast(report)
-  const [names, types, keys, reasons] = [
-    stringTable([...nodes, ...services]),
-    stringTable(),
-    stringTable(),
-    stringTable()
-  ]
+  const names = stringTable([...nodes, ...services])
+  const types = stringTable()
+  const keys = stringTable()
+  const reasons = stringTable()
 
   const carriers = new Map<Transmission, Carriage>(
     (isReadable ? carriages(history) : []).map((one) => [one.transmission, one])

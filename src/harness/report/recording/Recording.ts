@@ -244,7 +244,8 @@ export const pack = ({ messages, operations, values, ...common }: Recording): Co
 
 /** Decodes a recording from its columns, which must have equal lengths. */
 export const unpack = ({ messages, operations, ...common }: Columns): Recording => {
-  const [sent, from] = [deltaDecode(messages.sent), deltaDecode(operations.from)]
+  const sent = deltaDecode(messages.sent)
+  const from = deltaDecode(operations.from)
   return withDeliveries({
     ...common,
     messages: deltaDecode(messages.id).map((id, row) => ({

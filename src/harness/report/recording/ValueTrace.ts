@@ -94,7 +94,8 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
     const [{ hop, message }] = group
     const { ended, from, to, type } = message
     const nodes = group.map((one) => nameOf(one.message.to))
-    const [since, until] = [ms(ended), ms(group.at(-1)?.message.ended ?? ended)]
+    const since = ms(ended)
+    const until = ms(group.at(-1)?.message.ended ?? ended)
     const text =
       `${abbreviate(nodes)} ${missing.has(to) ? "received" : "learned"} it ` +
       `at ${since === until ? since : `${since} to ${until}`} from ${nameOf(from)} by ${types[type]}, hop ${hop}` +

@@ -30,7 +30,8 @@ export const draw = (recording: Recording, state: ViewState, width: number): Clu
     ...new Set([...Array.from({ length: nodeCount }, (_, node) => node), ...messages.map(({ to }) => to)])
   ]
   const height = members.length > 30 ? 480 : 340
-  const [middle, centre] = [width / 2, height / 2]
+  const middle = width / 2
+  const centre = height / 2
   const radius = members.length === 1 ? 0 : Math.min(width, height) / 2 - 34
   const size = Math.max(3, Math.min(16, (2.6 * radius) / members.length || 16))
   const isLarge = size > 11
@@ -74,12 +75,14 @@ export const draw = (recording: Recording, state: ViewState, width: number): Clu
 
   const flying = (now: number, message: SceneMessage): readonly [trail: string, dot: string] => {
     const { from, sent, to, until } = message
-    const [start, goal] = [positions.get(from), positions.get(to)]
+    const start = positions.get(from)
+    const goal = positions.get(to)
     if (start === undefined || goal === undefined) return ["", ""]
     // A dropped message stops short of its receiver.
     const reach = isDropped(message) ? 0.8 : 1
     const share = until === sent ? reach : (reach * (now - sent)) / (until - sent)
-    const [x, y] = [start.x + share * (goal.x - start.x), start.y + share * (goal.y - start.y)]
+    const x = start.x + share * (goal.x - start.x)
+    const y = start.y + share * (goal.y - start.y)
     return [segment([start.x, start.y, x, y]), dot(x, y)]
   }
 

@@ -80,7 +80,8 @@ export const ofValue = (recording: Recording, value: number): Scene => {
     ...own.flatMap(({ from, sent, until }) => (from < nodeCount || until - sent > unit ? [sent, until] : [until])),
     ...holdings(recording, value).flatMap(({ to, unknownFrom = to }) => (to < Infinity ? [unknownFrom, to] : []))
   ])
-  const [first = 0, end = first] = [times[0], times.at(-1)]
+  const first = times[0] ?? 0
+  const end = times.at(-1) ?? first
 
   const around = toSegments(times, unit)
   const isOwn = new Set(own.map(({ index }) => index))

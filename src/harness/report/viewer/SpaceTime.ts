@@ -105,7 +105,9 @@ const foldBands = (on: Axis, left: number, top: number, bottom: number): Readonl
   on
     .filter(({ isFolded }) => isFolded)
     .flatMap((fold) => {
-      const [x, width, lengthUs] = [left + fold.left, fold.right - fold.left, fold.to - fold.from]
+      const x = left + fold.left
+      const width = fold.right - fold.left
+      const lengthUs = fold.to - fold.from
       const length = lengthUs < 1000 ? "<1 ms" : duration(lengthUs)
       const text = [`${length} pass`, length].find((some) => widthOf(some, 10) < width + 4) ?? ""
       return [
@@ -118,7 +120,8 @@ const foldBands = (on: Axis, left: number, top: number, bottom: number): Readonl
 const grid = (on: Axis, left: number, top: number, bottom: number): ReadonlyArray<SVGElement> => {
   const ticks: Array<{ readonly x: number; readonly text: string }> = []
   for (const { position, step, time } of ticksOf(on, 64)) {
-    const [x, text] = [left + position, seconds(time, step)]
+    const x = left + position
+    const text = seconds(time, step)
     // The labels on both sides of a narrow fold could overlap.
     if (x - (ticks.at(-1)?.x ?? -Infinity) > widthOf(text) + 4) ticks.push({ x, text })
   }
@@ -169,7 +172,8 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   const right = width - 12 - notes.reduce((most, { text }) => Math.max(most, widthOf(text)), 0)
   const on = fitAxis(segments, right - left, foldWidth)
   const x = (time: number): number => left + positionOf(on, time)
-  const [begin, last] = [on[0]?.from ?? 0, on.at(-1)?.to ?? 0]
+  const begin = on[0]?.from ?? 0
+  const last = on.at(-1)?.to ?? 0
 
   const during = recording.faults.filter(({ from, to }) => to > begin && from < last)
   const faults = Faults.draw(during, x, 2, right)
@@ -180,7 +184,8 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
 
   const arrows = messages.flatMap((message) => {
     const { sent, until } = message
-    const [from, to] = [y(message.from), y(message.to)]
+    const from = y(message.from)
+    const to = y(message.to)
     if (from === undefined || to === undefined) return []
     // The arrow of a dropped message ends just short of its receiver's row.
     const end = isDropped(message) ? to - Math.sign(to - from) * Math.min(8, row / 2) : to

@@ -32,7 +32,8 @@ export const draw = (recording: Recording, seek: (moment: number) => void): Stat
       [...positions].map((x) => [x, 0, x, 1])
     )
     const strip = svg("svg", { viewBox: `0 0 ${stripWidth} 1`, preserveAspectRatio: "none" }, marks)
-    const [text, since] = [html("td", { class: "line" }), html("td", { class: "since" })]
+    const text = html("td", { class: "line" })
+    const since = html("td", { class: "since" })
     const row = html("tr", {}, html("th", {}, names[node] ?? ""), html("td", { class: "strip" }, strip), text, since)
     return { changes, row, since, text }
   })

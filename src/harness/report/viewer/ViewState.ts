@@ -113,7 +113,8 @@ export const seek = (state: ViewState, moment: number): ViewState => ({ ...state
 export const resume = (recording: Recording, state: ViewState, moment: number): ViewState => {
   const { span, segments, unit } = state.scene
   if (moment >= (segments[0]?.from ?? 0) && moment < span[1]) return seek(state, moment)
-  const [end, length] = [lengthOf(recording), Math.max(1_000_000, 20 * unit)]
+  const end = lengthOf(recording)
+  const length = Math.max(1_000_000, 20 * unit)
   const from = Math.max(0, Math.min(moment, end - length))
   return seek(selectRange(recording, state, from, Math.min(end, from + length)), moment)
 }

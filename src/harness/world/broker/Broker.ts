@@ -130,7 +130,9 @@ export class Broker implements BrokerControl {
     }
     const arrive = (transmission: Transmission, sessions: Sessions): void => {
       const { dest, src } = transmission
-      const [link, bytes, [, session]] = [this.linkOf(dest), payloadBytes(transmission), sessions]
+      const link = this.linkOf(dest)
+      const bytes = payloadBytes(transmission)
+      const [, session] = sessions
       const isCarried = session !== undefined && this.#isIntact(dest, sessions) && this.#fits(src, dest, bytes)
       if (isCarried && link.carry(session, bytes)) router.deliver(transmission)
       else transmission.fate = { _tag: "Dropped", at: this.time.now, why: link.onChange ? "partition" : "crash" }

@@ -19,8 +19,10 @@ const drawFates = (
   { duplication, jitter, loss }: Conditions,
   random: Random.Random
 ): ReadonlyArray<MessageFate> => {
-  const [isLost, isCopyLost] = [random.nextDoubleUnsafe() < loss, random.nextDoubleUnsafe() < loss]
-  const [delay, copyDelay] = [random.nextDoubleUnsafe() * jitter, random.nextDoubleUnsafe() * jitter]
+  const isLost = random.nextDoubleUnsafe() < loss
+  const isCopyLost = random.nextDoubleUnsafe() < loss
+  const delay = random.nextDoubleUnsafe() * jitter
+  const copyDelay = random.nextDoubleUnsafe() * jitter
   const fates: Array<MessageFate> = []
   if (isLost) fates.push({ fate: "lost", ...name })
   else if (delay > 0) fates.push({ fate: "late", ...name, delay })

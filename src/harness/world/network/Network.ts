@@ -142,7 +142,8 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
     const { cuts } = this.conditions
     if (cuts.size === 0) return false
     const { servers } = this.#options
-    const [source, target] = [servers.get(transmission.src), servers.get(transmission.dest)]
+    const source = servers.get(transmission.src)
+    const target = servers.get(transmission.dest)
     if (source === undefined || target === undefined) return false
     if (![...cuts].some((isCut) => isCut(source, target))) return false
     transmission.fate = { _tag: "Dropped", at: this.time.now, why: "partition" }

@@ -77,7 +77,8 @@ class File implements Inode {
   }
 
   beginSync(): (nowMs: number) => void {
-    const [bytes, size] = [this.#bytes, this.#size]
+    const bytes = this.#bytes
+    const size = this.#size
     return (atMs) => {
       this.#syncedSize = size
       this.#syncs.push({ atMs, bytes, size })

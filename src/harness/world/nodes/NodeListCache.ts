@@ -33,7 +33,8 @@ export const reader = (names: ReadonlyArray<NodeId>): typeof Wire.reader => {
     const start = line.indexOf("[")
     const end = start + list.length
     if (start === -1 || line.slice(start, end) !== list) return undefined
-    const [head, tail] = [line.slice(0, start), line.slice(end)]
+    const head = line.slice(0, start)
+    const tail = line.slice(end)
     return prefix.test(head) && suffix.test(tail) ? `${head}[]${tail}` : undefined
   }
   return (cases) => {

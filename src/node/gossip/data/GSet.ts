@@ -66,7 +66,8 @@ class Log {
     // A newer view was printed since: the blocks may hold more than `count` values.
     if (count < this.#valuesInBlocks) return JsonText.print(this.values.slice(0, count).map(Packed.unpack))
     for (let index = this.#valuesInBlocks + this.#tail.length; index < count; index++) {
-      if (this.#tail.push(JsonText.print(Packed.unpack(this.values[index] ?? null))) < blockSize) continue
+      this.#tail.push(JsonText.print(Packed.unpack(this.values[index] ?? null)))
+      if (this.#tail.length < blockSize) continue
       const block = this.#tail.join(", ")
       this.#blocks = this.#valuesInBlocks === 0 ? block : `${this.#blocks}, ${block}`
       this.#valuesInBlocks += blockSize
@@ -198,7 +199,8 @@ export class GSet implements Replica {
   /** Checks the invariant that a set only grows, given the set before a step. Returns a sentence if it is violated. */
   violations(before: GSet): ReadonlyArray<string> {
     if (this.size < before.size) return [`the set shrank from ${before.size} to ${this.size} values`]
-    const [earlier, later] = [before.#log.values, this.#log.values]
+    const earlier = before.#log.values
+    const later = this.#log.values
     const isPrefix = earlier === later || earlier.slice(0, before.size).every((value, index) => value === later[index])
     return isPrefix ? [] : [`some of the ${before.size} values known were changed or replaced`]
   }

@@ -199,7 +199,9 @@ export const hashesIn = <A>(trie: HashTrie<A>, bucket: Bucket): ReadonlyArray<nu
   // A leaf may hold more than the bucket.
   if (node.children === undefined) return hashesOf(node).filter((hash) => hash % modulus === bucket - modulus)
   const hashes: Array<number> = []
-  for (const leaf of leaves(node)) for (const hash of hashesOf(leaf)) hashes.push(hash)
+  for (const leaf of leaves(node)) {
+    for (const hash of hashesOf(leaf)) hashes.push(hash)
+  }
   return hashes
 }
 

@@ -84,7 +84,8 @@ export const make = (hashes: ArrayLike<number>, cellCount: number): Array<number
  */
 export const fold = (cells: Cells, cellCount: number): Cells => {
   const folded = make([], cellCount)
-  const [tableLength, foldedLength] = [cells.length / tables, folded.length / tables]
+  const tableLength = cells.length / tables
+  const foldedLength = folded.length / tables
   for (let offset = 0; offset < cells.length; offset += numbersPerCell) {
     const target = Math.floor(offset / tableLength) * foldedLength + (offset % foldedLength)
     add(folded, target, at(cells, offset), at(cells, offset + 1), at(cells, offset + 2))
@@ -124,7 +125,8 @@ export const difference = (ours: Cells, theirs: Cells): Difference | undefined =
     const signed = (number: number) => (count === 1 ? number : minus(0, number))
     const hash = signed(at(cells, offset + 1))
     if (checksum(hash) !== signed(at(cells, offset + 2))) continue
-    if (budget-- === 0) return undefined
+    if (budget === 0) return undefined
+    budget--
     found[count === 1 ? "ours" : "theirs"].push(hash)
     change(cells, hash, count === 1 ? -1 : 1)
     for (let table = 0; table < tables; table++) pending.push(offsetOf(cells, hash, table))

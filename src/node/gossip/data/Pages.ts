@@ -143,7 +143,9 @@ export const answer = (
   const hashes: Array<number> = []
   const splits: Array<Split> = []
   const omitted: Array<string> = []
-  let [covered, bytes, wastedBytes] = [0, 0, 0]
+  let covered = 0
+  let bytes = 0
+  let wastedBytes = 0
   for (const bucket of buckets) {
     const next = answerBucket(replica, bucket, bounds, maxItemBytes)
     const fits = bytes + next.bytes <= roomBytes && hashes.length + next.hashes.length <= bounds.message_values

@@ -22,12 +22,17 @@ export const make = (capacity: number): PeerSet => ({
   size: 0
 })
 
-/** Adds a peer, and returns whether it is new. */
-export const add = (set: PeerSet, peer: NodeId): boolean => {
-  const { index, list, size } = set
-  if (index === undefined) {
-    for (let at = 0; at < size; at++) if (list[at] === peer) return false
-  } else if (index.add(peer).size === size) return false
-  list[set.size++] = peer
-  return true
+/** Whether the set has this peer. */
+export const has = ({ index, list, size }: PeerSet, peer: NodeId): boolean => {
+  if (index !== undefined) return index.has(peer)
+  for (let at = 0; at < size; at++) {
+    if (list[at] === peer) return true
+  }
+  return false
+}
+
+/** Adds a peer that the set does not have. */
+export const add = (set: PeerSet, peer: NodeId): void => {
+  set.index?.add(peer)
+  set.list[set.size++] = peer
 }

@@ -69,7 +69,12 @@ export const take = (
       position = 0
     }
     const peer = (isInLap ? lap[position++] : ring.skipped[turn]) ?? ""
-    if (taken.size === wanted || peer === except || !PeerSet.add(taken, peer)) (skipped ??= new Set()).add(peer)
+    if (taken.size < wanted && peer !== except && !PeerSet.has(taken, peer)) {
+      PeerSet.add(taken, peer)
+    } else {
+      skipped ??= new Set()
+      skipped.add(peer)
+    }
   }
   return [taken.list, { peers, lap, position, skipped: skipped === undefined ? none : [...skipped] }]
 }

@@ -36,7 +36,9 @@ export const none: Unlisted = []
 export const items = (unlisted: Unlisted): ReadonlyArray<Item> => {
   // A loop, because nearly every step asks for them, and `flatMap` takes ten times as long.
   const all: Array<Item> = []
-  for (const cohort of unlisted) for (const item of Chunk.toReadonlyArray(cohort.items)) all.push(item)
+  for (const cohort of unlisted) {
+    for (const item of Chunk.toReadonlyArray(cohort.items)) all.push(item)
+  }
   return all
 }
 

@@ -132,7 +132,8 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   if (!Digest.equals(ours, theirs)) return startRepair(state, ours, theirs, peer, false, env)
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
-  const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
+  const nowMs = state.clock.timeMs
+  const baseMs = Schedule.comparisonIntervalMs(state)
   // After an equal published digest, a node postpones publishing its own. The first node of the membership does not.
   // Otherwise the gap between digests would grow by the latency of the peer's digest, and all nodes would need to renew
   // their leases at once.

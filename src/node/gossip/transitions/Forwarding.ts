@@ -48,7 +48,7 @@ const spread = (state: State, rumor: TimedRumor, env: Env): Step => {
 const fanOut = (before: State, rumor: TimedRumor, env: Env): Step => {
   const { sender, untilMs } = rumor
   const node = { store: before.store, selection: before.selection, maxHeapBytes: maxHeapBytesFor(before, sender) }
-  const { merged, selection, sendTo } = Fanout.gossip(node, rumor, fanoutOf(before, env), env)
+  const { merged, selection, sendTo } = Fanout.gossip(node, rumor, effectiveFanoutOf(before, env), env)
   const recorded = record(selection === before.selection ? before : update(before, { selection }), merged, rumor, env)
   if (sendTo.length === 0) return recorded
   const batch = { items: Chunk.fromIterable(merged.fresh), sender, sendTo, untilMs }
@@ -115,7 +115,7 @@ const forward = (state: State, { header, items, sendTo, untilMs }: Unforwarded, 
  * has no other way to spread values. If a topology limits the node's peers, the node forwards to all of them, because
  * each peer may be the only way to a part of the cluster.
  */
-const fanoutOf = (state: State, env: Env): number => {
+const effectiveFanoutOf = (state: State, env: Env): number => {
   const { selection, settings } = state
   if (env.nodes.length === 1) return 0
   if (selection.hosts === undefined) return env.nodes.length

@@ -80,7 +80,8 @@ export const dropBacklogs = (state: State, isOver: (peer: NodeId, digest: Digest
 export const markBehind = (state: State, peer: NodeId, upToMs: number, omitted?: ReadonlyArray<string>): State => {
   if (state.link === undefined) return state
   const lags = new Map(lagsOf(state))
-  const [earlier, graceMs] = [lags.get(peer), omitted === undefined ? renewAfterMs : 0]
+  const earlier = lags.get(peer)
+  const graceMs = omitted === undefined ? renewAfterMs : 0
   const overdueMs = Math.min(upToMs - state.clock.leadMs + graceMs, earlier?.overdueMs ?? Infinity)
   const tooLarge = omitted ?? earlier?.tooLarge ?? []
   return updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state), tooLarge }) })

@@ -28,7 +28,8 @@ export const resetBackoff = (state: State): State => {
   const { backoff } = state.repair
   // The common case under load: the backoff is already reset.
   if (backoff?.factor === 1) return state
-  const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
+  const nowMs = state.clock.timeMs
+  const baseMs = Schedule.comparisonIntervalMs(state)
   return updateRepair(state, {
     backoff: backoff === undefined ? Backoff.start(nowMs, baseMs) : Backoff.reset(backoff, nowMs, baseMs)
   })

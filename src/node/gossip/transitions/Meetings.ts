@@ -224,7 +224,13 @@ const admitGuest = (
 /** Adds to `repeats` the `known` items that are already listed at this node, without duplicates. */
 const addRepeats = (state: State, repeats: ReadonlyArray<Item>, known: ReadonlyArray<Item>): ReadonlyArray<Item> => {
   const listed = new Set([...repeats, ...Unlisted.items(state.unlisted)].map(({ hash }) => hash))
-  return [...repeats, ...known.filter(({ hash }) => !listed.has(hash) && listed.add(hash))]
+  const all = [...repeats]
+  for (const item of known) {
+    if (listed.has(item.hash)) continue
+    listed.add(item.hash)
+    all.push(item)
+  }
+  return all
 }
 
 /**

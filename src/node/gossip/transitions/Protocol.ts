@@ -147,7 +147,8 @@ export const reconfigure = (state: State, { profile, ...changes }: typeof Config
   // As at startup, naming a profile or a fanout switches from publishing to gossip among random peers.
   const publishes = state.options.publishes && profile === undefined && changes.fanout === undefined
   const next = Meetings.reschedule(update(state, { settings, options: { ...state.options, publishes } }), env)
-  const [nowMs, baseMs] = [next.clock.timeMs, Schedule.comparisonIntervalMs(next)]
+  const nowMs = next.clock.timeMs
+  const baseMs = Schedule.comparisonIntervalMs(next)
   return updateRepair(next, {
     backoff: Backoff.reset(next.repair.backoff ?? Backoff.start(nowMs, baseMs), nowMs, baseMs)
   })

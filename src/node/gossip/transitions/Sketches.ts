@@ -140,7 +140,8 @@ const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeI
 export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
   if (Pull.isTransferring(received) && isComplete(summary)) return [received, []]
   const side = sideOf(received)
-  const [ours, theirs] = [Reconciliation.sizeOf(side), Reconciliation.hashCount(summary)]
+  const ours = Reconciliation.sizeOf(side)
+  const theirs = Reconciliation.hashCount(summary)
   const prefersPull = isComplete(summary) && Math.max(ours, theirs) > maxValuesPerStep
   const state = Ingest.resetBackoff(received)
   if (prefersPull && Math.abs(ours - theirs) > maxDecodable) return switchToPull(state, summary, peer, env)

@@ -75,7 +75,8 @@ export const make = (
     const bytes = overheadBytes + HeapSize.ofDecoded(task.received.message)
     backlogBytes += bytes
     MutableList.append(backlog, { task, bytes })
-    if (drained.closeUnsafe()) yield* fork(drain)
+    const wasDrained = drained.closeUnsafe()
+    if (wasDrained) yield* fork(drain)
     if (!isSyncing()) yield* Effect.raceFirst(drained.await, Deferred.await(stopping))
   })
 

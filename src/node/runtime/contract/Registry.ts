@@ -416,7 +416,8 @@ const assignTypes = (
   parts: ReadonlyArray<Part>,
   makeReader: typeof Wire.reader
 ): Effect.Effect<Pick<Resolved, "byType" | "observers">, Conflict> => {
-  const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
+  const plain = new Map<string, Part>()
+  const overrides = new Map<string, Part>()
   const names = new Set<string>()
   for (const part of parts) {
     if (part.hooks !== undefined && names.has(part.name))

@@ -47,7 +47,9 @@ const seededLazily = (seed: () => string): Random.Random => {
  * the same seed, so the node's name and the time go into the seed too.
  */
 export const make: Effect.Effect<(self: string) => Random.Random> = Effect.gen(function* () {
-  const [provided, random, clock] = [yield* Entropy, yield* Random.Random, yield* Clock.Clock]
+  const provided = yield* Entropy
+  const random = yield* Random.Random
+  const clock = yield* Clock.Clock
   let entropy = provided ?? (random === Context.get(Context.empty(), Random.Random) ? system : undefined)
   return (self) =>
     (entropy ??= seededLazily(() => `${random.nextIntUnsafe()} ${self} ${clock.currentTimeNanosUnsafe()}`))

@@ -16,7 +16,10 @@ import { availability, NodeState, type State } from "../step/State.ts"
 
 /** Makes the function that returns the node's availability at the time of the call. */
 export const make: Effect.Effect<() => Availability, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
-  const [state, self, clock, journal] = [yield* NodeState, yield* Self, yield* Clock.Clock, yield* Journal]
+  const state = yield* NodeState
+  const self = yield* Self
+  const clock = yield* Clock.Clock
+  const journal = yield* Journal
   let nowMs: Running["nowMs"] | undefined
   yield* Effect.forkScoped(Effect.map(Deferred.await(self.awake), (running) => (nowMs = running.nowMs)))
   // The node counts as readable only once the end of its initial sync is on disk. Otherwise it could pass the probe

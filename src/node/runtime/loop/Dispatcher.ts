@@ -53,7 +53,9 @@ export const make = Effect.fnUntraced(function* (
   latestReply: Duration.Duration
 ): Effect.fn.Return<Dispatcher, never, NodeState | Rpc | Scope.Scope | Self | Transport> {
   const { nowMs, step, supervise } = stepper
-  const [{ awake }, { batches }, { stalls }] = [yield* Self, yield* Transport, yield* Journal.Journal]
+  const { awake } = yield* Self
+  const { batches } = yield* Transport
+  const { stalls } = yield* Journal.Journal
 
   // A step's effects lead to further steps: a handler ends, a call returns, the timer fires. So the definitions here
   // are circular: the next three refer to constants below, which all exist before the first step runs.

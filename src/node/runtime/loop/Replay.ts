@@ -107,7 +107,8 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
     return slices
   }
   const unclaimed = new Set<string>()
-  let [hasRecords, hasReported] = [false, false]
+  let hasRecords = false
+  let hasReported = false
   const reportData = (): void => {
     if (!hasRecords || hasReported) return
     hasReported = true
@@ -142,7 +143,8 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
 
 const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyArray<SnapshotSource> =>
   parts.flatMap(({ persistence, name }) => {
-    const [liveBytes, snapshot] = [persistence?.liveBytes?.bind(persistence), persistence?.snapshot?.bind(persistence)]
+    const liveBytes = persistence?.liveBytes?.bind(persistence)
+    const snapshot = persistence?.snapshot?.bind(persistence)
     if (liveBytes === undefined || snapshot === undefined) return []
     const slices = () => Ref.getUnsafe(state).slices
     const takeSnapshot = () => {

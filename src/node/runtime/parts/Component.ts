@@ -272,7 +272,8 @@ const liftPersistence = <State>(
   return {
     perStep: persistence.perStep,
     added: (slicesBefore, slicesAfter) => {
-      const [before, after] = [Slices.get(slicesBefore, slot), Slices.get(slicesAfter, slot)]
+      const before = Slices.get(slicesBefore, slot)
+      const after = Slices.get(slicesAfter, slot)
       return Object.is(before, after) ? [] : persistence.added(before, after)
     },
     restore: (slices, record) => Slices.set(slices, slot, persistence.restore(Slices.get(slices, slot), record)),
@@ -397,7 +398,9 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
 
 /** The body of a step's reply to its own input. */
 const replyIn = ({ outputs }: Stepped): WireBody | undefined => {
-  for (const output of outputs) if (output._tag === "Reply" && output.received === undefined) return output.body
+  for (const output of outputs) {
+    if (output._tag === "Reply" && output.received === undefined) return output.body
+  }
   return undefined
 }
 
@@ -501,10 +504,8 @@ export const register = Effect.fnUntraced(function* <
     return persistence.without(recover === undefined ? initial : recover(last))
   }
   yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, slot, recovered(node.slices)) }))
-  const [providedTimeout, timeoutOfNode] = [
-    yield* Placement.findProvided(Rpc.CallTimeout),
-    yield* Placement.bindLate(Rpc.CallTimeout)
-  ]
+  const providedTimeout = yield* Placement.findProvided(Rpc.CallTimeout)
+  const timeoutOfNode = yield* Placement.bindLate(Rpc.CallTimeout)
   const callTimeout = () => providedTimeout ?? timeoutOfNode()
   const part = toPart(component, slot, override, callTimeout, yield* Placement.findProvided(Random.Random))
   yield* Registry.use(({ register: add }) => add(part))
@@ -524,7 +525,11 @@ export const register = Effect.fnUntraced(function* <
       let last: readonly [State] | undefined
       const next: Effect.Effect<readonly [State], Effect.Error<typeof notice>> = Effect.flatMap(
         Effect.andThen(notice, latest),
-        (found) => (last !== undefined && last[0] === found ? next : Effect.succeed((last = [found])))
+        (found) => {
+          if (last !== undefined && last[0] === found) return next
+          last = [found]
+          return Effect.succeed(last)
+        }
       )
       return next
     })

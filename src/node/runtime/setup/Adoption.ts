@@ -15,7 +15,8 @@ import type * as Placement from "./Placement.ts"
 
 /** The only journal of the node, whether it was provided around the node or to its parts. */
 const adoptJournal = Effect.fnUntraced(function* ({ aroundNode, ofLayers, ofNode }: Placement.Places) {
-  const [outer, own] = [Context.get(aroundNode, Journal.Journal), Context.get(ofNode, Journal.Journal)]
+  const outer = Context.get(aroundNode, Journal.Journal)
+  const own = Context.get(ofNode, Journal.Journal)
   // A merged journal may wrap the journal that the parts see. And one layer in both places builds two journals.
   const mayBeSame = own !== outer || (yield* Lifecycle.Current)?.repeatsOuterLayer === true
   if (own !== Journal.none && mayBeSame) return own
@@ -30,7 +31,8 @@ const adoptJournal = Effect.fnUntraced(function* ({ aroundNode, ofLayers, ofNode
 
 /** The reply deadline that was provided to all parts, or else the node's. */
 const adoptLatestReply = ({ aroundNode, ofLayers, ofNode }: Placement.Places): Effect.Effect<Duration.Input> => {
-  const [inherited, own] = [Context.get(aroundNode, LatestReply), Context.get(ofNode, LatestReply)]
+  const inherited = Context.get(aroundNode, LatestReply)
+  const own = Context.get(ofNode, LatestReply)
   const seen = ofLayers.map(({ services }) => Context.get(services, LatestReply))
   const deadlines = seen.map((one) => parseTimeout(one === inherited ? own : one, "LatestReply"))
   const [deadline = own, ...others] = Arr.dedupe(deadlines)

@@ -71,7 +71,8 @@ export const findProvided = <A>(reference: Context.Reference<A>): Effect.Effect<
  */
 export const bindLate = <A>(reference: Context.Reference<A>): Effect.Effect<() => A> =>
   Effect.map(Effect.context<never>(), (services) => {
-    const [placement, seen] = [Context.get(services, Placement), Context.get(services, reference)]
+    const placement = Context.get(services, Placement)
+    const seen = Context.get(services, reference)
     return () => (placement && Context.getOrUndefined(placement.ofNode, reference)) ?? seen
   })
 
@@ -82,7 +83,8 @@ export const bindLate = <A>(reference: Context.Reference<A>): Effect.Effect<() =
 export const settle = Effect.fnUntraced(function* (
   adopt: (places: Places) => Effect.Effect<Services>
 ): Effect.fn.Return<Services> {
-  const [placement, services] = [yield* Placement, yield* Effect.context<never>()]
+  const placement = yield* Placement
+  const services = yield* Effect.context<never>()
   if (placement === undefined) return services
   const places = { ...placement, ofNode: services }
   placement.ofNode = Context.merge(services, yield* adopt(places))

@@ -17,9 +17,14 @@ import type { Draft } from "./Turn.ts"
 export const update = (next: Draft, { parts }: Resolved, isDiskStalled: boolean): void => {
   const { availability: before = Availability.starting, health, identity, slices, time } = next.state
   let assessed = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
-  let [hasBetterPeer, hasData, isDraining, isReasonLogged] = [false, false, false, false]
+  let hasBetterPeer = false
+  let hasData = false
+  let isDraining = false
+  let isReasonLogged = false
   let outOfMemory: string | undefined
-  let [undelivered, currentUntilMs, currentUntilWallMs] = [0, Infinity, Infinity]
+  let undelivered = 0
+  let currentUntilMs = Infinity
+  let currentUntilWallMs = Infinity
   let revisions: Health["revisions"]
   let initialSync: Health["initialSync"]
   for (const { name, hooks } of parts) {

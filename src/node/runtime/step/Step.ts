@@ -186,7 +186,8 @@ const onRepeatedInit = (
   { nodes, self }: Identity,
   lineNumber: number
 ): void => {
-  const [ours, theirs] = [new Set(nodes), new Set(node_ids)]
+  const ours = new Set(nodes)
+  const theirs = new Set(node_ids)
   if (node_id === self && ours.size === theirs.size && node_ids.every((node) => ours.has(node))) {
     return next.post(read, [initOk])
   }
@@ -380,7 +381,10 @@ const onAsk = (next: Draft, { body, to, waiter }: Ask, { entropyOf, random }: St
 const forEachInStep = <A>(inputs: ReadonlyArray<A>, env: StepEnv, onInput: (input: A, env: StepEnv) => void): void => {
   let remaining = inputs.length
   const envWithMore = env.batches === true ? { ...env, more: true } : env
-  for (const input of inputs) onInput(input, --remaining > 0 ? envWithMore : env)
+  for (const input of inputs) {
+    remaining--
+    onInput(input, remaining > 0 ? envWithMore : env)
+  }
 }
 
 /**
@@ -395,7 +399,8 @@ const maxMessageBytesPerStep = 4 * 1024 * 1024
  */
 const onLines = (next: Draft, lines: ReadonlyArray<Line>, env: StepEnv): void => {
   const { messages, state, unread } = next
-  let [measured, bytes] = [0, 0]
+  let measured = 0
+  let bytes = 0
   forEachInStep(lines, env, (line, lineEnv) => {
     if (bytes > maxMessageBytesPerStep) return void unread.push(line)
     onLine(next, line, ++state.lines, lineEnv)

@@ -42,7 +42,8 @@ const numberMarks = new Set([".", "e", "E", "-"].map(codeOf))
 /** Estimates how many bytes of the heap a node needs to handle a line. */
 const estimateBytes = (line: string): number => {
   const isLatin1 = !/[^\0-\xff]|\\u(?!00)/.test(line)
-  const [scanner, names] = [new Scanner(), new Set<string>()]
+  const scanner = new Scanner()
+  const names = new Set<string>()
   let bytes = line.length * costs.character * (isLatin1 ? 1 : 2)
   let stringStart = 0
   for (let at = 0; at < line.length; at++) {

@@ -20,13 +20,15 @@ const bodyOf = (entries: ReadonlyArray<string>): string => `{"entries":[${entrie
  */
 function* batchesOf(writes: ReadonlyArray<Write>): Iterable<ReadonlyArray<string>> {
   const roomBytes = limits.bodyBytes - bodyOf([]).length
-  let [batch, bytes]: [Array<string>, number] = [[], 0]
+  let batch: Array<string> = []
+  let bytes = 0
   for (const { key, ttlMs, value } of writes) {
     const entry = printCompact(ttlMs === undefined ? { key, value } : { key, value, ttl_ms: ttlMs })
     const entryBytes = byteLength(entry) + ",".length
     if (batch.length === mapLimits.pageSize || (batch.length > 0 && bytes + entryBytes > roomBytes)) {
       yield batch
-      ;[batch, bytes] = [[], 0]
+      batch = []
+      bytes = 0
     }
     batch.push(entry)
     bytes += entryBytes

@@ -170,7 +170,8 @@ export const make = Effect.fnUntraced(function* (
   const sendOnce = (request: Request) =>
     Effect.gen(function* () {
       const response = yield* open(request)
-      const [status, text] = [response.statusCode ?? 0, yield* Stream.mkString(textOf(response))]
+      const status = response.statusCode ?? 0
+      const text = yield* Stream.mkString(textOf(response))
       return status < 300 ? { headers: response.headers, text } : yield* refusal(request, response, text)
     }).pipe(Effect.scoped, (attempt) => withTimeout(attempt, request))
 

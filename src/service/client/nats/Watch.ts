@@ -165,7 +165,8 @@ export const changes = (
       yield* given === undefined
         ? Nodes.findSome(requests)
         : Effect.mapError(Nodes.list(requests, given, { prefix, limit: 1, partial: true }, false), Nodes.explain(given))
-      const [shown, warnIfStale] = [new Shown(), makeStaleWarning()]
+      const shown = new Shown()
+      const warnIfStale = makeStaleWarning()
       const followAt = (wanted: string | undefined) =>
         Stream.unwrap(
           Effect.map(pick(requests, wanted), (node) => follow({ requests, node, prefix, shown, warnIfStale }))

@@ -74,7 +74,10 @@ const open = Effect.fnUntraced(function* (requests: Requests, given: string | un
 /** Records that a command goes on without a node's answer. */
 const skipNode = ({ errors, nodes }: Session, node: string, error: Nodes.Failure): Effect.Effect<void> =>
   Effect.suspend(() => {
-    if (error._tag === "NatsError") return warnOfUnanswered(nodes.delete(node) ? [node] : [])
+    if (error._tag === "NatsError") {
+      const wasIncluded = nodes.delete(node)
+      return warnOfUnanswered(wasIncluded ? [node] : [])
+    }
     // A node without a map has no versions.
     if (error._tag === "NotSupported") nodes.delete(node)
     else errors.getOrInsert(node, error)
@@ -144,7 +147,9 @@ const awaitSpread = Effect.fnUntraced(function* (session: Session, written: Writ
   if (pending.length === 0) return
   const poll = Effect.gen(function* () {
     const { failed, held } = yield* getAll(session, new Set([written.node, ...pending]), written.key)
-    for (const { error, node } of failed) if (node !== written.node) yield* skipNode(session, node, error)
+    for (const { error, node } of failed) {
+      if (node !== written.node) yield* skipNode(session, node, error)
+    }
     pending = behind(held, written)
   })
   const spread = Effect.repeat(poll, { until: () => pending.length === 0, schedule: spreadBackoff })
@@ -295,7 +300,8 @@ const maxRemovalsInFlight = 32
  */
 const removePages = Effect.fnUntraced(function* (session: Session, prefix: string, removed: Set<string>) {
   const [node = ""] = session.nodes
-  let [after, last]: ReadonlyArray<string | undefined> = []
+  let after: string | undefined
+  let last: string | undefined
   do {
     const request: WireBody = { type: "map_remove_prefix", prefix, after }
     const page = yield* Effect.result(session.requests.ask(node, { request, reply: RemovePrefixOk, isFollowUp: true }))
@@ -306,7 +312,8 @@ const removePages = Effect.fnUntraced(function* (session: Session, prefix: strin
       return yield* error
     }
     for (const key of page.success.keys) removed.add(key)
-    ;[after, last] = [page.success.next, page.success.keys.at(-1) ?? last]
+    after = page.success.next
+    last = page.success.keys.at(-1) ?? last
   } while (after !== undefined)
   return last
 })

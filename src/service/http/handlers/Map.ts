@@ -94,7 +94,9 @@ const maxRemovalsByPrefix = 2
 
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.WithValue) {
-  const [map, reader, state] = [yield* ReplicatedMap.ReplicatedMap, yield* Reader.make, yield* NodeState]
+  const map = yield* ReplicatedMap.ReplicatedMap
+  const reader = yield* Reader.make
+  const state = yield* NodeState
   const remover = yield* LocalRemover
   /** Reads a key. If a peer has the key, but its value is too large to reach this node, the answer is 503, not 404. */
   const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> => {
@@ -108,7 +110,8 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
   }
-  const [writeBatch, batches] = [yield* BatchWriter, yield* BatchQueue.make]
+  const writeBatch = yield* BatchWriter
+  const batches = yield* BatchQueue.make
   const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")

@@ -19,7 +19,9 @@ const ok = Effect.succeed(text("ok\n"))
 
 /** Makes the handlers. `makeDocument` makes the OpenAPI document. */
 export const make = Effect.fnUntraced(function* ({ getAvailability }: Gate, makeDocument: () => object) {
-  const [local, state, self] = [yield* LocalNode, yield* NodeState, yield* Self]
+  const local = yield* LocalNode
+  const state = yield* NodeState
+  const self = yield* Self
   const document = yield* Effect.cached(
     Effect.sync(() => {
       const parts = [JSON.stringify(makeDocument())]

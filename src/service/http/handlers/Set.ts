@@ -35,7 +35,9 @@ const print: Pages.Print<string> = (text) => [text]
 
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (withValue: Body.WithValue) {
-  const [gossip, state, journal] = [yield* Gossip, yield* NodeState, yield* Journal]
+  const gossip = yield* Gossip
+  const state = yield* NodeState
+  const journal = yield* Journal
   const processId = drawWriter(yield* Random.Random)
 
   const readPage = Effect.fnUntraced(function* (from: number, limit: number) {

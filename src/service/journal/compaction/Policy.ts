@@ -43,7 +43,9 @@ export class Usage {
   /** What a compaction with these snapshots would keep. */
   sizes(sources: ReadonlyArray<SnapshotSource>): Sizes {
     let retained = 0
-    for (const [name, bytes] of this.#bytesBySet) if (!sources.some(({ set }) => set === name)) retained += bytes
+    for (const [name, bytes] of this.#bytesBySet) {
+      if (!sources.some(({ set }) => set === name)) retained += bytes
+    }
     return { retained, live: sources.reduce((sum, { liveBytes }) => sum + liveBytes(), 0) }
   }
 }

@@ -81,7 +81,8 @@ export const isHeld = Effect.fnUntraced(function* (folder: string) {
   if (holder === undefined) return false
   if ((yield* Holder.liveness(folder, holder, yield* Holder.self(folder, ""))) === "alive") return true
   // Of a holder in another container, only its flock tells.
-  const [fs, path] = [yield* FileSystem.FileSystem, `${folder}/lock.flock`]
+  const fs = yield* FileSystem.FileSystem
+  const path = `${folder}/lock.flock`
   return holder.guard === "flock" && (yield* fs.exists(path)) && (yield* Flock.isLocked(path))
 })
 

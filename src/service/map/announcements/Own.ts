@@ -95,7 +95,8 @@ const replaceOwn = (state: State, versions: ReadonlyArray<Version.Version>, env:
 export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, env: Env): Step => {
   const { announcements, gossip, process } = state
   const packed = Packed.pack(value)
-  const [writer, seq] = [process?.id ?? "", nextRevision(state, env)]
+  const writer = process?.id ?? ""
+  const seq = nextRevision(state, env)
   const version = { writer, seq, at: nextStamp(state, key), key, packed, owner: env.self }
   const versions = [...announcements.own.versions.filter((other) => other.key !== key), version]
   if (

@@ -93,12 +93,14 @@ export class Dots {
     const hashes = Array<number>(size)
     const items = Array<Segment>(size)
     const versions = Array<Version>(size - this.rangeCount)
-    let [index, versionCount] = [0, 0]
+    let index = 0
+    let versionCount = 0
     for (const segment of this.#segments.keys()) {
       if (!isRange(segment)) versions[versionCount++] = segment
       hashes[index] = hashOf(segment)
       items[index] = segment
-      if (++index % hashesPerSlice === 0) yield
+      index++
+      if (index % hashesPerSlice === 0) yield
     }
     this.trie = yield* HashTrie.load({ hashes, items })
     return versions
@@ -181,7 +183,8 @@ export class Dots {
       touched.push(segment)
     }
     for (const segment of touched) this.#delete(segment)
-    const [first, last] = [touched[0], touched.at(-1)]
+    const first = touched[0]
+    const last = touched.at(-1)
     this.#add({
       writer: first?.writer ?? writer,
       seq: Math.min(range.seq, first?.seq ?? Infinity),

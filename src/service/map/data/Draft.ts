@@ -93,7 +93,10 @@ export class Draft implements Parts {
     cause: Update["cause"],
     pendingCause: PendingCause = cause === "expiry" ? cause : "write"
   ): void {
-    if (ranges.length === 0) return void (added && this.#add(added))
+    if (ranges.length === 0) {
+      if (added !== undefined) this.#add(added)
+      return
+    }
     const removedByKey = new Map<string, Array<Version>>()
     for (const range of ranges) {
       // A batch of expired versions is applied whole, although it also touches the ranges next to it. The digests that
@@ -106,7 +109,10 @@ export class Draft implements Parts {
       if (rest !== undefined) this.#postpone(rest, pendingCause)
       for (const version of versions) removedByKey.getOrInsert(version.key, []).push(version)
     }
-    if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
+    if (added !== undefined) {
+      const isAdded = this.#add(added, removedByKey.get(added.key))
+      if (isAdded) removedByKey.delete(added.key)
+    }
     for (const [key, removed] of removedByKey) {
       this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.uptimeMs)
     }

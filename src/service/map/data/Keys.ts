@@ -178,7 +178,8 @@ export class Keys {
   static *load(versions: ReadonlyArray<Version>, changes: ChangeLog, nowMs: number): Generator<void, Keys> {
     const loaded = new Keys()
     // An array that grows leaves twice its size as garbage, which an idle node never collects.
-    const [keys, slots] = [Array<string>(versions.length), Array<Slot>(versions.length)]
+    const keys = Array<string>(versions.length)
+    const slots = Array<Slot>(versions.length)
     let last = -1
     for (const bucket of SampleSort.sort(versions, compareKeys)) {
       for (const version of bucket) {
@@ -191,7 +192,8 @@ export class Keys {
       }
       yield
     }
-    keys.length = slots.length = last + 1
+    keys.length = last + 1
+    slots.length = last + 1
     loaded.slots = SortedMap.fromSorted(keys, slots, SortedMap.ascending)
     yield
     const expiring = versions.filter(({ deadlineMs }) => deadlineMs !== undefined)

@@ -26,7 +26,8 @@ export const add = ({ all, countByLength }: MutablePrefixes, prefix: string): vo
 
 /** Removes a prefix, if the index has it. */
 export const remove = ({ all, countByLength }: MutablePrefixes, prefix: string): void => {
-  if (!all.delete(prefix)) return
+  if (!all.has(prefix)) return
+  all.delete(prefix)
   const count = countByLength.get(prefix.length) ?? 0
   if (count > 1) countByLength.set(prefix.length, count - 1)
   else countByLength.delete(prefix.length)
@@ -47,7 +48,9 @@ export const concernedBy = (
   if (changes === undefined) return all
   const concerned = new Set<string>()
   for (const { key } of changes) {
-    for (const length of countByLength.keys()) if (all.has(key.slice(0, length))) concerned.add(key.slice(0, length))
+    for (const length of countByLength.keys()) {
+      if (all.has(key.slice(0, length))) concerned.add(key.slice(0, length))
+    }
   }
   return concerned
 }

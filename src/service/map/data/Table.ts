@@ -176,7 +176,8 @@ export class Table implements Replica {
         dropped.push(value)
         continue
       }
-      const [digest, pendingCount] = [draft.dots.digest, draft.pendingRemovals.size]
+      const digest = draft.dots.digest
+      const pendingCount = draft.pendingRemovals.size
       if (range !== undefined) draft.takeRange(range)
       draft.write(ranges, version, causeOf(value))
       const added = Digest.without(draft.dots.digest, digest)

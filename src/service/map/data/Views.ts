@@ -114,7 +114,8 @@ function* compare(
 ): Iterable<ChangeLog.Change | undefined> {
   const olds = before && slotsWith(before, prefix)
   const news = slotsWith(after, prefix)
-  let [old, next] = [olds?.next().value, news.next().value]
+  let old = olds?.next().value
+  let next = news.next().value
   while (old !== undefined || next !== undefined) {
     const key = old !== undefined && (next === undefined || old.key < next.key) ? old.key : (next?.key ?? "")
     const was = old?.key === key ? contentsOf(old).shown : undefined

@@ -29,7 +29,8 @@ const isResponse = ({ echo = NaN }: Here, nowMs: number, sinceMs = -Infinity): b
 
 const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): boolean => {
   const { age, echo = nowMs, process, seq } = heartbeat
-  const [known, contact] = [Members.get(state.members, from), lookUp(state.contacts, from)]
+  const known = Members.get(state.members, from)
+  const contact = lookUp(state.contacts, from)
   if (known?.process === process) {
     // A response to a challenge counts even if its `age` or `seq` has gone back: the sender's machine was restored from
     // a snapshot.

@@ -13,7 +13,8 @@ const widthBitsOf = (address: string): number => (address.includes(":") ? 128 : 
 export const isNetwork = (text: string): boolean => {
   const slash = text.indexOf("/")
   if (slash === -1) return isIP(text) !== 0
-  const [address, bits] = [text.slice(0, slash), text.slice(slash + 1)]
+  const address = text.slice(0, slash)
+  const bits = text.slice(slash + 1)
   return /^(?:0|[1-9]\d*)$/.test(bits) && isIP(address) !== 0 && Number(bits) <= widthBitsOf(address)
 }
 
@@ -70,11 +71,16 @@ export const networksIn = (range: string): ReadonlyArray<string> => {
   if (!range.includes("-")) return []
   const [, first = "", last = ""] = /^([\da-f.:]+)-([\da-f.:]+)$/i.exec(range) ?? []
   if (isIP(first) === 0 || isIP(first) !== isIP(last)) return []
-  const [widthBits, end] = [widthBitsOf(first), toInteger(last) + 1n]
+  const widthBits = widthBitsOf(first)
+  const end = toInteger(last) + 1n
   const networks: Array<string> = []
   for (let start = toInteger(first); start < end;) {
-    let [size, prefixBits] = [1n, widthBits]
-    while (start % (2n * size) === 0n && start + 2n * size <= end) [size, prefixBits] = [2n * size, prefixBits - 1]
+    let size = 1n
+    let prefixBits = widthBits
+    while (start % (2n * size) === 0n && start + 2n * size <= end) {
+      size *= 2n
+      prefixBits--
+    }
     networks.push(toAddress(start, widthBits) + (size === 1n ? "" : `/${prefixBits}`))
     start += size
   }
@@ -109,7 +115,8 @@ const spanOf = (network: string): Span => {
 export const clearHostBits = (valid: string): string | undefined => {
   if (!valid.includes("/")) return undefined
   const [address = "", prefixBits] = valid.split("/")
-  const [widthBits, written] = [widthBitsOf(address), toInteger(address)]
+  const widthBits = widthBitsOf(address)
+  const written = toInteger(address)
   const hostBits = BigInt.asUintN(widthBits - Number(prefixBits), written)
   if (hostBits === 0n) return undefined
   const zone = /%.*/.exec(address)?.[0] ?? ""

@@ -101,7 +101,8 @@ const readDrop: Form = ({ raw, text }) => {
  * to the first word that is not an address.
  */
 const readHosts: Form = (line, { format }) => {
-  const [role, [address = "", ...rest]] = [Hosts.roleOf(line), line.fields]
+  const role = Hosts.roleOf(line)
+  const [address = "", ...rest] = line.fields
   if (format !== "hosts" && role !== "block") {
     // `0.0.0.0 0.0.0.0` and `0 localhost` can only be hosts lines, so they are skipped in other lists too.
     const isStray = role === "own" && (address === "0" || isIP(rest[0] ?? "") !== 0)
@@ -160,7 +161,8 @@ const readSpacedRange: Form = ({ fields, text }) => {
 const readSeveral: Form = ({ fields, text }, { header }) => {
   const [first = "", ...others] = fields
   if (others.length === 0 || (header !== undefined && header.fields.length > 1)) return undefined
-  const [kind, hasColumns] = [kindOf(first), columnSeparator.test(text)]
+  const kind = kindOf(first)
+  const hasColumns = columnSeparator.test(text)
   if (kind === undefined || others.some((other) => kindOf(other) !== kind)) return undefined
   if (hasColumns && kind !== "ip" && others.length === 1) return undefined
   const isProvider = (other: string): boolean => (isRange(other) && !isRange(first)) || encloses(other, first)

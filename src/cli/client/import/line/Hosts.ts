@@ -40,7 +40,8 @@ export const roleOf = ({ fields, text }: Line): Role | undefined => {
   if (fields.length < 2) return undefined
   const [address = "", ...names] = fields
   if (isIP(address) === 0 && !sink.test(address)) return undefined
-  const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
+  const name = names.find(isForeign)
+  const isCsv = /^[^\s,;|]+\s*[,;|]/.test(text)
   const isBlock = sink.test(address) && kindOf(name ?? "") === "domain"
   // `127.0.0.1,a.example` may be an address with a remark rather than a hosts line. That reading is ruled out if the
   // first field is `0`, which is no IP address, or if the second field is an IP address.

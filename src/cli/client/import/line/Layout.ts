@@ -91,7 +91,8 @@ const classifyMapping = ({ fields: [address = "", ...names] }: Line): "machine" 
 }
 
 const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
-  const [{ fields, text }, role] = [line, Hosts.roleOf(line)]
+  const { fields, text } = line
+  const role = Hosts.roleOf(line)
   return [
     "line",
     role,
@@ -143,7 +144,8 @@ const apacheSection = new RegExp(
 )
 
 const formatOf = (count: Count, first: Line | undefined): Format => {
-  const [blocks, own] = [count("block"), count("own")]
+  const blocks = count("block")
+  const own = count("own")
   const isUsual = (lines: number): boolean => lines > 0 && 2 * lines >= count("line") - count("idleSink")
   if (first !== undefined && /^<[!?a-z]/i.test(first.text)) return apacheSection.test(first.text) ? "apache" : "html"
   if (count("csvBlock") > 1 && isUsual(count("csvBlock"))) return "hosts"

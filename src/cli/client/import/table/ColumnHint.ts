@@ -39,7 +39,8 @@ export const find = (shape: Shape, column: number | undefined, sample: ReadonlyA
   const hasInvalidRow = others.length + 1 < sample.length || shape.header?.cells.some(hasDefanged)
   const isRead = column === undefined ? index === 0 && hasInvalidRow : index === column
   if (isRead || more.includes(column ?? -1)) return undefined
-  const [labels, name] = [Columns.listLabels(shape, [index, ...more]), Columns.nameOf(shape, index)]
+  const labels = Columns.listLabels(shape, [index, ...more])
+  const name = Columns.nameOf(shape, index)
   const flag = `--column ${Shell.quote(name)}`
   const text =
     more.length > 0

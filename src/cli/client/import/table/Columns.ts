@@ -35,7 +35,8 @@ const listColumns = (cells: ReadonlyArray<string>): string => {
 /** Says that a table has no such column, and which columns it has. */
 const describeUnknown = (shape: Shape, name: string): string => {
   if (shape === ofList) return `the list has no column ${show(name)}, because no address is followed by a remark`
-  const [{ firstRow, header }, unknown] = [shape, `the table has no column ${show(name)}`]
+  const { firstRow, header } = shape
+  const unknown = `the table has no column ${show(name)}`
   if (header !== undefined) {
     return `${unknown}; the headings on line ${header.firstLine} are ${listColumns(header.cells.map(cleanHeading))}`
   }

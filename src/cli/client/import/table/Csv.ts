@@ -55,7 +55,8 @@ const countLineFeeds = (cells: Cells): number =>
  * adds a carriage return to each mark, which is the parser's comment character. The text has no carriage returns.
  */
 const commentMarkOf = (separator: string): RegExp => {
-  const [blank, address] = [String.raw`[^\S\n${separator}]`, String.raw`[\w/-]*[.:][\w.:/-]*`]
+  const blank = String.raw`[^\S\n${separator}]`
+  const address = String.raw`[\w/-]*[.:][\w.:/-]*`
   return new RegExp(`(?:^|\n)${blank}*(?:(?:${address}${blank}+)?(?:#|//)|!|${separator === ";" ? "; " : ";"})`, "g")
 }
 
@@ -65,13 +66,15 @@ export const read = <E>(
   separator: string
 ): Stream.Stream<ReadonlyArray<Row>, E | Process.UsageError> =>
   Stream.suspend(() => {
-    const [rows, commentMark] = [new Array<Row>(), commentMarkOf(separator)]
+    const rows = new Array<Row>()
+    const commentMark = commentMarkOf(separator)
     // The parser is given whole lines, so that no chunk ends within the mark of a comment.
     let partialLine = ""
     // The text from `nextLine` on. The option `raw` of csv-parse is no substitute: it garbles a no-break space that it
     // trims. Nor does `max_record_size` bound the memory, since it does not count separators.
     let unfinished = ""
-    let [nextLine, hasSeenQuote] = [1, false]
+    let nextLine = 1
+    let hasSeenQuote = false
     let failure: Process.UsageError | undefined
     const add = (lenient: Cells): void => {
       const lastLine = nextLine + countLineFeeds(lenient)

@@ -225,7 +225,8 @@ const maxSample = { contentLines: 200, lines: 2000, chars: 2 * Lines.maxLineLeng
 
 const readSample = (text: Lines.Text): Effect.Effect<ReadonlyArray<string>, Process.UsageError> =>
   Effect.suspend(() => {
-    let [lineCount, charCount] = [0, 0]
+    let lineCount = 0
+    let charCount = 0
     return text.pipe(
       Stream.takeUntil(({ length }) => (charCount += length) > maxSample.chars),
       Stream.splitLines,
@@ -275,7 +276,8 @@ export const detect = Effect.fnUntraced(function* (
   const headings = names.filter((name) => !isNumber(name))
   const tryOut = (separator: string) =>
     Effect.map(splitSample(lines, separator), (rows) => {
-      const [data, content] = [findData(rows), rows.filter((row) => !isComment(row))]
+      const data = findData(rows)
+      const content = rows.filter((row) => !isComment(row))
       const header = findHeader(rows, data, headings, lines, findHeaderInData(rows, data, headings, column))
       const width = (data[0] ?? header ?? content[0])?.cells.length ?? 1
       const split = content.filter(({ cells }) => cells.length > 1)

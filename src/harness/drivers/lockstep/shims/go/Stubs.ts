@@ -16,8 +16,11 @@ const stubs = new Map([
   ["net.DialTimeout", "net.DialTimeout"]
 ])
 
-const [customSection, codeSection, functionNames] = [0, 10, 1]
-const [headerBytes, unreachable] = [8, 0x00]
+const customSection = 0
+const codeSection = 10
+const functionNames = 1
+const headerBytes = 8
+const unreachable = 0x00
 
 /** Reads WebAssembly's binary format. The buffers that it returns are views, so writing to them patches the module. */
 class Reader {
@@ -30,7 +33,8 @@ class Reader {
 
   /** An unsigned integer in LEB128. */
   integer(): number {
-    for (let [value, weight] = [0, 1]; ; weight *= 128) {
+    let value = 0
+    for (let weight = 1; ; weight *= 128) {
       const byte = this.#bytes.readUInt8(this.offset++)
       value += (byte & 0x7f) * weight
       if (byte < 0x80) return value
@@ -52,7 +56,8 @@ class Reader {
   sections(id: number): ReadonlyArray<Reader> {
     const found: Array<Reader> = []
     while (this.offset < this.#bytes.length) {
-      const [own, block] = [this.integer(), this.block()]
+      const own = this.integer()
+      const block = this.block()
       if (own === id) found.push(new Reader(block))
     }
     return found

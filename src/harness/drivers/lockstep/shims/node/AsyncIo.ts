@@ -15,7 +15,9 @@ import type { Channel } from "./Channel.ts"
 
 // Keep the originals, because the shim or the program may replace these functions.
 const { fstat } = fs
-const [realSetImmediate, realSetTimeout, realNowNs] = [setImmediate, setTimeout, process.hrtime.bigint]
+const realSetImmediate = setImmediate
+const realSetTimeout = setTimeout
+const realNowNs = process.hrtime.bigint
 
 /**
  * The types of active resource that are not awaited: they never end, because they only listen or are kept for reuse.

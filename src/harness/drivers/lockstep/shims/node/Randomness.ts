@@ -16,7 +16,10 @@ const warmUpRounds = 12
 
 /** Makes a generator, PractRand's sfc32, from a safe integer that is not negative. */
 const makePrng = (seed: number): Prng => {
-  let [a, b, c, counter] = [0, seed >>> 0, Math.floor(seed / 2 ** 32), 1]
+  let a = 0
+  let b = seed >>> 0
+  let c = Math.floor(seed / 2 ** 32)
+  let counter = 1
   const nextUint32 = (): number => {
     const result = (a + b + counter++) | 0
     a = b ^ (b >>> 9)
