@@ -213,6 +213,12 @@ export default {
           higherLayers(name, runtimeLayers.slice(index + 1))
         )
       ),
+    restrictImports(
+      "node/gossip/primitives",
+      otherRooms("node/gossip"),
+      higherLayers("primitives", ["replication", "transitions"])
+    ),
+    restrictImports("node/gossip/replication", otherRooms("node/gossip"), higherLayers("replication", ["transitions"])),
     restrictImports("cli/node", higherLayers("node", ["flags"]))
   ]
 }

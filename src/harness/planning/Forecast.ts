@@ -7,7 +7,7 @@
  */
 import * as Attendance from "./Attendance.ts"
 import * as Latency from "./Latency.ts"
-import * as Schedule from "../../node/gossip/transitions/Schedule.ts"
+import * as Schedule from "../../node/gossip/primitives/Schedule.ts"
 import * as Backoff from "../../node/gossip/data/Backoff.ts"
 import type { SettingsShape } from "../../node/gossip/Settings.ts"
 import * as Staleness from "./Staleness.ts"

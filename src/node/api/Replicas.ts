@@ -4,8 +4,8 @@
  */
 import { name as setName } from "../gossip/Component.ts"
 import type { State } from "../gossip/State.ts"
-import * as Delivery from "../gossip/transitions/Delivery.ts"
-import * as LastCopy from "../gossip/transitions/LastCopy.ts"
+import * as Delivery from "../gossip/replication/Delivery.ts"
+import * as LastCopy from "../gossip/replication/LastCopy.ts"
 import * as Protocol from "../gossip/transitions/Protocol.ts"
 import * as Slices from "../runtime/contract/Slices.ts"
 import type { State as Node } from "../runtime/step/State.ts"

@@ -41,7 +41,7 @@ const ListedDigest = Schema.Struct({ up_to: Time, ...Digest.fields })
 const AckRequest = Schema.Struct({
   id: Schema.Int,
   by: Schema.String,
-  /** How many writes the two nodes then share that no disk has acknowledged. See transitions/VolatileCopies.ts. */
+  /** How many writes the two nodes then share that no disk has acknowledged. See primitives/VolatileCopies.ts. */
   unsaved: Schema.optionalKey(Schema.Natural)
 })
 

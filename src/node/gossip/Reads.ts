@@ -11,7 +11,7 @@ import { asGSet } from "./data/GSet.ts"
 import * as LongPolls from "./LongPolls.ts"
 import { type Read, reply, type Sent } from "./Messages.ts"
 import { boundsOf, maxMessageBytes, type Reader, type State, type Step, update } from "./State.ts"
-import { refuseDuringInitialSync } from "./transitions/Assessment.ts"
+import { refuseDuringInitialSync } from "./replication/Assessment.ts"
 
 interface Page {
   readonly texts: ReadonlyArray<string>

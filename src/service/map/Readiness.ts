@@ -1,7 +1,7 @@
 /**
  * Whether the map has caught up: it has its peers' deltas and announcements, and shows no key that was removed.
  */
-import { assess } from "../../node/gossip/transitions/Assessment.ts"
+import { assess } from "../../node/gossip/replication/Assessment.ts"
 import * as Readiness from "../../node/runtime/cluster/Readiness.ts"
 import * as OfPeers from "./announcements/OfPeers.ts"
 import { type State, tableOf } from "./State.ts"

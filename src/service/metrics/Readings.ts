@@ -18,7 +18,7 @@ import { neverHosted, type State } from "../../node/gossip/State.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "../../node/api/Replicas.ts"
 import { isCurrent } from "../../node/runtime/cluster/Readiness.ts"
 import { asTable, type Table } from "../map/data/Table.ts"
-import { repairsSent } from "../../node/gossip/transitions/Ingest.ts"
+import { repairsSent } from "../../node/gossip/primitives/Ingest.ts"
 
 /** Reads a metric. `nowMs` is the node's monotonic time, and `wallMs` that of its wall clock. */
 type Read = (state: State, node: Node, nowMs: number, wallMs: number) => number

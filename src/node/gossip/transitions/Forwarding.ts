@@ -16,11 +16,11 @@ import type { Merged } from "../data/Replica.ts"
 import * as Fanout from "../Fanout.ts"
 import { type Forward, headerField } from "../Messages.ts"
 import { andThen, type State, type Step, type Unforwarded, update } from "../State.ts"
-import * as Delivery from "./Delivery.ts"
-import * as Ingest from "./Ingest.ts"
-import * as Outbound from "./Outbound.ts"
+import * as Delivery from "../replication/Delivery.ts"
+import * as Ingest from "../primitives/Ingest.ts"
+import * as Outbound from "../primitives/Outbound.ts"
 import * as Policy from "./Policy.ts"
-import * as Schedule from "./Schedule.ts"
+import * as Schedule from "../primitives/Schedule.ts"
 
 /** Values to spread, with their two deadlines in ms of the meeting clock. */
 interface TimedRumor extends Fanout.Rumor {

@@ -36,9 +36,9 @@ import {
 } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
 import * as Forwarding from "./Forwarding.ts"
-import * as Ingest from "./Ingest.ts"
-import * as Outbound from "./Outbound.ts"
-import * as Schedule from "./Schedule.ts"
+import * as Ingest from "../primitives/Ingest.ts"
+import * as Outbound from "../primitives/Outbound.ts"
+import * as Schedule from "../primitives/Schedule.ts"
 
 /** Advances the meeting clock to at least the time at which a peer sent a message. */
 export const observeClock = (state: State, sentMs: number): State => {

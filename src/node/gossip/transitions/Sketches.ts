@@ -20,10 +20,10 @@ import * as Wait from "../data/Wait.ts"
 import { type GossipRepair, type GossipSketch, send, type Sent } from "../Messages.ts"
 import { andThen, boundsOf, countSent, type Group, inFlight, type State, type Step, updateRepair } from "../State.ts"
 import * as Forwarding from "./Forwarding.ts"
-import * as Ingest from "./Ingest.ts"
-import * as Outbound from "./Outbound.ts"
-import * as Pull from "./Pull.ts"
-import * as Schedule from "./Schedule.ts"
+import * as Ingest from "../primitives/Ingest.ts"
+import * as Outbound from "../primitives/Outbound.ts"
+import * as Pull from "../replication/Pull.ts"
+import * as Schedule from "../primitives/Schedule.ts"
 
 /**
  * A repair sends at most this many values to a peer, and leaves the rest to the next comparison. If a set is larger

@@ -10,7 +10,7 @@ import type { GossipPage, PeerMessage } from "../../../../src/node/gossip/Messag
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import * as State from "../../../../src/node/gossip/State.ts"
-import * as Assessment from "../../../../src/node/gossip/transitions/Assessment.ts"
+import * as Assessment from "../../../../src/node/gossip/replication/Assessment.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"

@@ -6,7 +6,7 @@ import * as Arr from "effect/Array"
 import type { GossipPull } from "../../../../src/node/gossip/Messages.ts"
 import { emptyTable } from "../../../../src/service/map/data/Table.ts"
 import { setOf } from "../Sets.ts"
-import { caughtUp, joining, type ScriptedNode } from "./ScriptedNode.ts"
+import { caughtUp, joining, type ScriptedNode } from "../transitions/ScriptedNode.ts"
 
 const pull = (node: ScriptedNode, fields: Partial<typeof GossipPull.Type> = {}, peer = "n2") =>
   node.receive(peer, { type: "gossip_pull", id: 1, buckets: [[1, 0, 0]], ...fields })[0] ?? assert.fail()

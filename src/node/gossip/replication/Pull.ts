@@ -22,8 +22,8 @@ import { andThen, boundsOf, type Pull, type PullTarget, type State, type Step, u
 import * as CatchUp from "./CatchUp.ts"
 import * as Freshness from "./Freshness.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Ingest from "./Ingest.ts"
-import * as Outbound from "./Outbound.ts"
+import * as Ingest from "../primitives/Ingest.ts"
+import * as Outbound from "../primitives/Outbound.ts"
 import * as Room from "./Room.ts"
 
 /** The bounds of the timeout for a request's first attempt. The lower bound is the same as TCP's (RFC 6298). */

@@ -22,8 +22,8 @@ import type { Link } from "../../runtime/cluster/Link.ts"
 import { shortList } from "../../text/Words.ts"
 import type { Page } from "../Messages.ts"
 import { type CatchUp, type Pull, type State, type Step, update } from "../State.ts"
-import * as Outbound from "./Outbound.ts"
-import * as Schedule from "./Schedule.ts"
+import * as Outbound from "../primitives/Outbound.ts"
+import * as Schedule from "../primitives/Schedule.ts"
 
 const start: CatchUp = {
   pulled: [],

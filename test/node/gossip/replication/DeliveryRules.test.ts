@@ -5,8 +5,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import { droppedCounts } from "../../../../src/node/api/Replicas.ts"
 import { name } from "../../../../src/node/gossip/Component.ts"
-import * as Delivery from "../../../../src/node/gossip/transitions/Delivery.ts"
-import * as LastCopy from "../../../../src/node/gossip/transitions/LastCopy.ts"
+import * as Delivery from "../../../../src/node/gossip/replication/Delivery.ts"
+import * as LastCopy from "../../../../src/node/gossip/replication/LastCopy.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import * as Slices from "../../../../src/node/runtime/contract/Slices.ts"
 import * as State from "../../../../src/node/runtime/step/State.ts"
@@ -21,7 +21,7 @@ import {
   peers,
   type ScriptedNode,
   times
-} from "./ScriptedNode.ts"
+} from "../transitions/ScriptedNode.ts"
 
 /** A peer acknowledges the node's last request or offer. */
 const acknowledge = (node: ScriptedNode, peer = "n2", durable = false) => {

@@ -14,7 +14,7 @@ import { maxSkewMs } from "../data/MeetingClock.ts"
 import * as Pages from "../data/Pages.ts"
 import type { Page } from "../Messages.ts"
 import { digestAsOf, type Lag, type Pull, type State, updateLease } from "../State.ts"
-import * as Schedule from "./Schedule.ts"
+import * as Schedule from "../primitives/Schedule.ts"
 
 /** For how long a proof keeps the node up to date. */
 export const leaseMs = 5000

@@ -2,10 +2,10 @@
  * The lease by which a node is current, its renewal, and the comparisons that bring proofs.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Freshness.ts"
+import { tooLargeLabels } from "../../../../src/node/gossip/replication/Freshness.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
-import { caughtUp, joining, leaving, only, outline, peers, ScriptedNode, times } from "./ScriptedNode.ts"
+import { caughtUp, joining, leaving, only, outline, peers, ScriptedNode, times } from "../transitions/ScriptedNode.ts"
 
 const ready = peers({ n2: true, n3: true })
 

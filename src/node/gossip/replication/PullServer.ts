@@ -22,7 +22,7 @@ import { countSent, digestAsOf, maxMessageBytes, type State, type Step, update }
 import * as Assessment from "./Assessment.ts"
 import * as CatchUp from "./CatchUp.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Ingest from "./Ingest.ts"
+import * as Ingest from "../primitives/Ingest.ts"
 
 /** A snapshot is dropped this long after its last request: longer than the largest page takes on the slowest link. */
 const snapshotTimeoutMs = 20_000

@@ -13,9 +13,9 @@ import type { Env } from "../../runtime/parts/Component.ts"
 import { type Page, send } from "../Messages.ts"
 import { type State, type Step, updateLease } from "../State.ts"
 import * as Freshness from "./Freshness.ts"
-import * as Outbound from "./Outbound.ts"
+import * as Outbound from "../primitives/Outbound.ts"
 import * as Pull from "./Pull.ts"
-import * as Schedule from "./Schedule.ts"
+import * as Schedule from "../primitives/Schedule.ts"
 
 /** The id of every renewal request. No real pull uses this id. */
 export const requestId = 0

@@ -39,8 +39,8 @@ import {
   updateDelivery
 } from "../State.ts"
 import * as LastCopy from "./LastCopy.ts"
-import * as Outbound from "./Outbound.ts"
-import * as VolatileCopies from "./VolatileCopies.ts"
+import * as Outbound from "../primitives/Outbound.ts"
+import * as VolatileCopies from "../primitives/VolatileCopies.ts"
 
 /** The retransmission timeout doubles at most this many times. */
 const maxBackoffExponent = 3

@@ -9,7 +9,7 @@
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { State } from "../State.ts"
-import * as Outbound from "./Outbound.ts"
+import * as Outbound from "../primitives/Outbound.ts"
 
 /** Whether this node has a complete copy of the data, and knows of a joiner that has not. */
 export const isNeededByJoiner = ({ initialSync, link, store }: State): boolean =>

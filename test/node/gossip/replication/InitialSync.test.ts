@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
-import { joining, leaving, peers, type ScriptedNode } from "./ScriptedNode.ts"
+import { joining, leaving, peers, type ScriptedNode } from "../transitions/ScriptedNode.ts"
 
 const [pair, noSources] = [["n1", "n2"], { sources: new Set<string>() }]
 const link = { ...peers({ n2: false }), ...noSources }

@@ -6,7 +6,7 @@ import * as Arr from "effect/Array"
 import { digestAsOf } from "../../../../src/node/gossip/State.ts"
 import { asTable, emptyTable } from "../../../../src/service/map/data/Table.ts"
 import { scan } from "../../../../src/service/map/data/Views.ts"
-import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Freshness.ts"
+import { tooLargeLabels } from "../../../../src/node/gossip/replication/Freshness.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
 import {
@@ -19,7 +19,7 @@ import {
   type ScriptedNode,
   type Setup,
   times
-} from "./ScriptedNode.ts"
+} from "../transitions/ScriptedNode.ts"
 
 const offer = (node: ScriptedNode, peer: string, fields = {}) => node.receive(peer, { type: "gossip_offer", ...fields })
 

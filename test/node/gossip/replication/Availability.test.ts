@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import { emptyTable } from "../../../../src/service/map/data/Table.ts"
 import { assertMentions } from "../../../Mentions.ts"
-import { caughtUp, joining, leaving, only, peers, type ScriptedNode, times } from "./ScriptedNode.ts"
+import { caughtUp, joining, leaving, only, peers, type ScriptedNode, times } from "../transitions/ScriptedNode.ts"
 
 const current = peers({ n2: true, n3: true })
 const stale = peers({ n2: "stale", n3: false })

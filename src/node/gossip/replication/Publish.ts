@@ -12,8 +12,8 @@ import * as Listed from "../data/Listed.ts"
 import * as Packed from "../data/Packed.ts"
 import { type State, type Step, update, updateMeetings } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Ingest from "./Ingest.ts"
-import * as Outbound from "./Outbound.ts"
+import * as Ingest from "../primitives/Ingest.ts"
+import * as Outbound from "../primitives/Outbound.ts"
 
 /**
  * The least time between two publishes. `itemCount` is the size of the previous batch or of the next batch, whichever
