@@ -17,8 +17,11 @@ import { Self } from "./Self.ts"
 import type { Stepper, Taken } from "./Stepper.ts"
 import type { Timer } from "./Timer.ts"
 
-/** Applies the effects of a step. With `awaitsJournal: false`, it does not wait for the fsync. */
-export type Apply = (taken: Taken, awaitsJournal?: boolean) => Effect.Effect<void>
+/**
+ * Applies the effects of a step. With `awaitsJournal: false`, it does not wait for the fsync. It sends only `messages`,
+ * by default all messages of the step.
+ */
+export type Apply = (taken: Taken, awaitsJournal?: boolean, messages?: Taken["turn"]["messages"]) => Effect.Effect<void>
 
 const wakes = ({ after, before }: Taken): boolean => awakeSince(after) !== awakeSince(before)
 
@@ -56,7 +59,7 @@ export const make = Effect.fnUntraced(function* (
     if (movesTickEarlier(taken)) yield* timer.restart
   })
 
-  return (taken, awaitsJournal = true) => {
+  return (taken, awaitsJournal = true, messages = taken.turn.messages) => {
     const { after, before, turn } = taken
     observe(before, turn, after, parts)
     // The counters are updated directly, not through one Effect each, because nearly every message between nodes
@@ -67,7 +70,7 @@ export const make = Effect.fnUntraced(function* (
       transport.onHealth?.(after.health, components)
     }
     // A failed `send` stops the node even under a `tell`, because the state already treats the messages as sent.
-    const sent = turn.messages.length === 0 ? Effect.void : supervise(PlainData.send(transport, turn.messages))
+    const sent = messages.length === 0 ? Effect.void : supervise(PlainData.send(transport, messages))
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && !movesTickEarlier(taken)
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)

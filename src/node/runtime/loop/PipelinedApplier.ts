@@ -54,7 +54,7 @@ export const make = Effect.fnUntraced(function* (
     const { turn } = taken
     const refusals = turn.messages.filter(isRefusal)
     const messages = turn.messages.filter((message) => !isRefusal(message))
-    const effects = apply({ ...taken, turn: { ...turn, messages } }, false)
+    const effects = apply(taken, false, messages)
     latest = yield* fork(supervise(afterCommit(effects, latest)))
     // A refusal promises nothing, so it need not wait for a disk that may hang. Its client can then ask another node.
     if (refusals.length > 0) yield* supervise(PlainData.send(transport, refusals))
