@@ -135,14 +135,11 @@ export const layer = (
           return initialSync.unlessFound("LocalNode.has", lookup, (isFound) => isFound)
         },
         status,
-        ready: Effect.all(
-          [
-            AvailabilityNow.until(self, ref, (found) => hasCaughtUp(found) && found.isDiskStalled !== true),
-            running(self, "LocalNode.ready"),
-            getState
-          ],
-          { discard: true }
-        )
+        ready: Effect.gen(function* () {
+          yield* AvailabilityNow.until(self, ref, (found) => hasCaughtUp(found) && found.isDiskStalled !== true)
+          yield* running(self, "LocalNode.ready")
+          yield* getState
+        })
       }
     })
   )
