@@ -10,7 +10,7 @@ import * as Failures from "../checker/Failures.ts"
 import type { Finding } from "../checker/Finding.ts"
 import * as HungNodes from "../checker/HungNodes.ts"
 import * as LostKeys from "../checker/linearizable/LostKeys.ts"
-import * as SharedState from "../checker/set/SharedState.ts"
+import { sharedStateKind } from "../checker/propagation/Traceability.ts"
 import * as Faults from "../faults/Fault.ts"
 
 /** The part of a run that only a folder of `--out` has. */
@@ -28,7 +28,7 @@ export const isFault = Schema.is(Schema.Struct({ fault: Faults.schema }))
 /** Whether an entry of `findings` has failed the run, by a rule that `judge` does not apply again. */
 export const isFinding = Schema.is(
   Schema.Struct({
-    kind: Schema.Literals([HungNodes.kind, LostKeys.kind, SharedState.kind, Failures.noFinalRead, Failures.stuck]),
+    kind: Schema.Literals([HungNodes.kind, LostKeys.kind, sharedStateKind, Failures.noFinalRead, Failures.stuck]),
     text: Schema.String,
     count: Schema.Int,
     fails: Schema.Literal(true),

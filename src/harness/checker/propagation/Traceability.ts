@@ -9,9 +9,11 @@ import { constTrue } from "effect/Function"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
 import type { History } from "../../history/History.ts"
-import * as SharedState from "../set/SharedState.ts"
 import { type BroadcastOperation, lastReads } from "./LastReads.ts"
 import { carriages, type Courses } from "./Propagation.ts"
+
+/** The kind of the finding that nodes got values without a message. set/SharedState.ts makes it. */
+export const sharedStateKind = "shared-state"
 
 /** A broadcast run, with the trace of its messages. */
 interface Run {
@@ -66,7 +68,7 @@ const hasRefused = (history: History, node: string, id: string): boolean =>
 /** The reason if a node's last read shows a value that no message has delivered to that node. */
 const checkReads = ({ courses, history, verdict }: Run): string | undefined => {
   // Advice on the fields of messages would mislead.
-  if (verdict.signature?.includes(SharedState.kind) === true) return "nodes got values without a message"
+  if (verdict.signature?.includes(sharedStateKind) === true) return "nodes got values without a message"
   const partial = [...courses.byKey].filter(([, { lessons }]) => lessons.size < history.nodes.length)
   // A single node has no gossip that the trace could miss.
   if (history.nodes.length === 1 || partial.length === 0) return undefined

@@ -11,10 +11,8 @@ import type { History, Operation } from "../../history/History.ts"
 import * as Pending from "../../history/Pending.ts"
 import { asAt } from "../Failures.ts"
 import * as Finding from "../Finding.ts"
+import { sharedStateKind } from "../propagation/Traceability.ts"
 import type { SetOperations } from "./SetFull.ts"
-
-/** The kind of finding for a value that has reached a node without a message. */
-export const kind = "shared-state"
 
 /** The proof that a node got a value without a message. */
 interface Leak {
@@ -78,5 +76,5 @@ export const find = <Op extends Operation>(
   }
   const leaks = [...lastReads.values()].flatMap(findLeak)
   const others = leaks.slice(1).map(({ read }) => read.node)
-  return Finding.report(kind, leaks, (leak) => describe(leak, others), 1)
+  return Finding.report(sharedStateKind, leaks, (leak) => describe(leak, others), 1)
 }
