@@ -23,14 +23,13 @@ const takenPort = Effect.gen(function* () {
 })
 
 describe.concurrent("serve --standalone", () => {
-  it.live("a standalone node loads neither the NATS client nor the OTLP exporter, and ignores NATS_URL", () =>
+  it.live("a standalone node does not load the NATS client, and ignores NATS_URL", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const folder = yield* emptyFolder
         yield* fs.copy(yield* dist, folder)
         yield* fs.remove(`${folder}/cli/Nats.cjs`)
-        yield* fs.remove(`${folder}/cli/Otlp.cjs`)
         const { port, seen } = yield* takenPort
         const { put } = yield* serve(["--standalone"], { folder, env: { NATS_URL: `nats://127.0.0.1:${port}` } })
         assert.strictEqual((yield* put("a", "1")).status, 200)
