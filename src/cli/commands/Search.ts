@@ -124,7 +124,7 @@ const checkFlags = Effect.fnUntraced(function* (given: ParsedFlags) {
 
 /** The space of scenarios that the search chooses from, given the settings that the flags fix. */
 const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
-  const { latency_dist, nemesis, publish, seed, service_faults, topology } = given
+  const { latency_dist, nemesis, publish, seed, service_faults, topology, workload } = given
   const clients = given.concurrency === undefined ? undefined : TestFlags.parseConcurrency(given.concurrency)
   const fixed: Swarm.Settings = {
     ...Record.filter(Struct.pick(given, numberFlags), Predicate.isNumber),
@@ -134,7 +134,7 @@ const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
     ...(publish && { publish }),
     service_faults
   }
-  return { fixed, nemesis, seed, clientsPerNode: clients?.isPerNode === true ? clients.count : undefined }
+  return { workload, fixed, nemesis, seed, clientsPerNode: clients?.isPerNode === true ? clients.count : undefined }
 }
 
 /** The script of the run with this index. */
