@@ -479,10 +479,11 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
   const removeKey = Effect.fnUntraced(function* (entry: Pick<Entry<A>, "key" | "node">) {
     // An announcement may hide a value that was put under the same key. Removing that value counts.
     const entries = entry.node === undefined ? [entry] : yield* map.entries(entry.key)
-    if (entries.every(({ node }) => node !== undefined)) return 0
-    if (remover === undefined) return yield* Effect.as(map.remove(entry.key), 1)
+    const count = entries.some(({ node }) => node === undefined) ? 1 : 0
+    // The key is removed even if it shows no stored value, because a mask may hide one.
+    if (remover === undefined) return yield* Effect.as(map.remove(entry.key), count)
     const removal = yield* remover.remove(entry.key, [])
-    return removal?.removed === true ? 1 : 0
+    return removal?.removed === true ? count : 0
   })
   const withoutValues = Stream.map(map.list(prefix), ({ key, node }) => (node === undefined ? { key } : { key, node }))
   // Concurrent removals share their steps and their fsync.
