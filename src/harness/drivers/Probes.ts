@@ -15,6 +15,7 @@ import { isTimedOut } from "../history/OperationCause.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
 import type { AskedWithin } from "../world/clients/Clients.ts"
 import type { Time } from "../world/time/Time.ts"
+import * as Conclusion from "../world/clients/Conclusion.ts"
 
 /** A request that a node must answer. */
 export interface Probe<Op extends Operation> {
@@ -141,7 +142,12 @@ export const run = <Op extends Operation>(
     const reply = replies.findLast((one) => one !== undefined)
     if (reply === undefined) return attempt
     const { client, completed, final, invoked, node } = operation
-    return { probe, asked, reply, operation: asked.conclude({ client, completed, final, invoked, node }, reply) }
+    return {
+      probe,
+      asked,
+      reply,
+      operation: Conclusion.conclude(asked, { client, completed, final, invoked, node }, reply)
+    }
   }
 
   /**
@@ -181,7 +187,7 @@ export const run = <Op extends Operation>(
     for (const probe of round) {
       const asked = probe.draw()
       const conclude: Asked<Op>["conclude"] = (circumstances, reply) => {
-        const attempt = { probe, asked, reply, operation: asked.conclude(circumstances, reply) }
+        const attempt = { probe, asked, reply, operation: Conclusion.conclude(asked, circumstances, reply) }
         note(attempt)
         if (attempts.push(attempt) === round.length) time.after(0, endRound)
         return attempt.operation

@@ -15,6 +15,7 @@ import type { Cause } from "../../history/Inputs.ts"
 import * as Pending from "../../history/Pending.ts"
 import type { Frame } from "../network/Network.ts"
 import { Replies } from "../../history/Replies.ts"
+import * as Conclusion from "./Conclusion.ts"
 import type { Asked, Circumstances, Session, Turn } from "./Session.ts"
 import type { Time } from "../time/Time.ts"
 import * as SlotPicker from "./SlotPicker.ts"
@@ -361,7 +362,11 @@ export class Clients<Op extends Operation> {
     this.#open.add(open)
     const end = (asked: Asked<Op>, reply: Wire.RawBody | undefined) => {
       this.#open.delete(open)
-      const operation = asked.conclude({ client: name, node, final, invoked, completed: this.#time.now }, reply)
+      const operation = Conclusion.conclude(
+        asked,
+        { client: name, node, final, invoked, completed: this.#time.now },
+        reply
+      )
       if (reply === undefined) this.#retire(client)
       if (operation.reply !== undefined) this.#replies.keep(operation.reply)
       this.operations.push(operation)
