@@ -67,6 +67,20 @@ it.live("spread waits for a slow reader, which after Ctrl-C gets every finished 
   )
 )
 
+it.live("after Ctrl-C, spread gives up on a reader that has stalled, and says that its output is incomplete", () =>
+  live(
+    Effect.gen(function* () {
+      const args = spread("--node-count 3 --values 1000000 --json")
+      const { exitCode, pid, stderr, stdout } = yield* spawn(Stream.empty, { args })
+      const pull = yield* Stream.toPull(stdout)
+      yield* pull
+      process.kill(pid, "SIGINT")
+      assertMentions(yield* text(stderr), "interrupted", "incomplete")
+      assert.strictEqual(Number(yield* exitCode), 130)
+    })
+  )
+)
+
 it.live("after Ctrl-C, a slow reader of simulate gets every finished run, and the summary", () =>
   live(
     Effect.gen(function* () {

@@ -14,8 +14,11 @@ import * as MutableList from "effect/MutableList"
 /** A pipe takes up to 4,096 bytes whole or not at all. So even a reader that stalls gets no half row. */
 const maxPieceLength = 4000
 
-/** After a signal, a reader that takes nothing for this long is given up, so that the process ends within a second. */
-const stallTimeout = "500 millis"
+/**
+ * After a signal, a reader that takes no piece for this long is given up, so that the process ends. A pipe takes the next
+ * piece only when its reader has freed 4 KiB, so this is enough for a reader of 2 kB a second.
+ */
+const stallTimeout = "2 seconds"
 
 /** Splits a text at line feeds into pieces of about `maxPieceLength`. A longer line is a piece of its own. */
 function* splitIntoPieces(text: string): Generator<string> {
@@ -76,6 +79,8 @@ const awaitWhileRead = Effect.fnUntraced(function* (backlog: Backlog) {
     writtenCount = backlog.writtenCount
     yield* Effect.timeoutOption(Effect.interruptible(backlog.drained.await), stallTimeout)
   }
+  if (backlog.drained.isOpen()) return
+  yield* Console.error(`maelstrom-gossip: the output is incomplete, because its reader has stalled for ${stallTimeout}`)
 })
 
 /**
