@@ -15,8 +15,8 @@ import * as MutableList from "effect/MutableList"
 const maxPieceLength = 4000
 
 /**
- * After a signal, a reader that takes no piece for this long is given up, so that the process ends. A pipe takes the next
- * piece only when its reader has freed 4 KiB, so this is enough for a reader of 2 kB a second.
+ * After a signal, a reader that takes no piece for this long is given up, so that the process ends. A pipe takes the
+ * next piece only when its reader has freed 4 KiB, so this is enough for a reader of 2 kB a second.
  */
 const stallTimeout = "2 seconds"
 

@@ -18,7 +18,7 @@ import * as Finding from "./Finding.ts"
 export const kind = "hung-node"
 
 /** How long before the end of the run the last reply must have been. */
-const minSilenceMs = 10_000
+const minUnansweredMs = 10_000
 
 /**
  * Whether timeouts prove nothing in this run, or are judged elsewhere. After a fault a correct node may back off for
@@ -40,7 +40,7 @@ const lastCompleted = (operations: ReadonlyArray<Operation>): number =>
 
 /** The hang of the node that got these requests, if it last replied at `lastReplyAt` in a run that ended at `endAt`. */
 const findHang = (requests: ReadonlyArray<Operation>, lastReplyAt: number, endAt: number): Hang | undefined => {
-  if (endAt - lastReplyAt < minSilenceMs) return undefined
+  if (endAt - lastReplyAt < minUnansweredMs) return undefined
   const unanswered = requests.filter((one) => isTimedOut(one) && one.invoked >= lastReplyAt)
   const [first] = unanswered
   const second = unanswered.find((one) => one !== first && one.invoked >= (first?.completed ?? Infinity))

@@ -1,7 +1,7 @@
 /**
  * The messages of a round that can have an effect, a block at a time.
  *
- * Most messages have none: a push goes to a peer that has the value, or a request to a peer that lacks it. Dropping
+ * Most messages have none: a push goes to a peer that has the value, or a request to a peer that lacks it. Skipping
  * those in a loop of its own, without a branch on the peer's status, makes a round about twice as fast: the processor
  * mispredicts nothing, and loads many statuses at once.
  */
@@ -21,10 +21,10 @@ export const statusSetOf = (...statuses: ReadonlyArray<number>): StatusSet =>
 /** A block of contacts, in the order in which they were chosen. */
 export class Contacts {
   /** For each contact: the position of its sender in the list of senders, and its peer. */
-  readonly positions: Array<number> = []
+  readonly senderPositions: Array<number> = []
   readonly peers: Array<number> = []
   count = 0
-  /** How many messages the block's senders have sent, including those that were dropped. */
+  /** How many messages the block's senders have sent, including those that can have no effect. */
   messages = 0
   readonly #choice: PeerChoice
   readonly #statuses: Uint8Array
@@ -38,8 +38,8 @@ export class Contacts {
    * Chooses peers for `senders` from the position `start` on, and keeps the peers whose status is `wanted`. Returns the
    * position at which the next block starts.
    */
-  fill(senders: Int32Array, start: number, wanted: StatusSet, nowMs: number): number {
-    const { peers, positions } = this
+  chooseNextBlock(senders: Int32Array, start: number, wanted: StatusSet, nowMs: number): number {
+    const { peers, senderPositions } = this
     const choice = this.#choice
     const statuses = this.#statuses
     let count = 0
@@ -49,7 +49,7 @@ export class Contacts {
       const peerCount = choice.choose(senders[position] ?? 0, noIndex, nowMs)
       for (let at = 0; at < peerCount; at++) {
         const peer = choice.peers[at] ?? 0
-        positions[count] = position
+        senderPositions[count] = position
         peers[count] = peer
         count += (wanted >> (statuses[peer] ?? 0)) & 1
       }

@@ -41,8 +41,8 @@ export interface Result {
   readonly outcomes: ReadonlyArray<Outcome>
   /**
    * The figures over all values: `coverage`, `coverage_median`, `reached_all`, `messages_per_node`, `arrival_mean`,
-   * `arrival_last`, `hops`, `last_round`, `to_50_ms`, `to_99_ms` and `to_99_9_ms`. A figure that no value has is absent.
-   * `coverage_median` is one number, which stands in its `mean`, `min` and `max`.
+   * `arrival_last`, `hops`, `last_round`, `to_50_ms`, `to_99_ms` and `to_99_9_ms`. A figure that no value has is
+   * absent. `coverage_median` is one number, which stands in its `mean`, `min` and `max`.
    */
   readonly figures: Readonly<Record<string, Measure>>
   readonly curve: Curve
@@ -97,7 +97,7 @@ export const spread: (options?: Options) => Effect.Effect<Result, InvalidOptions
   options: Options = {}
 ) {
   const planned = yield* plan(options)
-  yield* Memory.check([planned], { keptCount: 1 })
+  yield* Memory.check([planned], { concurrentRunCount: 1 })
   const { cappedCount, curve, outcomes } = yield* collect(planned)
   return { outcomes, figures: Figures.measure(outcomes), curve, cappedCount }
 })
@@ -152,7 +152,7 @@ export const compare: <E = never, R = never>(
       Effect.map((planned) => ({ ...planned, variant }))
     )
   )
-  yield* Memory.check(runs, { keptCount: runs.length })
+  yield* Memory.check(runs, { concurrentRunCount: runs.length })
   const results = yield* Effect.forEach(runs, (one) =>
     Effect.map(collect(one), ({ outcomes, ...totals }) => ({
       summary: Summary.make(one.variant, outcomes, totals),

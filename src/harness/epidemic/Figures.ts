@@ -20,7 +20,10 @@ const measureMean = (numbers: ReadonlyArray<number>): Measure => {
   return { ...plain, standardError: Math.sqrt(variance / runs) }
 }
 
-/** Of two middle numbers it takes the lower. If half of the values die out, their mean would describe no value. */
+/**
+ * The median, which stands in the fields `mean`, `min` and `max`. Of two middle numbers it takes the lower: if half of
+ * the values die out, the mean of those two would describe no value.
+ */
 const measureMedian = (numbers: ReadonlyArray<number>): Measure => {
   const median = Float64Array.from(numbers).toSorted()[(numbers.length - 1) >> 1] ?? 0
   return { mean: median, min: median, max: median, runs: numbers.length }

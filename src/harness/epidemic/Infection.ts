@@ -3,7 +3,8 @@
  * this module, and differ only in who sends to whom, and when.
  *
  * A node is an index into a few arrays, and a message is never built. Only a value's first arrival at a node has an
- * effect, so a message is queued only if it is due before all earlier messages to that node, as in Dijkstra's algorithm.
+ * effect, so a message is queued only if it is due before all earlier messages to that node, as in Dijkstra's
+ * algorithm.
  */
 import { noIndex } from "../../node/gossip/data/Sample.ts"
 import { randomIndex } from "../../node/runtime/environment/RandomIndex.ts"
@@ -14,13 +15,13 @@ import { deadCountOf, type Resolved } from "./Resolved.ts"
 import type { Outcome } from "./Outcome.ts"
 import type { Tally } from "./Tally.ts"
 
-/** The arrival time of a node for which it has not been drawn yet whether it is dead. */
-const untouched = Infinity
+/** A marker in `#arrivalMs`: it is not decided yet whether the node is dead for the current value. */
+const livenessUnknown = Infinity
 
-/** The arrival time of a live node that has no copy of the value, neither received nor in flight. */
+/** A marker: a live node that has no copy of the value, neither received nor in flight. */
 const unreached = Number.MAX_VALUE
 
-/** The arrival time of a dead node. */
+/** A marker: a dead node. */
 const dead = -1
 
 /** The state of the current value. It is mutable, and is reused for the next value, because of its size. */
@@ -38,17 +39,17 @@ export class Infection {
   readonly #arrivalMs: Float64Array
   readonly #senders: Int32Array
   readonly #hops: Int32Array
-  /** The nodes that are not `untouched`. Only those are reset, so a value that dies out early costs little. */
+  /** The nodes whose liveness is known. Only those are reset, so a value that dies out early costs little. */
   readonly #touched: Int32Array
   #touchedCount = 0
-  #untouchedDeadCount = 0
+  #unknownDeadCount = 0
 
   constructor(options: Resolved, random: FastRng, tally: Tally) {
     const { node_count } = options
     this.#options = options
     this.#random = random
     this.#tally = tally
-    this.#arrivalMs = new Float64Array(node_count).fill(untouched)
+    this.#arrivalMs = new Float64Array(node_count).fill(livenessUnknown)
     this.#senders = new Int32Array(node_count)
     this.#hops = new Int32Array(node_count)
     this.#touched = new Int32Array(node_count)
@@ -57,7 +58,7 @@ export class Infection {
   /** Gives the value to a random node, and returns that node. It is alive: the dead nodes are drawn from the others. */
   begin(): number {
     const first = randomIndex(this.#random, this.#options.node_count)
-    this.#untouchedDeadCount = deadCountOf(this.#options)
+    this.#unknownDeadCount = deadCountOf(this.#options)
     this.#touched[this.#touchedCount++] = first
     this.#schedule(first, 0, noIndex, 0)
     return first
@@ -65,7 +66,7 @@ export class Infection {
 
   /** Whether a node is alive for this value. That is drawn when it is first asked. */
   isAlive(node: number): boolean {
-    if (this.#arrivalMs[node] === untouched) this.#drawLiveness(node)
+    if (this.#arrivalMs[node] === livenessUnknown) this.#drawLiveness(node)
     return this.#arrivalMs[node] !== dead
   }
 
@@ -117,7 +118,7 @@ export class Infection {
   /** Ends the value at this time, drops what is still in flight, and resets the nodes for the next value. */
   finish(endMs: number, messages: number, lastRound?: number): Outcome {
     while (this.#queue.size > 0) this.#queue.pop()
-    for (let at = 0; at < this.#touchedCount; at++) this.#arrivalMs[this.#touched[at] ?? 0] = untouched
+    for (let at = 0; at < this.#touchedCount; at++) this.#arrivalMs[this.#touched[at] ?? 0] = livenessUnknown
     this.#touchedCount = 0
     const outcome = this.#tally.finishValue(this.value, messages, lastRound)
     this.value++
@@ -134,9 +135,9 @@ export class Infection {
 
   /** It samples without replacement, so the number of dead nodes is exact. */
   #drawLiveness(node: number): void {
-    const untouchedCount = this.#options.node_count - this.#touchedCount
-    const isDead = this.#untouchedDeadCount > 0 && this.#random.flipCoin(this.#untouchedDeadCount / untouchedCount)
-    if (isDead) this.#untouchedDeadCount--
+    const unknownCount = this.#options.node_count - this.#touchedCount
+    const isDead = this.#unknownDeadCount > 0 && this.#random.flipCoin(this.#unknownDeadCount / unknownCount)
+    if (isDead) this.#unknownDeadCount--
     this.#touched[this.#touchedCount++] = node
     this.#arrivalMs[node] = isDead ? dead : unreached
   }

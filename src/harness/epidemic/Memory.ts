@@ -27,9 +27,9 @@ const maxNeighbours = 500_000_000
 const bytesPer = {
   thread: 16 * 2 ** 20,
   value: 400,
-  /** A message in flight, and what it adds if no other message is due in the same ms. */
+  /** A message in flight, and the queue's extra bytes for each distinct arrival time. */
   message: 16,
-  loneMessage: 250,
+  queueBucket: 250,
   /** With a user's `Peers` or policy, and what a `Peers` adds on a graph. */
   namedNode: 150,
   nodeOnGraph: 440,
@@ -48,7 +48,7 @@ const estimateQueueBytes = (options: Resolved): number => {
   if (latency_dist === "constant") return node_count * bytesPer.message * (zones === undefined ? 1 : 2)
   // Few messages share their ms if the latencies are many ms apart.
   const loneShare = Math.min(1, maxLatency(options) / 1000)
-  return node_count * (3 * bytesPer.message + loneShare * bytesPer.loneMessage)
+  return node_count * (3 * bytesPer.message + loneShare * bytesPer.queueBucket)
 }
 
 /** A policy's headers, and the state of a user's own `Peers`, are not counted. */
@@ -63,15 +63,15 @@ const estimateClusterBytes = (run: Run): number => estimateQueueBytes(run.option
 
 /** What {@link check} needs to know besides the runs. */
 export interface Options {
-  /** Of how many runs the values are kept at the same time. */
-  readonly keptCount: number
+  /** How many runs hold their outcomes in memory at once. */
+  readonly concurrentRunCount: number
   /** Default: the limit of this thread. */
   readonly heapBytes?: number
 }
 
 /** Fails if a graph is too large, or if the largest cluster and the values that are kept exceed the heap. */
 export const check: (runs: ReadonlyArray<Run>, options: Options) => Effect.Effect<void, InvalidOptions> =
-  Effect.fnUntraced(function* (runs, { heapBytes = HeapLimit.current().oldBytes, keptCount }) {
+  Effect.fnUntraced(function* (runs, { heapBytes = HeapLimit.current().oldBytes, concurrentRunCount }) {
     const [largest] = runs.toSorted((a, b) => estimateClusterBytes(b) - estimateClusterBytes(a))
     const neighbourCount = runs.reduce((most, { options }) => Math.max(most, countNeighbours(options)), 0)
     if (neighbourCount > maxNeighbours) {
@@ -83,13 +83,13 @@ export const check: (runs: ReadonlyArray<Run>, options: Options) => Effect.Effec
     }
     if (largest === undefined) return
     const valueCounts = runs.map(({ options }) => options.values).toSorted((a, b) => b - a)
-    const keptValues = Num.sumAll(valueCounts.slice(0, keptCount))
+    const keptValues = Num.sumAll(valueCounts.slice(0, concurrentRunCount))
     const valueBytes = bytesPer.value * keptValues
     const neededBytes = Math.ceil(bytesPer.thread + valueBytes + estimateClusterBytes(largest))
     if (neededBytes <= heapBytes) return
     const enoughMebibytes = Math.ceil((1.5 * neededBytes) / 2 ** 20)
     const nodes = plural(largest.options.node_count, "node", "nodes")
-    const variantCount = Math.min(keptCount, runs.length)
+    const variantCount = Math.min(concurrentRunCount, runs.length)
     const values = plural(keptValues, "value", "values") + (variantCount > 1 ? ` of ${variantCount} variants` : "")
     return yield* refuse(
       valueBytes > neededBytes / 2 ? "values" : "node_count",

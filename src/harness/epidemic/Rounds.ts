@@ -118,10 +118,10 @@ export class Rounds implements Mode {
     const contacts = this.#contacts
     const senders = this.#activeNodes.subarray(0, this.#activeCount)
     for (let start = 0; start < senders.length;) {
-      start = contacts.fill(senders, start, this.#pushedStatuses, nowMs)
+      start = contacts.chooseNextBlock(senders, start, this.#pushedStatuses, nowMs)
       this.#messages += contacts.messages
       for (let at = 0; at < contacts.count; at++) {
-        const position = contacts.positions[at] ?? 0
+        const position = contacts.senderPositions[at] ?? 0
         const peer = contacts.peers[at] ?? 0
         const isDelivered = this.#infection.send(senders[position] ?? 0, peer, nowMs)
         if (!isDelivered) continue
@@ -135,10 +135,10 @@ export class Rounds implements Mode {
     const contacts = this.#contacts
     const senders = this.#pullers.subarray(0, this.#pullerCount)
     for (let start = 0; start < senders.length;) {
-      start = contacts.fill(senders, start, answering, nowMs)
+      start = contacts.chooseNextBlock(senders, start, answering, nowMs)
       this.#messages += contacts.messages
       for (let at = 0; at < contacts.count; at++) {
-        this.#answer(senders[contacts.positions[at] ?? 0] ?? 0, contacts.peers[at] ?? 0, nowMs)
+        this.#answer(senders[contacts.senderPositions[at] ?? 0] ?? 0, contacts.peers[at] ?? 0, nowMs)
       }
     }
   }

@@ -51,7 +51,8 @@ const overloadOf = ({ findings, overload }: Outline): ReadonlyArray<Warning> =>
 
 /**
  * The warnings of some runs: flaws, why a verdict is unknown, the findings of runs that passed, faults that had no
- * effect, and an overloaded machine. Each sentence says how many runs it concerns. `shown` is a run whose whole report follows.
+ * effect, and an overloaded machine. Each sentence says how many runs it concerns. `shown` is a run whose whole report
+ * follows.
  */
 export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyArray<string> => {
   const all = outlines.flatMap((outline) => {

@@ -48,8 +48,8 @@ const post = async (
   signal.throwIfAborted()
   // Under NODE_USE_ENV_PROXY or --use-env-proxy, Node.js gives the proxy's variables only to its global agents.
   const agent = new Agent({ ca, cert, key, proxyEnv: https.globalAgent.options.proxyEnv })
-  // A request gets its socket only once a proxy's tunnel is ready. Until then, and if the proxy refuses, Node.js neither
-  // closes that socket at an abort nor always listens for its errors.
+  // A request gets its socket only once a proxy's tunnel is ready. Until then, and if the proxy refuses, Node.js
+  // neither closes that socket at an abort nor always listens for its errors.
   const connect = agent.createConnection.bind(agent)
   agent.createConnection = (options, callback) => {
     const socket = connect(options, callback)

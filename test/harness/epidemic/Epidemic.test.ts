@@ -310,7 +310,7 @@ describe("options", () => {
     Effect.gen(function* () {
       const options = yield* resolve({ node_count: 10_000_000, topology: "grid" })
       const check = (provided: object, heapBytes: number) =>
-        Memory.check([{ options, provided }], { keptCount: 1, heapBytes })
+        Memory.check([{ options, provided }], { concurrentRunCount: 1, heapBytes })
       const { message } = yield* Effect.flip(check({ peers: yield* Effect.provide(Peers, Peers.layer) }, 2 ** 32))
       yield* check({ peers: {} }, Number(/max-old-space-size=(\d+)/.exec(message)?.[1]) * 2 ** 20)
       // Without a user's Peers, the graph is not on the heap.

@@ -3,8 +3,8 @@
  *
  * One value in Maelstrom's `lin-kv` service, the root, holds the most recently used lists. A node reads the root,
  * applies the transaction to its copy, and commits by compare-and-set. On a conflict it retries. In the background,
- * older lists are archived under keys of their own, so that the root stays small. A list can change only in the root, so the
- * compare-and-set also proves that the lists which the node has read from the archive are still up to date.
+ * older lists are archived under keys of their own, so that the root stays small. A list can change only in the root,
+ * so the compare-and-set also proves that the lists which the node has read from the archive are still up to date.
  *
  * Survives every fault of the nodes and between them, because they are stateless. If the service is unreachable, a
  * request fails, and the transaction may or may not have committed. Messages to and from the service must not be

@@ -47,7 +47,8 @@ export const drawOther = (random: Random.Random, size: number, self: number): nu
  * others. A fraction is rounded up, and a negative count or NaN chooses none.
  *
  * This is Floyd's algorithm, in the variant that also makes every order equally likely. It draws one number an index.
- * A large sample needs `size` integers of scratch space, whose contents do not matter. A frequent caller passes its own.
+ * A large sample needs `size` integers of scratch space, whose contents do not matter. A frequent caller passes its
+ * own.
  */
 export const drawIndices = (
   random: Random.Random,
