@@ -32,7 +32,7 @@ const commands = Command.withSubcommands(CommandLine.root, [
     group: "To study gossip",
     commands: [
       summarize(simulate, "Simulates a cluster under faults, in virtual time"),
-      summarize(spread, "Follows values through millions of nodes, by forwarding or in rounds"),
+      summarize(spread, "Follows values through millions of nodes, also in rounds"),
       summarize(play, "Opens a cluster in the browser, to break it by hand"),
       summarize(plan, "Finds the settings with the fewest messages")
     ]
