@@ -20,7 +20,6 @@ import manifest from "../../../package.json" with { type: "json" }
 import * as ConditionLog from "../../node/runtime/diagnostics/ConditionLog.ts"
 import { quoteAfterColon } from "../../node/text/Untrusted.ts"
 import { plural } from "../../node/text/Words.ts"
-import * as Exporter from "./Exporter.ts"
 import type { Period, Snapshot } from "./MetricData.ts"
 import { rename } from "./Names.ts"
 import type { OtelConfig } from "./OtelConfig.ts"
@@ -67,7 +66,9 @@ const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConf
  * Makes the function that attempts an export, and logs the outcome. If the data may be sent again, that function
  * returns the collector's `Retry-After` in ms, or 0 without one.
  */
-const makeSend = (config: OtelConfig) => {
+const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
+  // The exporter loads Node's TLS and zlib, which take megabytes that a node without a collector need not spend.
+  const Exporter = yield* Effect.promise(() => import("./Exporter.ts"))
   const { origin } = new URL(config.url)
   const outage = ConditionLog.make()
   const rejection = ConditionLog.make()
@@ -103,7 +104,7 @@ const makeSend = (config: OtelConfig) => {
       return Effect.as(warn(kind, reason), 0)
     })
   )
-}
+})
 
 /**
  * Exports the metrics of a node periodically, and a last time when the scope closes. `cluster` is undefined for a
@@ -114,7 +115,7 @@ export const start = Effect.fnUntraced(function* (
   metrics: Metric.MetricRegistry,
   cluster: string | undefined
 ) {
-  const send = makeSend(withIdentity(config, cluster))
+  const send = yield* makeSend(withIdentity(config, cluster))
   const snapshot = Effect.sync(() => Metric.snapshotUnsafe(Context.make(Metric.MetricRegistry, rename(metrics, ""))))
   let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
   const isDelta = config.temporality === "delta"
