@@ -38,9 +38,16 @@ interface Hang {
 const lastCompleted = (operations: ReadonlyArray<Operation>): number =>
   operations.reduce((last, { completed }) => Math.max(last, completed), -Infinity)
 
-/** The hang of the node that got these requests, if it last replied at `lastReplyAt` in a run that ended at `endAt`. */
-const findHang = (requests: ReadonlyArray<Operation>, lastReplyAt: number, endAt: number): Hang | undefined => {
-  if (endAt - lastReplyAt < minUnansweredMs) return undefined
+/**
+ * The latest time of a node's last reply at which the node can count as hung. The quiet period may have no requests, and
+ * then proves nothing. So the clients must also have waited in vain for 10 s, or for half of a shorter run.
+ */
+const latestHangAt = (endAt: number, lastCompletedAt: number): number =>
+  Math.min(endAt - minUnansweredMs, lastCompletedAt - Math.min(minUnansweredMs, lastCompletedAt / 2))
+
+/** The hang of the node that got these requests, if it last replied at `lastReplyAt`, and no later than `latestAt`. */
+const findHang = (requests: ReadonlyArray<Operation>, lastReplyAt: number, latestAt: number): Hang | undefined => {
+  if (lastReplyAt > latestAt) return undefined
   const unanswered = requests.filter((one) => isTimedOut(one) && one.invoked >= lastReplyAt)
   const [first] = unanswered
   const second = unanswered.find((one) => one !== first && one.invoked >= (first?.completed ?? Infinity))
@@ -53,6 +60,7 @@ export const find = (history: History): ReadonlyArray<Finding.Finding> => {
   const { lastRequestsAt, operations, silences = [] } = history
   const ignored = new Set(silences.map(({ node }) => node))
   const endAt = Math.max(lastRequestsAt, lastCompleted(operations))
+  const latestAt = latestHangAt(endAt, lastCompleted(operations))
   const lastTimelyReplyAt = (requests: ReadonlyArray<Operation>): number =>
     lastCompleted(requests.filter((one) => !isTimedOut(one)))
   const asked = Map.groupBy(
@@ -60,7 +68,7 @@ export const find = (history: History): ReadonlyArray<Finding.Finding> => {
     ({ node }) => node
   )
   // Only the messages show late replies. They are searched only if some node is suspected.
-  const suspects = [...asked.values()].filter((requests) => findHang(requests, lastTimelyReplyAt(requests), endAt))
+  const suspects = [...asked.values()].filter((requests) => findHang(requests, lastTimelyReplyAt(requests), latestAt))
   if (suspects.length === 0) return []
   const repliedAt = Unanswered.lastReplyTimes(history, suspects.flat().filter(isTimedOut))
   const hangs = suspects.flatMap((requests) => {
@@ -69,7 +77,7 @@ export const find = (history: History): ReadonlyArray<Finding.Finding> => {
       lastTimelyReplyAt(requests)
     )
     // A node that never answered gets the warning `unresponsive-node` instead.
-    return lastReplyAt === -Infinity ? [] : Arr.fromNullishOr(findHang(requests, lastReplyAt, endAt))
+    return lastReplyAt === -Infinity ? [] : Arr.fromNullishOr(findHang(requests, lastReplyAt, latestAt))
   })
   // The node that stopped first comes first, because the others may be waiting for it.
   const sorted = hangs.toSorted((a, b) => a.lastReplyAt - b.lastReplyAt)

@@ -1,6 +1,7 @@
 /** A node that stops answering for good makes a run incomplete, and a node that is slow or disturbed does not. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as HungNodes from "../../../src/harness/checker/HungNodes.ts"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import type * as Driver from "../../../src/harness/drivers/Driver.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
@@ -158,3 +159,24 @@ it.each<{
   for (const period of timeouts) script.ask("n1", { type: "generate" }, undefined, period)
   assert.strictEqual(script.report(uniqueIds, { lastRequestsAt: endAt }).verdict.complete, !isHung)
 })
+
+it.effect("a quiet period without requests is no evidence against a node that dropped its last few requests", () =>
+  Effect.gen(function* () {
+    const report = yield* run(nodes(hangs, 0), { node_count: 2 })
+    const timeout = report.history.operations.find(({ node }) => node === "n1")
+    const answered = report.history.operations.find(({ ending }) => ending === "ok")
+    assert.isDefined(timeout)
+    assert.isDefined(answered)
+    const historyWith = (lastReplyAt: number) => ({
+      ...report.history,
+      transmissions: [],
+      lastRequestsAt: 40_000,
+      operations: [
+        { ...answered, node: "n1", invoked: lastReplyAt - 1, completed: lastReplyAt },
+        ...[28_000, 29_000].map((invoked) => ({ ...timeout, invoked, completed: invoked + 1000 }))
+      ]
+    })
+    assert.isEmpty(HungNodes.find(historyWith(27_000)))
+    assert.lengthOf(HungNodes.find(historyWith(19_000)), 1)
+  })
+)

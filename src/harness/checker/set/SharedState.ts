@@ -35,6 +35,16 @@ const firstMessageTimes = ({ nodes, services, transmissions }: History): Readonl
   return times
 }
 
+/** For each client, the nodes that have sent it a reply. A node may answer a request that another node has got. */
+const repliersOf = ({ nodes, transmissions }: History): ReadonlyMap<NodeId, ReadonlySet<NodeId>> => {
+  const members = new Set(nodes)
+  const repliers = new Map<NodeId, Set<NodeId>>()
+  for (const { by, dest, src } of transmissions) {
+    if (!members.has(dest)) repliers.getOrInsertComputed(dest, () => new Set()).add(by ?? src)
+  }
+  return repliers
+}
+
 const describe = ({ addition, read, value }: Leak, others: ReadonlyArray<NodeId>): Finding.Occurrence => ({
   category: "safety",
   text:
@@ -74,7 +84,12 @@ export const find = <Op extends Operation>(
     }
     return []
   }
-  const leaks = [...lastReads.values()].flatMap(findLeak)
+  const suspected = [...lastReads.values()].flatMap(findLeak)
+  if (suspected.length === 0) return []
+  const repliers = repliersOf(history)
+  const leaks = suspected.filter(({ read }) =>
+    [...(repliers.get(read.client) ?? [])].every((node) => node === read.node)
+  )
   const others = leaks.slice(1).map(({ read }) => read.node)
   return Finding.report(sharedStateKind, leaks, (leak) => describe(leak, others), 1)
 }

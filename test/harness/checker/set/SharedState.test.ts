@@ -134,3 +134,14 @@ it.effect.each(["broadcast", "g-set"] as const)(
       assert.deepInclude((yield* Programs.simulate(workload, scenario, node)).verdict, { valid: true, complete: true })
     })
 )
+
+it.effect("a read that another node has answered proves no shared state", () =>
+  Effect.gen(function* () {
+    const { history } = yield* Simulation.simulate({ scenario: Scenario.defaults, parts: sharing(new Set()) })
+    const transmissions = history.transmissions.map((one) =>
+      history.nodes.includes(one.src) ? { ...one, by: one.src === "n0" ? "n1" : "n0" } : one
+    )
+    assert.isTrue(Report.assess(Scenario.defaults, broadcast, { ...history, transmissions }).verdict.complete)
+    assert.isFalse(Report.assess(Scenario.defaults, broadcast, history).verdict.complete)
+  })
+)
