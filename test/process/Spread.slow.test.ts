@@ -5,9 +5,10 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
+import * as ChildProcess from "effect/process/ChildProcess"
 import { run as runHere } from "../cli/CommandLine.ts"
 import { assertMentions } from "../Mentions.ts"
-import { assertRefused, live, run, spawn, start, text } from "./Executable.ts"
+import { assertRefused, dist, emptyFolder, file, live, run, spawn, start, text } from "./Executable.ts"
 
 const spread = (flags: string) => ["spread", ...flags.split(" ")]
 
@@ -77,6 +78,21 @@ it.live("after Ctrl-C, spread gives up on a reader that has stalled, and says th
       process.kill(pid, "SIGINT")
       assertMentions(yield* text(stderr), "interrupted", "incomplete")
       assert.strictEqual(Number(yield* exitCode), 130)
+    })
+  )
+)
+
+it.live("a reader that closes early ends spread silently, but does not cut the files of --out", () =>
+  live(
+    Effect.gen(function* () {
+      const folder = yield* emptyFolder
+      const command = `node ${yield* dist}/maelstrom-gossip.cjs spread --node-count 3 --values 20000 --csv`
+      const shell = yield* ChildProcess.make("sh", [
+        "-c",
+        `${command} | head -n 1; ${command} --out ${folder} | head -n 1`
+      ])
+      assert.notInclude(yield* text(shell.all), "interrupted")
+      assert.lengthOf((yield* file(folder, "spread.csv")).trimEnd().split("\n"), 20_001)
     })
   )
 )

@@ -146,7 +146,7 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
   const needless = Validation.conditionals.find((flag) => all.every(({ unused }) => unused.includes(flag)))
   if (needless !== undefined) return yield* toUsageError(Validation.refuse(needless.name, needless.reason))
   yield* Effect.mapError(Memory.check(all, { concurrentRunCount: jobs }), toUsageError)
-  if (folder !== undefined) yield* Folder.prepare(folder, force, RunFiles.spreadFile)
+  if (folder !== undefined) yield* Folder.prepare(folder, force, [RunFiles.spreadFile, RunFiles.curveFile])
   yield* Spreads.execute(all, { folder, format, jobs, origin, show })
 })
 

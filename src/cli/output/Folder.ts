@@ -56,9 +56,13 @@ export const notWritten = (folder: string, { reason }: PlatformError.PlatformErr
 
 /**
  * Creates the folder if needed, and checks that it is writable. Earlier runs in it are an error, unless `isForced`
- * removes them. `dataFile` is the file that the command writes beside its page.
+ * removes them. `dataFiles` are further files that the command may write beside its page.
  */
-export const prepare = Effect.fnUntraced(function* (folder: string, isForced: boolean, dataFile = RunFiles.scriptFile) {
+export const prepare = Effect.fnUntraced(function* (
+  folder: string,
+  isForced: boolean,
+  dataFiles: ReadonlyArray<string> = []
+) {
   const fs = yield* FileSystem.FileSystem
   const { dirname } = yield* Path.Path
   const present = yield* Folders.make(folder, dirname).pipe(
@@ -66,13 +70,18 @@ export const prepare = Effect.fnUntraced(function* (folder: string, isForced: bo
     Effect.andThen(fs.readDirectory(folder)),
     Effect.mapError((error) => notWritten(folder, error))
   )
-  const ownFiles = new Set(["index.html", RunFiles.scriptFile, RunFiles.curveFile, dataFile])
+  const ownFiles = new Set(["index.html", RunFiles.scriptFile, ...dataFiles])
   if (!present.some((name) => isSubfolder(name) || ownFiles.has(name))) return
   if (!isForced) {
     return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
   }
-  yield* Effect.mapError(discardRuns(folder, true), (error) => notWritten(folder, error))
+  const discardData = Effect.forEach(dataFiles, (name) => fs.remove(`${folder}/${name}`, { force: true }))
+  yield* Effect.mapError(Effect.andThen(discardRuns(folder, true), discardData), (error) => notWritten(folder, error))
 })
+
+/** The data files of `simulate` and `test` for these series of runs. Only a comparison has curves. */
+export const dataFilesOf = (all: ReadonlyArray<{ readonly variant?: object | undefined }>): ReadonlyArray<string> =>
+  all[0]?.variant === undefined ? [] : [RunFiles.curveFile]
 
 const sizeOf = (files: ReadonlyArray<Written>): string => Words.size(files.reduce((sum, { size }) => sum + size, 0n))
 

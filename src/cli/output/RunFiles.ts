@@ -52,7 +52,7 @@ export const scriptFile = "script.json"
 export const spreadFile = "spread.csv"
 /** The infection curves of a comparison. */
 export const curveFile = "curve.csv"
-const files = ["index.html", scriptFile, curveFile, "operations.jsonl", plainMessages, zippedMessages, markerFile]
+const files = ["index.html", scriptFile, "operations.jsonl", plainMessages, zippedMessages, markerFile]
 
 /** Writes the files of a run into a folder, and returns their names and sizes. `command` reproduces the run. */
 export const write = Effect.fnUntraced(function* (

@@ -163,7 +163,7 @@ const runAll = Effect.fnUntraced(function* (options: Options, all: ReadonlyArray
   yield* Effect.forEach(all, runOne, { concurrency: options.jobs, discard: true })
 }, Effect.scoped)
 
-/** Executes and prints the variants. On an interrupt, or when stdout is closed, it sums up the finished values. */
+/** Executes and prints the variants. On an interrupt, it sums up the finished values. */
 export const execute = Effect.fnUntraced(function* (planned: ReadonlyArray<Planned>, options: Options) {
   const all = planned.map((one): Running => ({
     ...one,
@@ -179,9 +179,11 @@ export const execute = Effect.fnUntraced(function* (planned: ReadonlyArray<Plann
     }
     yield* printSummaries(options, all)
   })
-  yield* runAll(options, all).pipe(
-    Effect.raceFirst(Process.outputClosed),
-    Effect.onInterrupt(() => finish)
-  )
-  yield* finish
+  // A closed pipe, as after `| head`, ends the run, unless its files are still wanted.
+  const outputUnwanted = options.folder === undefined ? Process.outputClosed : Effect.never
+  const isWanted = yield* Effect.raceFirst(
+    Effect.as(runAll(options, all), true),
+    Effect.as(outputUnwanted, false)
+  ).pipe(Effect.onInterrupt(() => finish))
+  if (isWanted) yield* finish
 }, PacedOutput.provide)

@@ -57,6 +57,19 @@ describe("simulate", () => {
     )
   )
 
+  it.live("a user's own curve.csv stops only a comparison, which would overwrite it", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* emptyFolder
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(`${folder}/curve.csv`, "mine"))
+        assert.strictEqual((yield* simulate(`${brief} --vary fanout=1,2 --out ${folder}`)).exitCode, 3)
+        assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 0)
+        yield* simulate(`${brief} --out ${folder} --force`)
+        assert.strictEqual(yield* file(folder, "curve.csv"), "mine")
+      })
+    )
+  )
+
   it.live("--csv has a row for each run with the figures of its JSON, also for a single run", () =>
     live(
       Effect.gen(function* () {
