@@ -52,7 +52,8 @@ describe.concurrent("recovery", () => {
         for (const { signal } of [patient, ...others]) yield* signal("SIGSTOP")
         yield* requests.joined("live", "live", "patient")
         assert.strictEqual((yield* run(url, "broadcast", "7")).exitCode, 0)
-        assert.include(yield* run(url, "read"), { exitCode: 0, stdout: "7\n" })
+        // The node has lost contact with all its peers, so it is not current.
+        assert.include(yield* run(url, "read"), { exitCode: 3, stdout: "7\n" })
         assert.deepStrictEqual((yield* requests.status("live")).nodes, ["live", "patient"])
       })
     )
