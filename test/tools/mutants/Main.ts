@@ -21,7 +21,7 @@ import * as Mutants from "./Mutants.ts"
 
 /** The pure core. The nearest tests of a file are in the folder of `test` that has the name of its room. */
 const core = [
-  /^src\/node\/gossip\/transitions\//,
+  /^src\/node\/gossip\/(primitives|replication|transitions)\//,
   /^src\/node\/runtime\/loop\/Dispatcher\.ts/,
   /^src\/service\/map\/(?!(Announcer|Reader|ReplicatedMap|Watchers)\.ts)/,
   /^src\/service\/nats\/membership\//,

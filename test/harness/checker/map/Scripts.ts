@@ -21,7 +21,8 @@ export interface Case {
   readonly kind: string
 }
 
-const [gossip, membership] = ["node/gossip/transitions", "service/nats/membership"]
+const gossip = "node/gossip"
+const membership = "service/nats/membership"
 
 const alwaysOutdone: Edit = ["node/runtime/cluster/Availability.ts", "!hasBetterPeer", "false"]
 
@@ -48,7 +49,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "lost-peers",
     promise: "a node that has lost all its peers does not say that it is current",
-    withoutRule: [[`${gossip}/Freshness.ts`, "return Readiness.isolated", "return Readiness.current"]],
+    withoutRule: [[`${gossip}/replication/Freshness.ts`, "return Readiness.isolated", "return Readiness.current"]],
     kind: "false-current"
   },
   {
@@ -61,7 +62,9 @@ export const cases: ReadonlyArray<Case> = [
     name: "survivors",
     promise: "nodes that have finished their initial sync do not wait for a peer that dies during a pull",
     settings: { message_values: 2 },
-    withoutRule: [[`${gossip}/CatchUp.ts`, "isFirst && { initialSync: stored }", "{ initialSync: InitialSync.begun }"]],
+    withoutRule: [
+      [`${gossip}/replication/CatchUp.ts`, "isFirst && { initialSync: stored }", "{ initialSync: InitialSync.begun }"]
+    ],
     kind: "not-current"
   },
   {
@@ -74,8 +77,8 @@ export const cases: ReadonlyArray<Case> = [
     name: "backlog",
     promise: "a node with a backlog does not say that it is current",
     withoutRule: [
-      [`${gossip}/Freshness.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
-      [`${gossip}/Freshness.ts`, "if (ahead === undefined)", "if (true)"]
+      [`${gossip}/replication/Freshness.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
+      [`${gossip}/replication/Freshness.ts`, "if (ahead === undefined)", "if (true)"]
     ],
     kind: "stale-current"
   },
@@ -88,7 +91,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "silent-member",
     promise: "after a reconnect, a node does not wait for a dead peer with a long failure timeout",
-    withoutRule: [[`${gossip}/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
+    withoutRule: [[`${gossip}/primitives/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
     kind: "not-current"
   },
   {
