@@ -10,14 +10,17 @@ describe("the page on Gossip Glomers", () => {
     live(
       Effect.gen(function* () {
         const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/tester/GLOMERS.md`))
-        const commands = [...page.matchAll(/^maelstrom-gossip (?<args>test .*--bin \.\/node\.py.*)$/gm)]
+        // Each row of the table gives a command with the challenge's name, and one with its flags.
+        const commands = [...page.matchAll(/^\| (\w+)[^|]*\| `(-w .*)`/gm)]
+          .flatMap(([, name, flags]) => [`--challenge ${name}`, flags])
+          .map((flags) => `test ${flags} --bin ./node.py`)
         assert.isNotEmpty(commands)
         // Each run waits a moment for the failures of further nodes.
         yield* Effect.forEach(
           commands,
-          Effect.fnUntraced(function* ({ groups }) {
-            const { exitCode, stdout } = yield* run((groups?.["args"] ?? "").split(" "))
-            assert.strictEqual(exitCode, 3, groups?.["args"])
+          Effect.fnUntraced(function* (command) {
+            const { exitCode, stdout } = yield* run(command.split(" "))
+            assert.strictEqual(exitCode, 3, command)
             assert.include(stdout, "did not start: there is no such file")
           }),
           { concurrency: "unbounded" }
