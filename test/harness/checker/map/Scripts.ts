@@ -37,7 +37,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "frozen-broker",
     promise: "announcements stay while the broker is frozen",
-    withoutRule: [["service/nats/Presence.ts", "yield* connection.flush\n", "\n"]],
+    withoutRule: [["service/nats/Presence.ts", "connects\n      yield* connection.flush\n", "connects\n"]],
     kind: "vanished-announcement"
   },
   {
