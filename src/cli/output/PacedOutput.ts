@@ -14,6 +14,9 @@ import * as MutableList from "effect/MutableList"
 /** A pipe takes up to 4,096 bytes whole or not at all. So even a reader that stalls gets no half row. */
 const maxPieceLength = 4000
 
+/** A command runs ahead of its reader by about 1 MB, so that a reader may first wait for the end of a short command. */
+const maxWaitingPieces = 256
+
 /**
  * After a signal, a reader that takes no piece for this long is given up, so that the process ends. A pipe takes the
  * next piece only when its reader has freed 4 KiB, so this is enough for a reader of 2 kB a second.
@@ -45,6 +48,10 @@ class Backlog {
     this.#console = console
   }
 
+  get isFull(): boolean {
+    return this.#pieces.length > maxWaitingPieces
+  }
+
   add(text: string): void {
     MutableList.appendAll(this.#pieces, splitIntoPieces(text))
     if (!this.drained.isOpen()) return
@@ -70,8 +77,10 @@ const CurrentBacklog = Context.Reference<Backlog | undefined>("maelstrom-gossip/
   defaultValue: () => undefined
 })
 
-/** Within {@link provide}, waits until the reader has taken all that was printed, or has closed its end. */
-export const awaitReader: Effect.Effect<void> = CurrentBacklog.use((backlog) => backlog?.drained.await ?? Effect.void)
+/** Within {@link provide}: if the backlog is full, waits until the reader has taken all of it, or has closed its end. */
+export const awaitReader: Effect.Effect<void> = CurrentBacklog.use((backlog) =>
+  backlog?.isFull === true ? backlog.drained.await : Effect.void
+)
 
 const awaitWhileRead = Effect.fnUntraced(function* (backlog: Backlog) {
   let writtenCount = -1
