@@ -40,10 +40,10 @@ const lastCompleted = (operations: ReadonlyArray<Operation>): number =>
 
 /**
  * The latest time of a node's last reply at which the node can count as hung. The quiet period may have no requests, and
- * then proves nothing. So the clients must also have waited in vain for 10 s, or for half of a shorter run.
+ * then proves nothing. So the clients must also have waited in vain for 5 s, or for half of a shorter run.
  */
 const latestHangAt = (endAt: number, lastCompletedAt: number): number =>
-  Math.min(endAt - minUnansweredMs, lastCompletedAt - Math.min(minUnansweredMs, lastCompletedAt / 2))
+  Math.min(endAt - minUnansweredMs, lastCompletedAt - Math.min(minUnansweredMs, lastCompletedAt) / 2)
 
 /** The hang of the node that got these requests, if it last replied at `lastReplyAt`, and no later than `latestAt`. */
 const findHang = (requests: ReadonlyArray<Operation>, lastReplyAt: number, latestAt: number): Hang | undefined => {
