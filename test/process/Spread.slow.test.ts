@@ -68,16 +68,14 @@ it.live("spread waits for a slow reader, which after Ctrl-C gets every finished 
   )
 )
 
-it.live("after Ctrl-C, spread gives up on a reader that has stalled, and says that its output is incomplete", () =>
+it.live("after a signal, spread gives up on a reader that has stalled, and says that its output is incomplete", () =>
   live(
     Effect.gen(function* () {
-      const args = spread("--node-count 3 --values 1000000 --json")
-      const { exitCode, pid, stderr, stdout } = yield* spawn(Stream.empty, { args })
-      const pull = yield* Stream.toPull(stdout)
-      yield* pull
-      process.kill(pid, "SIGINT")
-      assertMentions(yield* text(stderr), "interrupted", "incomplete")
-      assert.strictEqual(Number(yield* exitCode), 130)
+      const command = `node ${yield* dist}/maelstrom-gossip.cjs spread --node-count 3 --values 1000000 --json`
+      const script = `mkfifo pipe; ${command} > pipe & exec 3< pipe; read -r row <&3; kill $!; wait $!`
+      const shell = yield* ChildProcess.make("sh", ["-c", script], { cwd: yield* emptyFolder })
+      assertMentions(yield* text(shell.stderr), "interrupted", "incomplete")
+      assert.strictEqual(Number(yield* shell.exitCode), 130)
     })
   )
 )

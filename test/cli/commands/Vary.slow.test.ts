@@ -17,7 +17,7 @@ it.live("the page's command repeats the comparison, and --force removes the runs
       assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 3)
       yield* fs.writeFileString(`${folder}/variant-2/notes.txt`, "mine")
       yield* simulate(`${brief} --vary latency=1 --out ${folder} --force`)
-      assert.sameMembers(yield* fs.readDirectory(folder), ["index.html", "variant-1", "variant-2"])
+      assert.sameMembers(yield* fs.readDirectory(folder), ["curve.csv", "index.html", "variant-1", "variant-2"])
       assert.deepStrictEqual(yield* fs.readDirectory(`${folder}/variant-2`), ["notes.txt"])
       // The variants replay one script, and differ in a flag of the node.
       const replay = `--script ${folder}/variant-1/script.json`
