@@ -66,7 +66,7 @@ describe("VirtualTime", () => {
     assert.deepStrictEqual(happened, ["a", "b", "c", "d", "e at 10"])
   })
 
-  // A queue that moves its items to take the first needs minutes for this.
+  // A queue that moves its items to take the first needs about a minute for this.
   it.each([
     ["events", (time: VirtualTime, run: () => void) => time.after(0, run)],
     ["tasks", (time: VirtualTime, run: () => void) => time.soon(run)]
@@ -87,7 +87,7 @@ describe("VirtualTime", () => {
       assert.isTrue(happened.every((value, index) => value === index))
       assert.strictEqual(time.now, 0)
     },
-    60_000
+    20_000
   )
 
   it("an Effect that sleeps wakes at its time, and the clock shows it", () => {
