@@ -72,14 +72,14 @@ browse("the page of a comparison", (it) => {
 
   it.effect("the axis of a coverage fits the data, and spread draws an infection curve for each variant", () =>
     Effect.gen(function* () {
-      const folder = yield* simulate("--node-count 5000 --values 5 --vary fanout=4.5,5.8", "spread")
+      const folder = yield* simulate("--node-count 5000 --values 5 --vary fanout=4.2,5.8", "spread")
       const { consoleOutput, page } = yield* visit(`${folder}/index.html`, { before })
       const ticks = (yield* drawnTexts(page)).filter(
         ({ chart, text }) => chart === "Coverage, mean" && text.endsWith("%")
       )
       assert.isAbove(new Set(ticks.map(({ text }) => text)).size, 2)
       assert.isAbove(Math.min(...ticks.map(({ text }) => Number.parseFloat(text))), 98)
-      assert.deepStrictEqual((yield* textsOf(page, "#curves .u-label")).slice(1), ["fanout=4.5", "fanout=5.8"])
+      assert.deepStrictEqual((yield* textsOf(page, "#curves .u-label")).slice(1), ["fanout=4.2", "fanout=5.8"])
       assert.deepStrictEqual(consoleOutput, [])
     })
   )
