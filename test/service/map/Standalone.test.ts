@@ -359,6 +359,7 @@ it.effect("a removal by prefix goes through a program's wrapper of remove, and c
     yield* map.put("k/stored", 1)
     yield* map.announce("k/announced", 1)
     assert.strictEqual(yield* ReplicatedMap.removePrefix({ ...map, remove }, "k/"), 1)
-    assert.deepStrictEqual(removed, ["k/stored"])
+    // An announced key is removed too, because a mask may hide a stored value under it.
+    assert.sameMembers(removed, ["k/announced", "k/stored"])
   })
 )
