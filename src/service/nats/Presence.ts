@@ -179,7 +179,8 @@ export const make = Effect.fnUntraced(function* (
       next.epoch !== before.epoch ||
       next.members !== before.members ||
       hasDiskNews ||
-      Discovery.awaited(next.discovery, next.members).join() !== summary.awaited.join()
+      (next.discovery !== before.discovery &&
+        Discovery.awaited(next.discovery, next.members).join() !== summary.awaited.join())
     if (isUrgent || (next.discovery === undefined) !== (before.discovery === undefined))
       Queue.offerUnsafe(linkChanged, undefined)
     else if (hasChanged || isViewStale(next, nowMs()) !== summary.isViewStale) Queue.offerUnsafe(changed, undefined)

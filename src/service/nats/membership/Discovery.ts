@@ -77,7 +77,8 @@ export const onStarting = (
   const { isFirst, rounds, starting } = discovery
   const known = starting.get(node)
   const renews = known === undefined ? has_data || rounds < roundsFor.stall : known.process === process
-  if (!isFirst || !renews) return discovery
+  // A starting node answers every peer's `who`, so most of its messages in a round say nothing new.
+  if (!isFirst || !renews || known?.round === rounds) return discovery
   return { ...discovery, starting: new Map(starting).set(node, { process, round: rounds }) }
 }
 
@@ -100,10 +101,10 @@ export const isAsking = (discovery: Discovery, members: Members.Members): boolea
 
 /** Whether discovery is over. `answeredCount` is the number of members that have answered, including this node. */
 export const isComplete = (discovery: Discovery, members: Members.Members, answeredCount: number): boolean => {
-  if (awaited(discovery, members).length > 0) return false
   const withPeers = isInInitialSync(members) ? roundsFor.route + 1 : roundsFor.heartbeat
-  return (
+  const hasWaited =
     answeredCount >= discovery.clusterSize ||
     discovery.rounds >= (Members.size(members) > 1 ? withPeers : roundsFor.stall)
-  )
+  // `awaited` comes last, because it takes time in proportion to the cluster, and this runs for every message.
+  return hasWaited && awaited(discovery, members).length === 0
 }
