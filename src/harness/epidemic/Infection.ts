@@ -32,6 +32,7 @@ export class Infection {
   startMs = 0
 
   readonly #options: Resolved
+  readonly #distribution: Latency.Latency["latency_dist"]
   readonly #random: FastRng
   readonly #tally: Tally
   readonly #queue = new EventQueue<number>()
@@ -39,34 +40,41 @@ export class Infection {
   readonly #arrivalMs: Float64Array
   readonly #senders: Int32Array
   readonly #hops: Int32Array
-  /** The nodes whose liveness is known. Only those are reset, so a value that dies out early costs little. */
+  /**
+   * The nodes whose liveness was drawn, and those that have got the value; a node may be both. Only these are reset, so
+   * a value that dies out early costs little.
+   */
   readonly #touched: Int32Array
   #touchedCount = 0
+  /** How many nodes have an unknown liveness, and how many of them are dead. Once none is dead, all are alive. */
+  #unknownCount = 0
   #unknownDeadCount = 0
 
   constructor(options: Resolved, random: FastRng, tally: Tally) {
     const { node_count } = options
     this.#options = options
+    // V8 compares literals by their address, but a string that was sent to a worker by its characters.
+    this.#distribution = Latency.distributions.find((name) => name === options.latency_dist) ?? "constant"
     this.#random = random
     this.#tally = tally
     this.#arrivalMs = new Float64Array(node_count).fill(livenessUnknown)
     this.#senders = new Int32Array(node_count)
     this.#hops = new Int32Array(node_count)
-    this.#touched = new Int32Array(node_count)
+    this.#touched = new Int32Array(2 * node_count)
   }
 
   /** Gives the value to a random node, and returns that node. It is alive: the dead nodes are drawn from the others. */
   begin(): number {
     const first = randomIndex(this.#random, this.#options.node_count)
     this.#unknownDeadCount = deadCountOf(this.#options)
-    this.#touched[this.#touchedCount++] = first
+    this.#unknownCount = this.#options.node_count - 1
     this.#schedule(first, 0, noIndex, 0)
     return first
   }
 
   /** Whether a node is alive for this value. That is drawn when it is first asked. */
   isAlive(node: number): boolean {
-    if (this.#arrivalMs[node] === livenessUnknown) this.#drawLiveness(node)
+    if (this.#unknownDeadCount > 0 && this.#arrivalMs[node] === livenessUnknown) this.#drawLiveness(node)
     return this.#arrivalMs[node] !== dead
   }
 
@@ -77,9 +85,9 @@ export class Infection {
 
   /** Draws the latency of a message. */
   drawLatencyMs(from: number, to: number): number {
-    const { latency, latency_dist, zone_latency = latency, zones = 1 } = this.#options
+    const { latency, zone_latency = latency, zones = 1 } = this.#options
     const meanMs = zones === 1 || from % zones === to % zones ? latency : zone_latency
-    return Latency.draw(meanMs, latency_dist, this.#random)
+    return Latency.draw(meanMs, this.#distribution, this.#random)
   }
 
   /** Sends the value at this time. Returns whether the message will arrive: it is not lost, and its node is alive. */
@@ -106,6 +114,7 @@ export class Infection {
   /** Delivers the message whose time {@link nextArrivalMs} has just returned, and returns the node that gets it. */
   deliver(): number {
     const node = this.#queue.pop() ?? 0
+    this.#touched[this.#touchedCount++] = node
     this.#tally.addArrival(this.#arrivalMs[node] ?? 0, this.#hops[node] ?? 0)
     return node
   }
@@ -117,7 +126,7 @@ export class Infection {
 
   /** Ends the value at this time, drops what is still in flight, and resets the nodes for the next value. */
   finish(endMs: number, messages: number, lastRound?: number): Outcome {
-    while (this.#queue.size > 0) this.#queue.pop()
+    while (this.#queue.size > 0) this.#arrivalMs[this.#queue.pop() ?? 0] = livenessUnknown
     for (let at = 0; at < this.#touchedCount; at++) this.#arrivalMs[this.#touched[at] ?? 0] = livenessUnknown
     this.#touchedCount = 0
     const outcome = this.#tally.finishValue(this.value, messages, lastRound)
@@ -135,8 +144,8 @@ export class Infection {
 
   /** It samples without replacement, so the number of dead nodes is exact. */
   #drawLiveness(node: number): void {
-    const unknownCount = this.#options.node_count - this.#touchedCount
-    const isDead = this.#unknownDeadCount > 0 && this.#random.flipCoin(this.#unknownDeadCount / unknownCount)
+    const isDead = this.#random.flipCoin(this.#unknownDeadCount / this.#unknownCount)
+    this.#unknownCount--
     if (isDead) this.#unknownDeadCount--
     this.#touched[this.#touchedCount++] = node
     this.#arrivalMs[node] = isDead ? dead : unreached

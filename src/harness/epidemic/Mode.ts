@@ -22,6 +22,8 @@ export interface Mode {
 export class PeerChoice {
   /** Begins with the peers of the latest choice. */
   readonly peers: Array<number> = []
+  /** Does the same as {@link choose} without a sender, if K is exactly 1 and the sampler has this shortcut. */
+  readonly chooseOne: Sampler["takeOne"]
   readonly #sampler: Sampler
   readonly #random: FastRng
   readonly #wholeFanout: number
@@ -29,6 +31,7 @@ export class PeerChoice {
   readonly #fraction: number
 
   constructor(sampler: Sampler, meanFanout: number, random: FastRng) {
+    this.chooseOne = meanFanout === 1 ? sampler.takeOne : undefined
     this.#sampler = sampler
     this.#random = random
     this.#wholeFanout = Math.floor(meanFanout)

@@ -13,16 +13,13 @@ export interface Sampler {
    * of `into`, and returns how many there are. `atMs` is the time since the value's first node got it.
    */
   readonly take: (node: number, count: number, sender: number, atMs: number, into: Array<number>) => number
+  /** Chooses one peer, and excludes no sender. Undefined if a node may have no peer, or if there is no quicker way. */
+  readonly takeOne?: ((node: number) => number) | undefined
 }
 
 const amongAll = (nodeCount: number, random: Random.Random, scratch: Int32Array): Sampler => ({
-  take: (node, count, sender, _, into) => {
-    const isOneOfAllOthers = count === 1 && sender === Sample.noIndex && nodeCount > 1
-    if (!isOneOfAllOthers) return Sample.drawIndices(random, nodeCount, count, node, sender, into, scratch)
-    // This is the textbook case of rounds, which the shortcut makes a quarter faster.
-    into[0] = Sample.drawOther(random, nodeCount, node)
-    return 1
-  }
+  take: (node, count, sender, _, into) => Sample.drawIndices(random, nodeCount, count, node, sender, into, scratch),
+  takeOne: nodeCount > 1 ? (node) => Sample.drawOther(random, nodeCount, node) : undefined
 })
 
 const amongNeighbours = ({ neighbours, offsets }: Graph, random: Random.Random, scratch: Int32Array): Sampler => {

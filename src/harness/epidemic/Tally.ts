@@ -32,9 +32,13 @@ export class Tally {
   finishValue(value: number, messages: number, lastRound: number | undefined): Outcome {
     const timesMs = this.#timesMs.subarray(0, this.reached)
     let sumMs = 0
-    for (let at = 0; at < timesMs.length; at++) {
-      sumMs += timesMs[at] ?? 0
-      this.#arrivals.add(timesMs[at] ?? 0)
+    // Many arrivals share their time, so each run of equal times is added at once.
+    for (let start = 0, end = 1; start < timesMs.length; end++) {
+      const atMs = timesMs[start] ?? 0
+      if (end < timesMs.length && timesMs[end] === atMs) continue
+      sumMs += (end - start) * atMs
+      this.#arrivals.add(atMs, end - start)
+      start = end
     }
     const to50Ms = this.#timeUntil(500)
     const to99Ms = this.#timeUntil(990)

@@ -24,11 +24,11 @@ export class Arrivals {
   /** Bin i counts the times above `(i − 1) × stepMs`, up to `i × stepMs`. */
   #counts = new Float64Array(maxSteps + 1)
 
-  /** Counts one arrival, this long after the value's first. */
-  add(afterMs: number): void {
+  /** Counts arrivals, this long after the value's first. */
+  add(afterMs: number, count = 1): void {
     while (afterMs > maxSteps * this.#stepMs) this.#widen()
     const bin = Math.ceil(afterMs / this.#stepMs)
-    this.#counts[bin] = (this.#counts[bin] ?? 0) + 1
+    this.#counts[bin] = (this.#counts[bin] ?? 0) + count
   }
 
   /** The curve, if `total` arrivals mean that every value has reached every node. */
