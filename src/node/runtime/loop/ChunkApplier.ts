@@ -26,13 +26,13 @@ export const make = Effect.fnUntraced(function* (
   const hasJournal = (yield* Journal.Journal) !== Journal.none
   const isStopping = yield* Lifecycle.makeIsStopping
   let unsyncedSteps = 0
-  const applyInTurn = (taken: Taken): Effect.Effect<void> => {
+  const applyBeforeReadingOn = (taken: Taken): Effect.Effect<void> => {
     const hasNoOutputs = taken.turn.messages.length + taken.turn.actions.length === 0
     unsyncedSteps = hasNoOutputs && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
     return apply(taken, unsyncedSteps === 0)
   }
   return (taken, { lines }) => {
-    const applied = hasJournal && isStopping() ? applyPipelined(taken, lines) : applyInTurn(taken)
+    const applied = hasJournal && isStopping() ? applyPipelined(taken, lines) : applyBeforeReadingOn(taken)
     const { unread = [] } = taken.turn
     if (unread.length === 0) return applied
     return Effect.flatMap(Effect.andThen(applied, Effect.yieldNow), () => dispatch({ _tag: "Lines", lines: unread }))

@@ -44,7 +44,8 @@ export const make = Effect.fnUntraced(function* (
   let waitingBytes = 0
 
   const afterCommit = Effect.fnUntraced(function* (effects: Effect.Effect<void>, previous: typeof latest) {
-    // The commit comes first. A later wait would also be for the records of later steps.
+    // Wait for the commit before the previous step. `synced` covers all records so far, so a later call would also wait
+    // for the records of later steps.
     yield* journal.synced
     if (previous !== undefined) yield* Fiber.await(previous)
     yield* effects

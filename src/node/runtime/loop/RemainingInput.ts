@@ -35,10 +35,10 @@ const awaitIdleReader = Effect.fnUntraced(function* (awaitGrace: Effect.Effect<v
 })
 
 /**
- * Ends the input, and waits until no more of it can be expected. It matters if a program has wrapped `incoming`, so
- * that the node's reader never ends: the wrapper may merge an endless source into the stream, or hold its lines back.
+ * Ends the input. Returns one grace period after that, or once the reader is idle. This bounds the shutdown if a
+ * program's wrapper around `incoming` keeps the stream open: it may merge in an endless source, or hold lines back.
  */
-export const awaitRead = (
+export const endAndAwaitIdle = (
   endIncoming: Effect.Effect<void>,
   awaitGrace: Effect.Effect<void>,
   state: Ref.Ref<State>

@@ -46,7 +46,7 @@ const lingerMs = 400
 const mayHavePeerInMemory = ({ identity }: State): boolean =>
   peersOf(identity).some(({ isDurable }) => isDurable !== true)
 
-/** How long a shutdown may take before the log says what the node waits for. */
+/** How long storing the remaining input may take before the log says what the node waits for. */
 const noticeDelayMs = 1000
 
 /**
@@ -77,30 +77,31 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     Effect.flatMap(Effect.forkDetach(untilFailure(supervise(Effect.asVoid(phase)))), (fiber) =>
       Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
     )
-  const finish = (reader: Fiber.Fiber<void, E>, limit: Effect.Effect<unknown>) =>
+  const takeLastStep = (reader: Fiber.Fiber<void, E>, limit: Effect.Effect<unknown>) =>
     Effect.andThen(Fiber.interrupt(reader), runPhase(EndOfInput.finishWithoutTicks(dispatcher), limit))
-  const storeAndFinish = Effect.fnUntraced(function* (
-    reader: Fiber.Fiber<void, E>,
-    endInput: Effect.Effect<void>,
-    beganMs: number
-  ) {
+  const storeAndFinish = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>, endInput: Effect.Effect<void>) {
     const notice = Effect.logInfo("shutting down: this node is still storing its peers' writes")
-    yield* Effect.forkScoped(Effect.delay(notice, Math.max(0, beganMs + noticeDelayMs - nowMs())))
-    const diskFailure = yield* Effect.forkScoped(journal.awaitFailed ?? Effect.sleep(grace))
+    yield* Effect.forkScoped(Effect.delay(notice, noticeDelayMs))
+    // It ends when the journal fails, or after `grace` if the journal cannot report a failure.
+    const storeDeadline = yield* Effect.forkScoped(journal.awaitFailed ?? Effect.sleep(grace))
     const awaitGrace = RemainingInput.sleepBetweenCommits(grace, journal)
-    const readRest = Effect.raceFirst(Fiber.await(reader), RemainingInput.awaitRead(endInput, awaitGrace, state))
-    yield* runPhase(readRest, Fiber.await(diskFailure))
+    const readRest = Effect.raceFirst(Fiber.await(reader), RemainingInput.endAndAwaitIdle(endInput, awaitGrace, state))
+    yield* runPhase(readRest, Fiber.await(storeDeadline))
     // The last step waits for the commit of all that was read. Its messages tell the peers what the disk has.
-    yield* finish(reader, Effect.raceFirst(awaitGrace, Effect.andThen(Fiber.await(diskFailure), Effect.sleep(grace))))
+    yield* takeLastStep(
+      reader,
+      Effect.raceFirst(awaitGrace, Effect.andThen(Fiber.await(storeDeadline), Effect.sleep(grace)))
+    )
   }, Effect.scoped)
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
     const beganMs = nowMs()
-    const lingers = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
+    const waitsForPeersInMemory = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
     const drainLimit = isDurable ? Effect.sleep(grace) : Fiber.await(reader)
-    yield* runPhase(drain(lingers ? beganMs + lingerMs : -Infinity), drainLimit)
-    const mustStore = lingers || (isDurable && (yield* Ref.get(state)).hasHadPeerInMemory === true)
-    if (mustStore && endIncoming !== undefined) yield* storeAndFinish(reader, endIncoming, beganMs)
-    else yield* finish(reader, Effect.sleep(grace))
+    yield* runPhase(drain(waitsForPeersInMemory ? beganMs + lingerMs : -Infinity), drainLimit)
+    const mustStoreRemainingInput =
+      waitsForPeersInMemory || (isDurable && (yield* Ref.get(state)).hasHadPeerInMemory === true)
+    if (mustStoreRemainingInput && endIncoming !== undefined) yield* storeAndFinish(reader, endIncoming)
+    else yield* takeLastStep(reader, Effect.sleep(grace))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)
