@@ -62,11 +62,15 @@ const withIdentity = (config: OtelConfig, cluster: string | undefined): OtelConf
   }
 })
 
-/**
- * Makes the function that attempts an export, and logs the outcome. If the data may be sent again, that function
- * returns the collector's `Retry-After` in ms, or 0 without one.
- */
-const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
+/** How an attempt at an export has ended. `retryAfterMs` is the collector's `Retry-After`, or 0 without one. */
+type Attempt = { readonly _tag: "Done" } | { readonly _tag: "Retry"; readonly retryAfterMs: number }
+
+const done: Attempt = { _tag: "Done" }
+
+const retryAfter = (retryAfterMs: number): Attempt => ({ _tag: "Retry", retryAfterMs })
+
+/** Makes the function that attempts an export, and logs the outcome. */
+const makeAttemptExport = Effect.fnUntraced(function* (config: OtelConfig) {
   // The exporter loads Node's TLS and zlib, which take megabytes that a node without a collector need not spend.
   const Exporter = yield* Effect.promise(() => import("./Exporter.ts"))
   const { origin } = new URL(config.url)
@@ -80,12 +84,12 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
       const sending = Effect.tryPromise(() => Exporter.send(config, period, signal))
       const answer = yield* Effect.timeout(sending, timeoutMs)
       if (answer._tag === "Refused") {
-        const { readReason, retryAfter, status } = answer
+        const { readReason, status } = answer
         const reason =
           status === badRequest ? yield* Effect.timeoutOption(Effect.promise(readReason), reasonTimeout) : Option.none()
         yield* warn(status, `HTTP status ${status}${quoteAfterColon(Option.getOrUndefined(reason))}`)
-        if (!retryableStatuses.has(status)) return undefined
-        return parseRetryAfterMs(retryAfter, yield* Clock.currentTimeMillis)
+        if (!retryableStatuses.has(status)) return done
+        return retryAfter(parseRetryAfterMs(answer.retryAfter, yield* Clock.currentTimeMillis))
       }
       const { message, rejectedCount: count } = answer
       const outcome = count === 0 ? "warns" : `has rejected ${plural(count, "data point", "data points")}`
@@ -93,7 +97,7 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
       yield* count === 0 && message === ""
         ? rejection.end(`the collector at ${origin} accepts all data again`)
         : rejection.warn(`the collector at ${origin} ${outcome}${quoteAfterColon(message)}`, { oncePer: count === 0 })
-      return undefined
+      return done
     },
     Effect.scoped,
     Effect.catch(({ _tag, cause }) => {
@@ -101,7 +105,7 @@ const makeSend = Effect.fnUntraced(function* (config: OtelConfig) {
       const reason = Predicate.isError(cause)
         ? cause.message || String(kind)
         : `no answer within ${config.timeoutMs} ms`
-      return Effect.as(warn(kind, reason), 0)
+      return Effect.as(warn(kind, reason), retryAfter(0))
     })
   )
 })
@@ -115,7 +119,7 @@ export const start = Effect.fnUntraced(function* (
   metrics: Metric.MetricRegistry,
   cluster: string | undefined
 ) {
-  const send = yield* makeSend(withIdentity(config, cluster))
+  const attemptExport = yield* makeAttemptExport(withIdentity(config, cluster))
   const snapshot = Effect.sync(() => Metric.snapshotUnsafe(Context.make(Metric.MetricRegistry, rename(metrics, ""))))
   let since: Snapshot = { atMs: yield* Clock.currentTimeMillis, series: [] }
   const isDelta = config.temporality === "delta"
@@ -130,8 +134,9 @@ export const start = Effect.fnUntraced(function* (
     for (const backoffMs of [...backoffsMs, undefined]) {
       const period = unsent.pop()
       if (period === undefined) return
-      const retryAfterMs = yield* send(period, deadlineMs - (yield* Clock.currentTimeMillis))
-      if (retryAfterMs === undefined) return
+      const attempt = yield* attemptExport(period, deadlineMs - (yield* Clock.currentTimeMillis))
+      if (attempt._tag === "Done") return
+      const { retryAfterMs } = attempt
       unsent.push(period)
       const delayMs = backoffMs === undefined ? Infinity : yield* drawDelayMs(backoffMs, retryAfterMs)
       // `Retry-After` also holds for the next export.
