@@ -477,13 +477,15 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
   const remover = removers.get(map.remove)
   /** Returns how many values it has removed. Another client may have removed the key since it was listed. */
   const removeKey = Effect.fnUntraced(function* (entry: Pick<Entry<A>, "key" | "node">) {
-    // An announcement may hide a value that was put under the same key. Removing that value counts.
+    if (remover !== undefined) {
+      const removal = yield* remover.remove(entry.key, [])
+      return removal?.removed === true ? 1 : 0
+    }
+    // A program's own `remove` has no result. An announcement may hide a value that was put under the same key.
     const entries = entry.node === undefined ? [entry] : yield* map.entries(entry.key)
-    const count = entries.some(({ node }) => node === undefined) ? 1 : 0
     // The key is removed even if it shows no stored value, because a mask may hide one.
-    if (remover === undefined) return yield* Effect.as(map.remove(entry.key), count)
-    const removal = yield* remover.remove(entry.key, [])
-    return removal?.removed === true ? count : 0
+    yield* map.remove(entry.key)
+    return entries.some(({ node }) => node === undefined) ? 1 : 0
   })
   const withoutValues = Stream.map(map.list(prefix), ({ key, node }) => (node === undefined ? { key } : { key, node }))
   // Concurrent removals share their steps and their fsync.

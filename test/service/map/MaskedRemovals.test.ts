@@ -15,12 +15,12 @@ const key = "k/1"
 /** Calls `removePrefix`, on the node's map or on a program's wrapper of it. */
 const Clear = Handler.layer({
   request: Message.body("clear", { is_wrapped: Schema.Boolean }),
-  sends: [Message.body("clear_ok", {})],
+  sends: [Message.body("clear_ok", { count: Schema.Int })],
   handle: Effect.fnUntraced(function* ({ is_wrapped }, { reply }) {
     const map = yield* ReplicatedMap.ReplicatedMap
     const wrapped = { ...map, remove: (name: string) => map.remove(name) }
-    yield* Effect.orDie(ReplicatedMap.removePrefix(is_wrapped ? wrapped : map, "k/"))
-    return [reply({ type: "clear_ok" })]
+    const count = yield* Effect.orDie(ReplicatedMap.removePrefix(is_wrapped ? wrapped : map, "k/"))
+    return [reply({ type: "clear_ok", count })]
   })
 })
 
@@ -62,5 +62,14 @@ it.effect("a removal of a masked value says that it has removed a value", () =>
     const { ask } = yield* TestCluster
     yield* maskValue
     assert.include(yield* ask("n0", { type: "map_remove", key }), { removed: true })
+  }).pipe(Effect.provide(layer))
+)
+
+it.effect("removePrefix takes its count from the step that removes, and so counts a value that no read shows", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* TestCluster
+    yield* maskValue
+    yield* ask("n0", { type: "map_announce", key, value: "announced" })
+    assert.include(yield* ask("n0", { type: "clear", is_wrapped: false }), { count: 1 })
   }).pipe(Effect.provide(layer))
 )
