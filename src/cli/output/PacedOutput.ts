@@ -77,7 +77,7 @@ const CurrentBacklog = Context.Reference<Backlog | undefined>("maelstrom-gossip/
   defaultValue: () => undefined
 })
 
-/** Within {@link provide}: if the backlog is full, waits until the reader has taken all of it, or has closed its end. */
+/** Within {@link provide}: if the backlog is full, waits until the reader has taken it, or has closed its end. */
 export const awaitReader: Effect.Effect<void> = CurrentBacklog.use((backlog) =>
   backlog?.isFull === true ? backlog.drained.await : Effect.void
 )

@@ -39,8 +39,8 @@ const lastCompleted = (operations: ReadonlyArray<Operation>): number =>
   operations.reduce((last, { completed }) => Math.max(last, completed), -Infinity)
 
 /**
- * The latest time of a node's last reply at which the node can count as hung. The quiet period may have no requests, and
- * then proves nothing. So the clients must also have waited in vain for 5 s, or for half of a shorter run.
+ * The latest time of a node's last reply at which the node can count as hung. The quiet period may have no requests,
+ * and then proves nothing. So the clients must also have waited in vain for 5 s, or for half of a shorter run.
  */
 const latestHangAt = (endAt: number, lastCompletedAt: number): number =>
   Math.min(endAt - minUnansweredMs, lastCompletedAt - Math.min(minUnansweredMs, lastCompletedAt) / 2)

@@ -69,7 +69,9 @@ export const make = Effect.fnUntraced(function* (options: Options): Effect.fn.Re
   const inbox = yield* Inbox.make(onDrop, refuse)
 
   const enqueue = (message: Message): void => {
-    if (!message.isNoResponders && !presence.intercept(message)) inbox.offer(message)
+    if (message.isNoResponders) return
+    const isIntercepted = presence.intercept(message)
+    if (!isIntercepted) inbox.offer(message)
   }
 
   let leaveQueueGroup: (() => void) | undefined

@@ -121,7 +121,8 @@ const makeSender = (
     }
     unflushedBytes += bytes
     count("out", body.type, bytes)
-    if (!connection.publish(Subjects.route(cluster, dest, src), text)) onDrop()
+    const isPublished = connection.publish(Subjects.route(cluster, dest, src), text)
+    if (!isPublished) onDrop()
     return undefined
   }
 

@@ -125,8 +125,8 @@ export const acknowledgeAll = (state: State, env: Env): Step => {
 }
 
 /**
- * Sends the digest of a leaving disk after each chunk of input that ends with new items. Peers that are leaving too then
- * keep waiting for its last digest, even if they have asked it for no acknowledgement.
+ * Sends the digest of a leaving disk after each chunk of input that ends with new items. Peers that are leaving too
+ * then keep waiting for its last digest, even if they have asked it for no acknowledgement.
  */
 export const reportProgress = (before: State, after: State, env: Env): Step =>
   env.more === true || Digest.equals(after.store.digest, before.store.digest) ? [after, []] : acknowledgeAll(after, env)

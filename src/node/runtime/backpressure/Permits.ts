@@ -56,7 +56,10 @@ export const make = (isSyncing: () => boolean): Permits => {
   const release = Effect.suspend((): Effect.Effect<unknown> => {
     demand--
     // A handler beyond the limit frees no permit, so a stall goes on.
-    if (excess > 0) return Effect.succeed(excess--)
+    if (excess > 0) {
+      excess--
+      return Effect.void
+    }
     releaseCount++
     return semaphore.release(1)
   })
