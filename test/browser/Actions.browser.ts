@@ -192,7 +192,8 @@ browse("the actions of the playground", (it) => {
       const address = "#latency=100&nemesis=pause&nemesis-interval=2"
       const { page } = yield* visit(`${yield* dist}/playground.html${address}`, { reducedMotion: "reduce" })
       yield* Effect.promise(async () => {
-        const [heal, node] = [button(page, "Heal it"), page.getByLabel("Node", { exact: true })]
+        const heal = button(page, "Heal it")
+        const node = page.getByLabel("Node", { exact: true })
         // The page begins at the slowest value, which a pause holds up.
         await page.getByRole("slider", { name: "Moment" }).fill("1")
         const paused = (await page.locator("#cluster g:has(.box)").first().textContent()) ?? ""

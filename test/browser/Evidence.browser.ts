@@ -17,7 +17,8 @@ import { browse, textsOf, visit } from "./Browser.ts"
 browse("the evidence on the page", (it) => {
   it.effect("the diagram of a defect ends at the defect, which is marked in the lane of its node", () =>
     Effect.gen(function* () {
-      const [fs, path] = [yield* FileSystem.FileSystem, `${yield* emptyFolder}/run.html`]
+      const fs = yield* FileSystem.FileSystem
+      const path = `${yield* emptyFolder}/run.html`
       // Only a build has the page's scripts.
       const file = `${yield* lib}/harness/report/RunPage.js`
       const built = yield* Effect.promise((): Promise<typeof RunPage> => import(file))

@@ -35,7 +35,8 @@ browse("the page of a failed run", (it) => {
 
         const labels = yield* Effect.promise(() => page.locator("#timeline .suspect-label").allTextContents())
         assert.includeMembers(labels.join(" ").split(" "), ["#1", "#2"])
-        const [red, grey] = [yield* strokeOf(page, ".dots.suspect"), yield* strokeOf(page, ".dots.failed")]
+        const red = yield* strokeOf(page, ".dots.suspect")
+        const grey = yield* strokeOf(page, ".dots.failed")
         assert.notStrictEqual(red, grey)
         assert.isNotEmpty(yield* Effect.promise(() => page.locator(".dots.failed").getAttribute("d")))
         assert.match((yield* textsOf(page, ".heading h2"))[0] ?? "", /^#\d /)

@@ -260,7 +260,8 @@ browse("the scenes of the playground", (it) => {
       const circleOf = (node: string) =>
         page.locator("#cluster g", { hasText: new RegExp(`^${node}$`) }).locator("circle")
       const assertMarked = async (node: string) => {
-        const [ring, circle] = [await page.locator(".chosen-node").boundingBox(), await circleOf(node).boundingBox()]
+        const ring = await page.locator(".chosen-node").boundingBox()
+        const circle = await circleOf(node).boundingBox()
         assert.isAbove(ring?.width ?? 0, circle?.width ?? Infinity)
         assert.closeTo(ring?.x ?? NaN, circle?.x ?? NaN, 8)
         assert.closeTo(ring?.y ?? NaN, circle?.y ?? NaN, 8)

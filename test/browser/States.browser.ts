@@ -11,7 +11,8 @@ import { emptyFolder, lib } from "../process/Executable.ts"
 import { browse, textsOf, visit } from "./Browser.ts"
 
 const open = Effect.fnUntraced(function* (...args: Parameters<typeof simulateCounting>) {
-  const [fs, path] = [yield* FileSystem.FileSystem, `${yield* emptyFolder}/run.html`]
+  const fs = yield* FileSystem.FileSystem
+  const path = `${yield* emptyFolder}/run.html`
   // Only a build has the page's scripts.
   const file = `${yield* lib}/harness/report/RunPage.js`
   const { page } = yield* Effect.promise((): Promise<typeof RunPage> => import(file))

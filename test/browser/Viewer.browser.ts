@@ -60,7 +60,8 @@ browse("the diagrams of a run", (it) => {
       const { page } = yield* open({}, "--latency 0.1 --latency-dist exponential --nemesis partition --seed 9")
       const lengths = yield* allTexts(page, "#trace .fold-length")
       assert.include(lengths.join(), "<1 ms")
-      const [[length], [time]] = [yield* boxesOf(page, "#trace .fold-length"), yield* boxesOf(page, "#trace .tick")]
+      const [length] = yield* boxesOf(page, "#trace .fold-length")
+      const [time] = yield* boxesOf(page, "#trace .tick")
       assert.isAtMost(length?.bottom ?? NaN, time?.top ?? NaN)
       assertMentions((yield* allTexts(page, "section:has(#trace)")).join(), "grey band")
     })
@@ -69,7 +70,8 @@ browse("the diagrams of a run", (it) => {
   it.effect("the label of a node's highest lag stands at that lag, not at a later and lower one", () =>
     Effect.gen(function* () {
       const { page } = yield* open({}, "--nemesis partition --time-limit 20 --rate 10 --seed 1")
-      const [darkest, all] = [yield* boxesOf(page, "#timeline .lag-4"), yield* boxesOf(page, "#timeline .lag")]
+      const darkest = yield* boxesOf(page, "#timeline .lag-4")
+      const all = yield* boxesOf(page, "#timeline .lag")
       const peak = darkest[0] ?? assert.fail("no node lacked 16 values")
       const isInRow = ({ bottom, top }: Box) => top < peak.bottom && bottom > peak.top
       const later = all.findLast(isInRow)

@@ -11,7 +11,8 @@ const packages = { "": manifest, "node_modules/@effect/tsgo": { resolved: "tool"
 it.live("during a global install, prepare installs the build tools locally, and only if they are missing", () =>
   live(
     Effect.gen(function* () {
-      const [cwd, home] = [yield* emptyFolder, yield* emptyFolder]
+      const cwd = yield* emptyFolder
+      const home = yield* emptyFolder
       mkdirSync(`${cwd}/tool`)
       writeFileSync(`${cwd}/tool/package.json`, "{}")
       writeFileSync(`${cwd}/package.json`, JSON.stringify(manifest))

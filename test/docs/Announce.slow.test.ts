@@ -11,7 +11,8 @@ const collectOnInput = 'process.stdin.on("data", () => { gc(); setTimeout(consol
 it.live("the manual's announcement with fetch survives garbage collection, and notices its end", () =>
   live(
     Effect.gen(function* () {
-      const [folder, { get, send, url }] = [yield* emptyFolder, yield* standalone()]
+      const folder = yield* emptyFolder
+      const { get, send, url } = yield* standalone()
       const [, snippet = ""] =
         /^## Announce$.*?^```js\n(.*?)^```$/ms.exec(yield* file(root, "docs/service/HTTP.md")) ?? []
       assert.include(snippet, "http://localhost:8080")

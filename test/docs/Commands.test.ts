@@ -99,7 +99,8 @@ describe("the README", () => {
         const readme = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/README.md`))
         const command = /npm ci && npm link/.exec(readme)?.[0] ?? assert.fail("the README does not say how")
         yield* dist
-        const [home, prefix] = [yield* emptyFolder, yield* emptyFolder]
+        const home = yield* emptyFolder
+        const prefix = yield* emptyFolder
         const shell = yield* ChildProcess.make(
           "sh",
           // Skip `npm ci`: it has already run, and would delete the packages that the other tests are using.

@@ -18,7 +18,8 @@ const scriptedMap = Effect.gen(function* () {
     ({ close }) => Effect.promise(close)
   )
   type Event = ReturnType<NodeMap["mirror"]> extends AsyncIterable<infer A> ? A : never
-  const [batches, taken] = [yield* Queue.unbounded<ReadonlyArray<Event>>(), yield* Queue.unbounded<void>()]
+  const batches = yield* Queue.unbounded<ReadonlyArray<Event>>()
+  const taken = yield* Queue.unbounded<void>()
   const mirror: NodeMap["mirror"] = async function* () {
     for await (const events of Stream.toAsyncIterable(Stream.fromQueue(batches))) {
       yield* events

@@ -63,7 +63,8 @@ it("a block that expires while the node is not up to date stays in force until t
   const { close, map } = await join({ standalone: true, inMemory: true })
   onTestFinished(close)
   const key = "block/127.0.0.1"
-  const [expired, caughtUp] = [Deferred.makeUnsafe<void>(), Deferred.makeUnsafe<void>()]
+  const expired = Deferred.makeUnsafe<void>()
+  const caughtUp = Deferred.makeUnsafe<void>()
   const mirror: NodeMap["mirror"] = async function* () {
     yield { type: "put", key, value: {}, version: "1" }
     yield { type: "synced", current: true }
@@ -92,7 +93,8 @@ const statusOf = (options: RequestOptions) =>
 
 it("the request of a blocked client that hangs up at once does not reach the handler", async ({ onTestFinished }) => {
   const { close, map } = await join({ standalone: true, inMemory: true })
-  const [host, port] = ["127.0.0.1", await Effect.runPromise(freePort)]
+  const host = "127.0.0.1"
+  const port = await Effect.runPromise(freePort)
   let handled = 0
   const server = createServer(guard(map, () => handled++)).listen(port, host)
   onTestFinished(() => void server.close())
@@ -154,7 +156,8 @@ it("the recipe's lines for WebSockets accept only a client that is known not to 
   onTestFinished
 }) => {
   const { close, map } = await join({ standalone: true, inMemory: true })
-  const [host, port] = ["127.0.0.1", await Effect.runPromise(freePort)]
+  const host = "127.0.0.1"
+  const port = await Effect.runPromise(freePort)
   const server = createServer().listen(port, host)
   onTestFinished(() => void server.close())
   onTestFinished(close)
@@ -254,7 +257,8 @@ it.for(["Ads.example", "ads.example"])(
 
 it.live("a node that is not up to date evaluates the feature flags that it has, and answers error 11 for others", () =>
   Effect.gen(function* () {
-    const [incoming, sent] = [yield* Queue.unbounded<string>(), yield* Queue.unbounded<object>()]
+    const incoming = yield* Queue.unbounded<string>()
+    const sent = yield* Queue.unbounded<object>()
     const { members = Stream.empty } = yield* Effect.provide(Transport, StandaloneTransport.layer("n0"))
     const disconnected = Layer.succeed(Transport, {
       members: Stream.map(members, ({ link, ...rest }) =>

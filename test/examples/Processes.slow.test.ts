@@ -86,7 +86,8 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
         const input = yield* sample("1-broadcast.in")
         // On a busy machine, a meeting or a repair could add lines before the executable sees the end of its input.
         const plain = { args: ["--meeting-ms", "0", "--repair-interval-ms", "0"] }
-        const [{ stdout }, executable] = [yield* run(input, fanout), yield* run(input, plain)]
+        const { stdout } = yield* run(input, fanout)
+        const executable = yield* run(input, plain)
         // The two peers come in random order.
         const peers = /"n[23]"/g
         assert.sameMembers([...(stdout.match(peers) ?? [])], ['"n2"', '"n3"'])

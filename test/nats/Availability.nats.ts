@@ -102,7 +102,8 @@ describe.concurrent("availability", () => {
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const [requests, link] = [yield* client(url), yield* proxy(Number(new URL(url).port))]
+        const requests = yield* client(url)
+        const link = yield* proxy(Number(new URL(url).port))
         for (const name of "ab") yield* node(`nats://127.0.0.1:${link.port}`, name)
         yield* awaitCluster(requests, "a", "b")
         // A transport that nobody reads from is that of a node whose replay never ends.
@@ -185,7 +186,9 @@ describe.concurrent("availability", () => {
       live(
         Effect.gen(function* () {
           const { url } = yield* server()
-          const [requests, port, folder] = [yield* client(url), yield* freePort, yield* emptyFolder]
+          const requests = yield* client(url)
+          const port = yield* freePort
+          const folder = yield* emptyFolder
           const jump = `const { now } = Date; Date.now = () => now() + (require("fs").existsSync(__dirname + "/woke") ? 20000 : 0)`
           Fs.writeFileSync(`${folder}/jump.cjs`, jump)
           const peer = yield* node(url, "peer", "--failure-timeout", "10m")

@@ -19,7 +19,9 @@ describe("the manual of backups", () => {
       live(
         Effect.gen(function* () {
           const fs = yield* FileSystem.FileSystem
-          const [{ url }, cwd, port] = [yield* server(), yield* emptyFolder, yield* freePort]
+          const { url } = yield* server()
+          const cwd = yield* emptyFolder
+          const port = yield* freePort
           const data = `${cwd}/data`
           const blocks = [...(yield* fs.readFileString("docs/service/BACKUP.md")).matchAll(/^```sh\n(.*?)^```$/gms)]
           yield* fs.symlink(`${yield* dist}/maelstrom-gossip.cjs`, `${cwd}/maelstrom-gossip`)
@@ -70,7 +72,8 @@ describe("the manual of backups", () => {
 it.live("list and read at a node that has lost its peer print all that it has, and exit with 3", () =>
   live(
     Effect.gen(function* () {
-      const [{ url }, port] = [yield* server(), yield* freePort]
+      const { url } = yield* server()
+      const port = yield* freePort
       const requests = yield* mapClient(url)
       yield* node(url, "m1", "--http-port", `${port}`)
       const peer = yield* node(url, "m2")

@@ -149,7 +149,8 @@ describe("the benchmarks of the service", () => {
   it.live("a benchmark counts each byte once, and none that another process receives", () =>
     live(
       Effect.gen(function* () {
-        const [measured, other] = [yield* natsServer(), yield* natsServer()]
+        const measured = yield* natsServer()
+        const other = yield* natsServer()
         const clients = [yield* connectNats(measured.url), yield* connectNats(other.url)]
         const traffic = yield* trackTraffic([process.pid, measured.pid])
         for (const { connection } of clients) {

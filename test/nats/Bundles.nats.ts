@@ -17,7 +17,8 @@ it.live.each([
 ] as const)("a bundle of $extension files connects to NATS without node_modules", ({ extension, options }) =>
   live(
     Effect.gen(function* () {
-      const [{ url }, folder] = [yield* server(), yield* emptyFolder]
+      const { url } = yield* server()
+      const folder = yield* emptyFolder
       const contents = `import { join } from "./promises.js"
         join({ servers: "${url}", cluster: "c", inMemory: true }).then((node) => node.close()).then(() => console.log("joined"))`
       const files = { stdin: { contents, resolveDir: yield* lib }, outdir: folder, outExtension: { ".js": extension } }

@@ -33,7 +33,8 @@ const copyNode = Effect.fnUntraced(function* (folder: string) {
 
 /** The image and the volume. The image has a Node of its own, because another user may not reach this one. */
 const files = Effect.gen(function* () {
-  const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+  const fs = yield* FileSystem.FileSystem
+  const folder = yield* emptyFolder
   yield* fs.copy(yield* dist, `${folder}/opt/gossip`)
   yield* copyNode(folder)
   yield* fs.makeDirectory(`${folder}/data`)
@@ -60,8 +61,10 @@ it.live(
     live(
       Effect.gen(function* () {
         const page = yield* file(root, "docs/service/OPERATIONS.md")
-        const [folder, nats] = [yield* files, yield* server("--user", "app", "--pass", "s3cr3t")]
-        const [httpPort, metricsPort] = [yield* freePort, yield* freePort]
+        const folder = yield* files
+        const nats = yield* server("--user", "app", "--pass", "s3cr3t")
+        const httpPort = yield* freePort
+        const metricsPort = yield* freePort
         // What Kubernetes would fill in, and what differs on this machine.
         const local: Readonly<Record<string, string>> = {
           "metadata.name": "shop-0",

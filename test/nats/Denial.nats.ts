@@ -30,7 +30,8 @@ const revocableServer = Effect.gen(function* () {
 /** Runs a lone node, with or without two keys and a value, until it is denied access. Returns its log. */
 const logOfDenied = Effect.fnUntraced(function* (hasData: boolean, ...flags: ReadonlyArray<string>) {
   const { as, withdraw } = yield* revocableServer
-  const [requests, denied] = [yield* mapClient(as("admin")), yield* node(as("node"), "a", ...flags)]
+  const requests = yield* mapClient(as("admin"))
+  const denied = yield* node(as("node"), "a", ...flags)
   yield* requests.ready("a")
   if (hasData) yield* Effect.all([requests.put("a", "x", 1), requests.put("a", "y", 1), requests.add(1, "a")])
   yield* withdraw
@@ -82,7 +83,8 @@ it.live("a paused node without a data folder logs its loss when it finds that a 
   live(
     Effect.gen(function* () {
       const { url } = yield* server()
-      const [requests, first] = [yield* mapClient(url), yield* node(url, "a")]
+      const requests = yield* mapClient(url)
+      const first = yield* node(url, "a")
       yield* requests.ready("a")
       yield* requests.put("a", "x", 1)
       yield* first.signal("SIGSTOP")

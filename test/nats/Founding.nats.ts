@@ -12,7 +12,8 @@ describe.concurrent("a node without peers", () => {
   it.live("nodes that start together found no cluster with quotes in its name, and leave no journal", () =>
     live(
       Effect.gen(function* () {
-        const [{ url }, data] = [yield* server(), yield* emptyFolder]
+        const { url } = yield* server()
+        const data = yield* emptyFolder
         const starts = [
           ["--node", "a"],
           ["--node", "b", "--data", data]
@@ -27,7 +28,8 @@ describe.concurrent("a node without peers", () => {
   it.live("a node joins a cluster with quotes in its name if a node of that cluster answers", () =>
     live(
       Effect.gen(function* () {
-        const [{ url }, data] = [yield* server(), yield* emptyFolder]
+        const { url } = yield* server()
+        const data = yield* emptyFolder
         // A journal without a cluster lets the first node start.
         yield* Effect.promise(async () => {
           await join({ standalone: true, node: "a", data }).then(({ add, close }) => add(1).then(close))
@@ -45,7 +47,8 @@ describe.concurrent("a node without peers", () => {
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const [alone, { add }] = [yield* node(url, "a"), yield* client(url)]
+        const alone = yield* node(url, "a")
+        const { add } = yield* client(url)
         yield* alone.while(add(1, "a"))
         yield* alone.signal("SIGTERM")
         assert.strictEqual(yield* alone.exitCode, 1)

@@ -37,8 +37,11 @@ describe.concurrent("the initial sync", () => {
     () =>
       live(
         Effect.gen(function* () {
-          const [{ url }, data, port] = [yield* server(), yield* emptyFolder, yield* freePort]
-          const [requests, flags] = [yield* mapClient(url), ["--data", data, "--http-port", `${port}`]]
+          const { url } = yield* server()
+          const data = yield* emptyFolder
+          const port = yield* freePort
+          const requests = yield* mapClient(url)
+          const flags = ["--data", data, "--http-port", `${port}`]
           const source = yield* node(url, "source")
           yield* requests.ready("source")
           for (const key of Arr.range(1, 30)) yield* requests.put("source", `${key}`, large)
@@ -64,7 +67,9 @@ describe.concurrent("the initial sync", () => {
     () =>
       live(
         Effect.gen(function* () {
-          const [nats, data, port] = [yield* server(), yield* emptyFolder, yield* freePort]
+          const nats = yield* server()
+          const data = yield* emptyFolder
+          const port = yield* freePort
           const start = node(nats.url, "a", "--data", data, "--http-port", `${port}`)
           yield* nats.kill
           const first = yield* start
@@ -88,7 +93,8 @@ describe.concurrent("the initial sync", () => {
         Effect.gen(function* () {
           const route = yield* partitionableServers
           const [url] = route.urls
-          const [requests, beyond] = [yield* mapClient(url), yield* mapClient(route.urls[1])]
+          const requests = yield* mapClient(url)
+          const beyond = yield* mapClient(route.urls[1])
           const small = yield* Effect.forEach(route.urls, (own, at) => node(own, `n${at}`, "--max-memory-mb", "1"))
           yield* requests.ready("n0", "n1")
           // Each gets writes for which the other has no room.

@@ -18,7 +18,8 @@ const fields = {
   at: Schema.Option(Schema.Date)
 }
 const values = { seen: new Set([1, 2]), clock: new Map([["a", 2n ** 62n + 1n]]), at: Option.some(new Date(0)) }
-const [Sync, SyncOk] = [Message.body("sync", fields), Message.body("sync_ok", fields)]
+const Sync = Message.body("sync", fields)
+const SyncOk = Message.body("sync_ok", fields)
 
 const parts = Layer.merge(
   Handler.layer({

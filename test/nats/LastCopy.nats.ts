@@ -11,7 +11,8 @@ import { node, server } from "./Servers.ts"
 /** Two nodes with 30 keys and 2 values, which they have copied from an earlier node. */
 const afterRollout = Effect.gen(function* () {
   const nats = yield* server()
-  const [requests, first] = [yield* mapClient(nats.url), yield* node(nats.url, "first")]
+  const requests = yield* mapClient(nats.url)
+  const first = yield* node(nats.url, "first")
   yield* requests.ready("first")
   for (const key of Arr.range(1, 30)) yield* requests.put("first", `${key}`, "x".repeat(90_000))
   for (const value of [1, 2]) yield* requests.add(value, "first")

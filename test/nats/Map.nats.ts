@@ -165,7 +165,8 @@ describe.concurrent("the map on real nodes", () => {
         yield* requests.remove("behind", "removed")
         for (const name of names) yield* requests.shows(name, { changed: "past" })
 
-        const [startMs, ttlMs] = [performance.now(), 2000]
+        const startMs = performance.now()
+        const ttlMs = 2000
         for (const name of names) yield* requests.put(name, `brief/${name}`, 1, ttlMs)
         // Written after them, so a node that shows it has had both.
         for (const name of names) yield* requests.put(name, `after/${name}`, 1)
@@ -251,7 +252,8 @@ describe.concurrent("the map on real nodes", () => {
         const acknowledged: Record<string, string> = {}
         let count = 0
         const write = Effect.suspend(() => {
-          const [key, value] = [`${++count % 500}`, `${count}`.padEnd(4000)]
+          const key = `${++count % 500}`
+          const value = `${count}`.padEnd(4000)
           return count % 7 === 0
             ? Effect.map(requests.remove("a", key), () => void delete acknowledged[key])
             : Effect.map(requests.put("a", key, value), () => void (acknowledged[key] = value))

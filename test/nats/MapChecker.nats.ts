@@ -77,7 +77,8 @@ it.live(
   () =>
     live(
       Effect.gen(function* () {
-        const [route, folder] = [yield* partitionableServers, yield* emptyFolder]
+        const route = yield* partitionableServers
+        const folder = yield* emptyFolder
         const link = yield* proxy(Number(new URL(route.urls[0]).port))
         const urlOf = (name: string) =>
           name === "c" ? `nats://127.0.0.1:${link.port}` : route.urls[groups[0].includes(name) ? 0 : 1]
@@ -97,9 +98,11 @@ it.live(
         let lastRequestsAt = Infinity
 
         const runClient = Effect.fnUntraced(function* (node: string, place: number) {
-          const [{ ask }, client] = [at(node), `c${place}`]
+          const { ask } = at(node)
+          const client = `c${place}`
           while (survivors(nodes, faults).includes(node)) {
-            const [invoked, final] = [now(), lastRequestsAt < Infinity]
+            const invoked = now()
+            const final = lastRequestsAt < Infinity
             const turn = { client, place, now: invoked, survivors: survivors(nodes, faults) }
             const asked = final ? conversation.last(turn) : withShortTtl(conversation.next(turn))
             if (asked === undefined) return
@@ -123,7 +126,9 @@ it.live(
           yield* Effect.andThen(begin, Effect.andThen(Effect.sleep(durationMs), end))
           faults.push({ fault, from, to: now() })
         })
-        const [b, d, k] = [at("b"), at("d"), at("k")]
+        const b = at("b")
+        const d = at("d")
+        const k = at("k")
         const nemesis = Effect.gen(function* () {
           yield* Effect.all(
             [
@@ -136,7 +141,8 @@ it.live(
           )
           yield* inject(Fault.Stall({ groups }), route.stall, 6000, route.heal)
           // The route is gone with the server, and takes a moment to come back.
-          const [frozen, thawed] = [route.first.signal("SIGSTOP"), route.first.signal("SIGCONT")]
+          const frozen = route.first.signal("SIGSTOP")
+          const thawed = route.first.signal("SIGCONT")
           yield* Effect.all(
             [
               inject(Fault.Hang({ nodes: groups[0] }), frozen, 6000, thawed),

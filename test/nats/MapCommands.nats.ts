@@ -154,7 +154,8 @@ describe.concurrent("put, get, remove, list and watch", () => {
     () =>
       live(
         Effect.gen(function* () {
-          const [{ requests, url }, port] = [yield* clusterOf(["a"]), yield* freePort]
+          const { requests, url } = yield* clusterOf(["a"])
+          const port = yield* freePort
           yield* node(url, "b", "--http-port", `${port}`)
           yield* requests.ready("a", "b")
           const entries = Array.from({ length: 1200 }, (_, index) => ({
@@ -210,7 +211,8 @@ describe.concurrent("put, get, remove, list and watch", () => {
               Effect.sync(() => assert.notMatch(stdout + stderr, /[^\P{Cc}\n]/u))
             )
           assertMentions((yield* ask("status")).lines.at(-1), "not current", "lost")
-          const [got, listed] = [yield* ask("get", "--conflicts", "k"), yield* ask("list")]
+          const got = yield* ask("get", "--conflicts", "k")
+          const listed = yield* ask("list")
           assert.deepStrictEqual([got.exitCode, got.lines.length, listed.exitCode, listed.lines.length], [3, 1, 1, 1])
           assertMentions(got.stderr, "not current", "1 more")
           assertMentions(listed.stderr, "big")

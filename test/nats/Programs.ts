@@ -8,7 +8,8 @@ import { emptyFolder, root, run } from "../process/Executable.ts"
 
 /** Bundles a program of this folder, with the installed NATS client. Returns the options with which `run` starts it. */
 export const bundle = Effect.fnUntraced(function* (name: string) {
-  const [folder, file] = [yield* emptyFolder, `${name}.cjs`]
+  const folder = yield* emptyFolder
+  const file = `${name}.cjs`
   const entryPoints = [`${root}test/nats/${name}.ts`]
   yield* Effect.promise(() => build({ entryPoints, bundle: true, platform: "node", outfile: `${folder}/${file}` }))
   return { folder, file }
@@ -31,7 +32,8 @@ export const openByName = Effect.fnUntraced(function* (
   preload = ""
 ) {
   const program = yield* bundle("OpenByName")
-  const [args, execArgv] = [[ips.join(), JSON.stringify(options)], yield* preloadFlags(preload)]
+  const args = [ips.join(), JSON.stringify(options)]
+  const execArgv = yield* preloadFlags(preload)
   const { exitCode, stderr, stdout } = yield* run("", { ...program, args, execArgv })
   assert.deepStrictEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" })
   return stdout

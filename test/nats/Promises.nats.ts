@@ -111,7 +111,8 @@ describe.concurrent("an application that joins a cluster", () => {
   it.live("with a new folder, join waits for NATS and for the cluster's keys", () =>
     live(
       Effect.gen(function* () {
-        const [{ kill, start, url }, data] = [yield* server(), yield* emptyFolder]
+        const { kill, start, url } = yield* server()
+        const data = yield* emptyFolder
         const joinAs = (node: string) =>
           Effect.acquireRelease(
             Effect.promise(() => join({ servers: url, cluster, node, data })),
@@ -142,7 +143,9 @@ describe.concurrent("an application that joins a cluster", () => {
 
   it.live("while the only disk is away, a write is handed on, and close() of its last holder rejects", () =>
     withServer(async (options, data) => {
-      const [keeper, a, b] = [await join(options("keeper", data)), await join(options("a")), await join(options("b"))]
+      const keeper = await join(options("keeper", data))
+      const a = await join(options("a"))
+      const b = await join(options("b"))
       await keeper.close()
       await a.map.put("k", 1)
       await a.close()
@@ -152,7 +155,9 @@ describe.concurrent("an application that joins a cluster", () => {
 
   it.live("a write that a disk has acknowledged is no loss, although the disk leaves first", () =>
     withServer(async (options, data) => {
-      const [keeper, a, b] = [await join(options("keeper", data)), await join(options("a")), await join(options("b"))]
+      const keeper = await join(options("keeper", data))
+      const a = await join(options("a"))
+      const b = await join(options("b"))
       await a.map.put("k", 1)
       await vi.waitFor(async () => assert.include(await a.status(), { unconfirmed: 0 }), 60_000)
       await keeper.close()
@@ -164,7 +169,8 @@ describe.concurrent("an application that joins a cluster", () => {
   it.live("the errors of join differ in their class, and advise options instead of flags", () =>
     live(
       Effect.gen(function* () {
-        const [open, locked] = [yield* server(), yield* server("--user", "app", "--pass", "secret")]
+        const open = yield* server()
+        const locked = yield* server("--user", "app", "--pass", "secret")
         const at = (servers: string) => join({ servers, cluster, node: "a", inMemory: true })
         const errorAt = (servers: string) => at(servers).then(assert.fail as never, (error: Error) => error)
         yield* Effect.acquireRelease(

@@ -63,7 +63,8 @@ describe.concurrent("readiness and delivery", () => {
       live(
         Effect.gen(function* () {
           const nats = yield* server()
-          const [other, data] = [yield* member(nats.url, "other"), yield* emptyFolder]
+          const other = yield* member(nats.url, "other")
+          const data = yield* emptyFolder
           yield* Effect.scoped(member(nats.url, "offline", data))
           yield* Effect.promise(() => other.add("theirs"))
           yield* nats.kill
@@ -83,7 +84,8 @@ describe.concurrent("readiness and delivery", () => {
     live(
       Effect.gen(function* () {
         const nats = yield* server()
-        const [inMemory, onDisk] = [yield* member(nats.url, "a"), yield* member(nats.url, "b", yield* emptyFolder)]
+        const inMemory = yield* member(nats.url, "a")
+        const onDisk = yield* member(nats.url, "b", yield* emptyFolder)
         yield* until(statusOf(inMemory), ({ members }) => members.includes("b"))
         yield* nats.kill
         yield* Effect.promise(async () => {
@@ -99,7 +101,8 @@ describe.concurrent("readiness and delivery", () => {
       Effect.gen(function* () {
         const { url } = yield* server()
         const requests = yield* client(url)
-        const [a, b] = [yield* node(url, "a"), yield* node(url, "b")]
+        const a = yield* node(url, "a")
+        const b = yield* node(url, "b")
         yield* requests.joined("a", "a", "b")
         yield* b.kill
         yield* requests.add("only here", "a")

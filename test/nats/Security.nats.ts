@@ -130,7 +130,8 @@ describe("a refusal by a real NATS server", () => {
     live(
       Effect.gen(function* () {
         const path = yield* certificates
-        const [route, unreachable] = [`127.0.0.1:${yield* freePort}`, `127.0.0.1:${yield* freePort}`]
+        const route = `127.0.0.1:${yield* freePort}`
+        const unreachable = `127.0.0.1:${yield* freePort}`
         const login = "authorization { user: ann, password: right, timeout: 60 }"
         const url = yield* configured(
           `${tlsBlock(path)}allow_non_tls: true\n${login}\ncluster { name: test, listen: "${route}" }`
@@ -155,7 +156,8 @@ describe("a refusal by a real NATS server", () => {
     live(
       Effect.gen(function* () {
         const path = yield* certificates
-        const [limit, tls] = ["max_connections: 1\n", { ca: path("ca.pem") }]
+        const limit = "max_connections: 1\n"
+        const tls = { ca: path("ca.pem") }
         const account = `accounts { a { users: [{ user: ann, password: secret }], limits { ${limit} } } }`
         const secure = { servers: yield* configured(`${limit}${tlsBlock(path)}allow_non_tls: true`), tls }
         const direct = [
@@ -187,7 +189,8 @@ const mock = Effect.fnUntraced(function* (
   { clear = infoLine({}), encrypted = "" }: { readonly clear?: string; readonly encrypted?: string } = {}
 ) {
   const fs = yield* FileSystem.FileSystem
-  const [cert, key] = [yield* fs.readFileString(`${certificate}.pem`), yield* fs.readFileString(`${certificate}.key`)]
+  const cert = yield* fs.readFileString(`${certificate}.pem`)
+  const key = yield* fs.readFileString(`${certificate}.key`)
   const port = yield* freePort
   const sockets: Array<Socket> = []
   const seen = { logins: 0 }
@@ -235,7 +238,8 @@ describe("servers that a NATS cluster advertises", () => {
         const routes = [`nats://127.0.0.1:${yield* freePort}`, `nats://127.0.0.1:${yield* freePort}`] as const
         const member = (own: string, other: string) =>
           server("-c", file, "--cluster_name", "test", "--cluster", own, "--routes", other)
-        const [first, second] = [yield* member(routes[0], routes[1]), yield* member(routes[1], routes[0])]
+        const first = yield* member(routes[0], routes[1])
+        const second = yield* member(routes[1], routes[0])
         const open = (url: string) => Connection.open({ servers: url, tls: { ca: path("ca.pem") } })
         const other = yield* open(second.url)
         other.subscribe("echo", ({ reply = "" }) => other.publish(reply, ""))
@@ -276,7 +280,8 @@ describe("servers that a NATS cluster advertises", () => {
           })
           /** Waits until a new connection to the first server would find the other in its greeting. */
           const untilJoined = Effect.fnUntraced(function* (url: string) {
-            const [near, far] = [yield* open(first), yield* open(url)]
+            const near = yield* open(first)
+            const far = yield* open(url)
             far.subscribe(url.slice(-5), ({ reply = "" }) => far.publish(reply, ""))
             yield* Effect.retry(near.request(url.slice(-5), "", "1 second"), pollSchedule)
           }, Effect.scoped)

@@ -7,7 +7,8 @@ import { client, cluster, freePort, node, server } from "./Servers.ts"
 it.live.each(["NATS", "HTTP"])("over %s, watch skips no value if its node restarts empty while it is paused", (way) =>
   live(
     Effect.gen(function* () {
-      const [{ url }, port] = [yield* server(), yield* freePort]
+      const { url } = yield* server()
+      const port = yield* freePort
       const requests = yield* client(url)
       const startWith = Effect.fnUntraced(function* (...values: ReadonlyArray<number>) {
         const started = yield* node(url, "a", "--http-port", `${port}`)

@@ -62,8 +62,11 @@ describe.concurrent("sidecars", () => {
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
-        const [nats, data, backup] = [yield* server(), yield* emptyFolder, yield* emptyFolder]
-        const [a, b] = [yield* sidecar(nats.url, "a"), yield* sidecar(nats.url, "b", "--data", data)]
+        const nats = yield* server()
+        const data = yield* emptyFolder
+        const backup = yield* emptyFolder
+        const a = yield* sidecar(nats.url, "a")
+        const b = yield* sidecar(nats.url, "b", "--data", data)
         yield* b.put("removed", "1")
         yield* fs.makeDirectory(`${backup}/b`)
         yield* fs.copyFile(`${data}/b/journal`, `${backup}/b/journal`)

@@ -17,7 +17,8 @@ it.live.each([[["d1"]], [["d1", "d2"]]] as const)(
   ([keepers]) =>
     live(
       Effect.gen(function* () {
-        const [nats, folder] = [yield* server(), yield* emptyFolder]
+        const nats = yield* server()
+        const folder = yield* emptyFolder
         const requests = yield* mapClient(nats.url)
         const startKeepers = Effect.forEach(keepers, (name) => node(nats.url, name, "--data", `${folder}/${name}`))
         const nodes = [...(yield* startKeepers), ...(yield* Effect.forEach(writers, (name) => node(nats.url, name)))]
@@ -56,10 +57,12 @@ it.live.each([[["d1"]], [["d1", "d2"]]] as const)(
 it.live("a disk that is stopped during a slow commit stores the waiting writes, and skips the waiting reads", () =>
   live(
     Effect.gen(function* () {
-      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const nats = yield* server()
+      const folder = yield* emptyFolder
       const requests = yield* mapClient(nats.url)
       const startDisk = node(nats.url, "d1", "--data", `${folder}/d1`, mockDisk(folder))
-      const [disk, writer] = [yield* startDisk, yield* node(nats.url, "m1")]
+      const disk = yield* startDisk
+      const writer = yield* node(nats.url, "m1")
       yield* requests.ready("d1", "m1")
       yield* requests.put("m1", "before", 0)
       yield* requests.shows("d1", { before: 0 })
@@ -98,9 +101,11 @@ it.live("a disk that is stopped during a slow commit stores the waiting writes, 
 it.live("a disk whose replies wait for a frozen NATS server exits before its connection times out", () =>
   live(
     Effect.gen(function* () {
-      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const nats = yield* server()
+      const folder = yield* emptyFolder
       const requests = yield* mapClient(nats.url)
-      const [disk, peer] = [yield* node(nats.url, "d1", "--data", folder), yield* node(nats.url, "m1")]
+      const disk = yield* node(nats.url, "d1", "--data", folder)
+      const peer = yield* node(nats.url, "m1")
       yield* requests.ready("d1", "m1")
       yield* peer.signal("SIGTERM")
       yield* requests.ready("d1")
@@ -126,7 +131,8 @@ it.live("a disk whose replies wait for a frozen NATS server exits before its con
 it.live("a disk whose journal fails beside a peer in memory exits, and does not wait for its commit", () =>
   live(
     Effect.gen(function* () {
-      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const nats = yield* server()
+      const folder = yield* emptyFolder
       const requests = yield* mapClient(nats.url)
       const disk = yield* node(nats.url, "d1", "--data", folder)
       yield* node(nats.url, "m1")
@@ -140,7 +146,8 @@ it.live("a disk whose journal fails beside a peer in memory exits, and does not 
 
 /** Starts a disk and a peer in memory, and sends the disk SIGTERM while the commit of a peer's write hangs. */
 const stopDuringCommit = Effect.gen(function* () {
-  const [{ url }, folder] = [yield* server(), yield* emptyFolder]
+  const { url } = yield* server()
+  const folder = yield* emptyFolder
   const requests = yield* mapClient(url)
   const disk = yield* node(url, "d1", "--data", folder, mockDisk(folder))
   yield* node(url, "m1")

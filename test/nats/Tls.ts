@@ -49,7 +49,8 @@ export const tlsFirstProxy = Effect.fnUntraced(function* (
   handshakeTimeoutMs = 60_000
 ) {
   const fs = yield* FileSystem.FileSystem
-  const [cert, key] = [yield* fs.readFileString(path("server.pem")), yield* fs.readFileString(path("server.key"))]
+  const cert = yield* fs.readFileString(path("server.pem"))
+  const key = yield* fs.readFileString(path("server.key"))
   const port = yield* freePort
   const sockets: Array<Socket> = []
   const proxy = createServer({ cert, key, handshakeTimeout: handshakeTimeoutMs, noDelay: true }, (near) => {

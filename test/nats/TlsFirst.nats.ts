@@ -177,7 +177,8 @@ describe.concurrent("the TLS context of a connection with TLS first", () => {
   it.live("a client key from which no context can be built is reported as a failed handshake", () =>
     live(
       Effect.gen(function* () {
-        const [{ options }, path] = [yield* proxiedServer(), yield* certificates]
+        const { options } = yield* proxiedServer()
+        const path = yield* certificates
         const tls = { ...options.tls, certificate: path("weak.pem"), key: path("weak.key") }
         assertMentions(yield* openByName(["127.0.0.1"], { ...options, tls }), "TLS handshake", "key too small")
       })

@@ -554,7 +554,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
 
   it.effect("a program bundles without the NATS client, and says what to install only when it connects", () =>
     Effect.gen(function* () {
-      const [{ folder }, alone] = [yield* Project, yield* emptyFolder]
+      const { folder } = yield* Project
+      const alone = yield* emptyFolder
       const program = `
         import { Handler } from "maelstrom-gossip"
         import { join } from "maelstrom-gossip/promises"

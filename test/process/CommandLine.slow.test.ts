@@ -106,7 +106,8 @@ it.live.each([
 ])("a node with $start does not load the bundle $unused", ({ start, unused }) =>
   live(
     Effect.gen(function* () {
-      const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+      const fs = yield* FileSystem.FileSystem
+      const folder = yield* emptyFolder
       yield* fs.copy(yield* dist, folder)
       yield* fs.remove(`${folder}/cli/${unused}`)
       const { stdout } = yield* run(yield* sample("2-read.in"), { folder, ...parseStart(start) })

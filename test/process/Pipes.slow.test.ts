@@ -76,7 +76,8 @@ describe.concurrent("backpressure", () => {
   it.live("a slow reader stops the node from reading more input, and still gets all output", () =>
     live(
       Effect.gen(function* () {
-        const [writesTotal, perWrite] = [100, 500]
+        const writesTotal = 100
+        const perWrite = 500
         const accepted = yield* Ref.make(0)
         const requests = Stream.range(0, writesTotal - 1).pipe(
           Stream.rechunk(1),

@@ -18,7 +18,8 @@ it.live.each([
   live(
     Effect.gen(function* () {
       const folder = yield* emptyFolder
-      const [wrong, right] = [Bugs.wrongNode("no-retry", "cjs"), Bugs.writeTwin("no-retry", "cjs", folder)]
+      const wrong = Bugs.wrongNode("no-retry", "cjs")
+      const right = Bugs.writeTwin("no-retry", "cjs", folder)
       assert.strictEqual(yield* exitCodeOf(...command.split(" "), "--bin", wrong, "--out", folder), 1)
       assert.lengthOf(JSON.parse(yield* file(folder, "script.json")).requests, 1)
       const replay = (bin: string) =>
@@ -31,7 +32,8 @@ it.live.each([
 it.live("requests that only delay others in a node's inbox are shrunk away", () =>
   live(
     Effect.gen(function* () {
-      const [given, out] = [`${yield* emptyFolder}/script.json`, yield* emptyFolder]
+      const given = `${yield* emptyFolder}/script.json`
+      const out = yield* emptyFolder
       // Without the first and the third request, the copy of the write arrives too early to do harm.
       const script = {
         workload: "lin-kv",
@@ -68,7 +70,8 @@ it.live("requests that only delay others in a node's inbox are shrunk away", () 
 it.live("a shell script is searched and shrunk in real time, and the printed command repeats its failure", () =>
   live(
     Effect.gen(function* () {
-      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/counts.sh`, yield* emptyFolder]
+      const bin = `${root}/test/harness/drivers/process/nodes/counts.sh`
+      const out = yield* emptyFolder
       const flags = "-w unique-ids --nemesis clock --node-count 2 --rate 30 --time-limit 0.4 --runs 1 --json".split(" ")
       const { exitCode, stderr, stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out] })
       const { command, repeats, script } = JSON.parse(stdout)
@@ -84,7 +87,8 @@ it.live("a shell script is searched and shrunk in real time, and the printed com
 it.live("a run that is far from its end when the budget is spent is judged as far as it got", () =>
   live(
     Effect.gen(function* () {
-      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/counts.sh`, yield* emptyFolder]
+      const bin = `${root}/test/harness/drivers/process/nodes/counts.sh`
+      const out = yield* emptyFolder
       const flags = "-w unique-ids --node-count 2 --rate 30 --time-limit 600 --runs 1 --budget 5 --json".split(" ")
       const { exitCode, stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out] })
       assert.deepStrictEqual([exitCode, JSON.parse(stdout).kind], [1, "duplicate-id"])
@@ -95,7 +99,8 @@ it.live("a run that is far from its end when the budget is spent is judged as fa
 it.live("every run of a search has a node n0, including the run with the settings of `test`", () =>
   live(
     Effect.gen(function* () {
-      const [bin, out] = [`${root}/test/harness/drivers/lockstep/nodes/breaks.cjs`, yield* emptyFolder]
+      const bin = `${root}/test/harness/drivers/lockstep/nodes/breaks.cjs`
+      const out = yield* emptyFolder
       const flags = "-w echo --concurrency 1 --rate 5 --time-limit 1 --runs 4 --jobs 1 --json".split(" ")
       const { stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out, "--", "needs-n0"] })
       assert.include(JSON.parse(stdout), { found: false, runs: 4 })
@@ -111,7 +116,8 @@ it.live.each([
   ({ isCited, limit }) =>
     live(
       Effect.gen(function* () {
-        const [bin, out] = [`${root}/test/harness/drivers/process/nodes/echoes-alone.cjs`, yield* emptyFolder]
+        const bin = `${root}/test/harness/drivers/process/nodes/echoes-alone.cjs`
+        const out = yield* emptyFolder
         const flags = "-w echo --rate 5 --time-limit 1 --concurrency 1n --runs 1 --jobs 1".split(" ")
         const { exitCode, stdout } = yield* run("", {
           args: ["search", "--bin", bin, ...flags, "--out", out, "--", limit]
@@ -131,7 +137,8 @@ it.live.each([
   ({ exitCode, rate, says }) =>
     live(
       Effect.gen(function* () {
-        const [bin, out] = [`${root}/test/harness/drivers/process/nodes/never-swaps.cjs`, yield* emptyFolder]
+        const bin = `${root}/test/harness/drivers/process/nodes/never-swaps.cjs`
+        const out = yield* emptyFolder
         const flags = "-w lin-kv --node-count 1 --concurrency 2 --time-limit 1 --runs 4 --jobs 1".split(" ")
         const result = yield* run("", { args: ["search", "--bin", bin, ...flags, "--rate", rate, "--out", out] })
         assert.strictEqual(result.exitCode, exitCode, result.stderr)

@@ -11,7 +11,8 @@ describe("search --bin", () => {
   it.live("Ctrl-C while shrinking prints and writes the smallest run so far, and ends the nodes", () =>
     live(
       Effect.gen(function* () {
-        const [folder, other] = [yield* emptyFolder, yield* emptyFolder]
+        const folder = yield* emptyFolder
+        const other = yield* emptyFolder
         const flags = ["-w", "unique-ids", "--jobs", "1", "--json", "--out", folder]
         const command = yield* start({ args: ["search", "--bin", bin, ...flags, "--", "crashes", `${other}/pid`] })
         const pid = yield* file(other, "pid").pipe(

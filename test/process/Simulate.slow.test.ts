@@ -94,7 +94,8 @@ describe("a failed run", () => {
   it.live("a failed run prints a command on stderr that reproduces it exactly, exit code 1", () =>
     live(
       Effect.gen(function* () {
-        const [first, second] = [yield* emptyFolder, yield* emptyFolder]
+        const first = yield* emptyFolder
+        const second = yield* emptyFolder
         const folder = `${yield* emptyFolder}/it's here`
         yield* (yield* FileSystem.FileSystem).symlink(yield* dist, folder)
         const { exitCode, stderr, stdout } = yield* simulate(`${lossy} --seed 3 --out ${first}`, {

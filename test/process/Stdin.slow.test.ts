@@ -54,7 +54,8 @@ it.live.each(["", "--log-level warn"])(
 it.live("a file of many chunks on stdin is read whole and in order, even without a final line feed", () =>
   live(
     Effect.gen(function* () {
-      const [folder, values] = [yield* emptyFolder, Arr.range(2, 5000)]
+      const folder = yield* emptyFolder
+      const values = Arr.range(2, 5000)
       const broadcasts = values.map((value) => broadcast(value, value))
       writeFileSync(`${folder}/input`, [init("n1"), ...broadcasts, read(1)].join("\n"))
       assert.deepStrictEqual((yield* runInShell("< input", folder)).at(-1).messages, values)

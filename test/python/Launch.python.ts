@@ -21,7 +21,8 @@ describe("starting Python in virtual time", () => {
   it.live("nothing is imported from the temporary folder", () =>
     live(
       Effect.gen(function* () {
-        const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* emptyFolder
         yield* fs.writeFileString(`${folder}/compileall.py`, 'open(__file__ + ".imported", "w").close()')
         const { stdout } = yield* test("raise SystemExit(7)", folder)
         assert.include(stdout, "code 7")

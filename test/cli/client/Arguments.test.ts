@@ -58,7 +58,8 @@ describe("the commands on the map", () => {
     (args) =>
       live(
         Effect.gen(function* () {
-          const [first, second] = ["wss://ann:secret@127.0.0.1:1", "wss://ann:secret@127.0.0.1:2"]
+          const first = "wss://ann:secret@127.0.0.1:1"
+          const second = "wss://ann:secret@127.0.0.1:2"
           const refused = yield* run([...args, "--cluster", "shop", "--nats", first, "--nats", second])
           assertRefused(refused, "--nats nats://a,nats://b")
           assert.notInclude(refused.stderr, "secret")

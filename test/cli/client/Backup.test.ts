@@ -27,7 +27,8 @@ it.live("import refuses ttl_ms 0, but skips such an entry of a listing, and leav
 it.live("a listing restores a stored key that an announcement hides, and counts that key once", () =>
   live(
     Effect.gen(function* () {
-      const [source, target] = [yield* standalone(), yield* standalone()]
+      const source = yield* standalone()
+      const target = yield* standalone()
       yield* outputOf(source.url, ["put", "pay", '"fallback"', "--ttl", "1h"])
       yield* outputOf(source.url, ["put", "zone", "1"])
       for (const key of ["pay", "web"]) yield* (yield* source.announce(key, '"live"')).next

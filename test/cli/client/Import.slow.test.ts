@@ -15,11 +15,9 @@ const env = { NODE_OPTIONS: "--max-old-space-size=64" }
 it.live("import takes an array larger than its heap, and writes nothing if the last entry is wrong", () =>
   live(
     Effect.gen(function* () {
-      const [fs, file, { get, url }] = [
-        yield* FileSystem.FileSystem,
-        `${yield* emptyFolder}/keys.json`,
-        yield* standalone()
-      ]
+      const fs = yield* FileSystem.FileSystem
+      const file = `${yield* emptyFolder}/keys.json`
+      const { get, url } = yield* standalone()
       const text = "x".repeat(50_000)
       const entries = Array.from(
         { length: 1600 },
@@ -46,7 +44,9 @@ const paddedEntry = (index: number) => Buffer.from(`{"key":"k${index}","value":1
 it.live("import takes a pipe of more than 256 MiB, and leaves no file behind even while it reads", () =>
   live(
     Effect.gen(function* () {
-      const [fs, folder, { url }] = [yield* FileSystem.FileSystem, yield* emptyFolder, yield* standalone()]
+      const fs = yield* FileSystem.FileSystem
+      const folder = yield* emptyFolder
+      const { url } = yield* standalone()
       const seen: Array<string> = []
       const input = Stream.range(1, 260).pipe(
         Stream.rechunk(1),
@@ -68,7 +68,8 @@ it.live("without a temporary folder, import buffers a pipe in memory, and refuse
   live(
     Effect.gen(function* () {
       // Node's compile cache would create a folder that is merely missing.
-      const [folder, { url }] = ["/dev/null/missing", yield* standalone()]
+      const folder = "/dev/null/missing"
+      const { url } = yield* standalone()
       const options = { args: ["import", "--url", url, "-"], env: { ...env, TMPDIR: folder } }
       assertMentions((yield* run('{"key":"k","value":1}', options)).stdout, "1 key")
       // The pipe stays open after 260 MiB, so the refusal cannot wait for its end.
@@ -132,7 +133,8 @@ it.live("import sorts its writes, but the later of two duplicates wins, and refu
 it.live("importing an empty list warns, and fails with the flags of the blocklist recipe", () =>
   live(
     Effect.gen(function* () {
-      const [fs, { url }] = [yield* FileSystem.FileSystem, yield* standalone()]
+      const fs = yield* FileSystem.FileSystem
+      const { url } = yield* standalone()
       const recipe = yield* fs.readFileString(`${root}/docs/examples/map/blocklist.ts`)
       const [, words = ""] = /maelstrom-gossip import --cluster shop (.*) \S+$/m.exec(recipe) ?? assert.fail()
       const flags = [...words.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
@@ -181,10 +183,8 @@ describe("a list of addresses", () => {
         const line = yield* Random.choice([...entries, ...wholeLines])
         const remark = (yield* Random.shuffle(words)).slice(0, yield* Random.nextIntBetween(1, 3)).join(" ")
         const longer = line + (yield* Random.choice([",", ", ", ";", " | ", "\t"])) + remark
-        const [before, after] = [
-          keysOf(yield* read(`::9\n${line}`, template, [])),
-          yield* read(`::9\n${longer}`, template, [])
-        ]
+        const before = keysOf(yield* read(`::9\n${line}`, template, []))
+        const after = yield* read(`::9\n${longer}`, template, [])
         const isSilent = after.length === keysOf(after).length
         if (isSilent) assert.deepStrictEqual(keysOf(after), before, longer)
         const isRefused = after.some((one) => one.startsWith("Invalid"))

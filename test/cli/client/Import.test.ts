@@ -284,10 +284,8 @@ describe("a list of addresses", () => {
         for (let round = 0; round < 15; round++) {
           const first = yield* Random.nextIntBetween(1, 300)
           const last = yield* Random.nextIntBetween(first, 600)
-          const [covered, networks] = [
-            new BlockList(),
-            yield* read(`${at(first)}-${at(last)}`, { prefix: "", value: 1 })
-          ]
+          const covered = new BlockList()
+          const networks = yield* read(`${at(first)}-${at(last)}`, { prefix: "", value: 1 })
           let size = 0
           for (const [address = "", bits = widthBits] of networks.map((network) => network.split("/"))) {
             covered.addSubnet(address, Number(bits), family)

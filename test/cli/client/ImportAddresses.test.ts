@@ -23,7 +23,8 @@ it.effect("random networks are masked as ipaddr.js masks them, and are local if 
       const bytes = yield* Effect.all(Array.from({ length }, () => Random.choice(edgeBytes)))
       const bits = yield* Random.nextIntBetween(0, round % 4 < 2 ? 12 : 8 * length)
       const written = `${ipaddr.fromByteArray(bytes).toString()}/${bits}`
-      const [network, expected] = [clearHostBits(written) ?? written, family.networkAddressFromCIDR(written)]
+      const network = clearHostBits(written) ?? written
+      const expected = family.networkAddressFromCIDR(written)
       assert.deepStrictEqual(ipaddr.parseCIDR(network)[0].toByteArray(), expected.toByteArray(), written)
       const overlaps = locals.some(
         ([local, localBits]) => local.kind() === expected.kind() && expected.match(local, Math.min(bits, localBits))

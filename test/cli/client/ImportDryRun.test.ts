@@ -37,7 +37,8 @@ it.live("a list with text after a semicolon is refused, and the error shows that
 it.live("import reads a pipe that has a name, as the shell's <(…) does", () =>
   live(
     Effect.gen(function* () {
-      const [fs, pipe] = [yield* FileSystem.FileSystem, `${yield* emptyFolder}/pipe`]
+      const fs = yield* FileSystem.FileSystem
+      const pipe = `${yield* emptyFolder}/pipe`
       execFileSync("mkfifo", [pipe])
       const importing = ask("no://node", ["import", "--dry-run", "--value=1", pipe])
       const [{ stdout }] = yield* Effect.all([importing, fs.writeFileString(pipe, "a.example\n")], { concurrency: 2 })

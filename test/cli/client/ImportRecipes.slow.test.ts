@@ -123,7 +123,8 @@ it.live.each(samples)(
   ([recipe, sample, expected, flag]) =>
     live(
       Effect.gen(function* () {
-        const [{ url }, flags] = [yield* standalone(), expected === settings ? [] : ["--value", "true"]]
+        const { url } = yield* standalone()
+        const flags = expected === settings ? [] : ["--value", "true"]
         const { input, name } = yield* convert(url, flags, sample)
         assert.strictEqual(name, recipe)
         if (flag !== undefined) assertMentions(recipes.get(name), flag.replace(/=.*/, ""))

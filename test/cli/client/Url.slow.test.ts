@@ -42,7 +42,9 @@ describe("the commands at a node's HTTP port", () => {
   it.live("https reaches a node behind a proxy, and an unknown CA is named with its variable", () =>
     live(
       Effect.gen(function* () {
-        const [node, cwd, port] = [yield* standalone(), yield* emptyFolder, yield* freePort]
+        const node = yield* standalone()
+        const cwd = yield* emptyFolder
+        const port = yield* freePort
         const command =
           "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy " +
           "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem"
@@ -197,7 +199,8 @@ describe("the commands at a node's HTTP port", () => {
         }
         assert.strictEqual(yield* outputOf(url, ["list", "--keys", "1"]), "1\n")
         assert.strictEqual(yield* outputOf(url, ["list", "--count", "--prefix", "%2F?#+"]), "1\n")
-        const [file, content] = [`${yield* emptyFolder}/motd`, "\uFEFF\u001B[2J\u009B\r\nhello\n"]
+        const file = `${yield* emptyFolder}/motd`
+        const content = "\uFEFF\u001B[2J\u009B\r\nhello\n"
         yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, content))
         yield* outputOf(url, ["put", "motd", "--text", "--file", file])
         yield* outputOf(url, ["broadcast", "-"], { input: '[\n  "\u009B",\n  1e20\n]\n' })

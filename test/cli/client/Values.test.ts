@@ -92,7 +92,8 @@ describe("values as lines", () => {
 
   it.effect("a multi-line value above the size limit gets a single error, and indentation does not count as size", () =>
     Effect.gen(function* () {
-      const [fits, large] = [Array(40_000).fill(1), Array(60_000).fill(1)]
+      const fits = Array(40_000).fill(1)
+      const large = Array(60_000).fill(1)
       const input = [fits, large, 2].map((value) => JSON.stringify(value, null, 4)).join("\n")
       assert.deepStrictEqual(yield* read(input), [fits, "lines 40003 to 100004", 2])
     })

@@ -522,10 +522,8 @@ it.live.each(["broadcast", "add"])("judge shows the stable latency of a history 
 it.live("judge finds the node that has exited in the folder of an aborted run", () =>
   live(
     Effect.gen(function* () {
-      const [{ report }, folder] = [
-        yield* Proxy.run("echo", { fails: ({ count }) => count === 14 }),
-        yield* emptyFolder
-      ]
+      const { report } = yield* Proxy.run("echo", { fails: ({ count }) => count === 14 })
+      const folder = yield* emptyFolder
       yield* RunFiles.write(folder, report, "")
       const { signature, valid } = JSON.parse((yield* run(["judge", "--json", folder])).stdout)
       assert.deepStrictEqual([valid, signature], [false, [Proxy.exitKind]])

@@ -13,7 +13,8 @@ import { run } from "../CommandLine.ts"
 const judge = (path: string) => Effect.map(run(["judge", "--json", path]), ({ stdout }) => JSON.parse(stdout))
 
 const save = Effect.fnUntraced(function* (name: Workloads.Name, options: Proxy.Options) {
-  const [{ report }, folder] = [yield* Proxy.run(name, options), yield* emptyFolder]
+  const { report } = yield* Proxy.run(name, options)
+  const folder = yield* emptyFolder
   yield* RunFiles.write(folder, report, "")
   return { folder, verdict: report.verdict }
 })
@@ -88,7 +89,8 @@ describe("the folder of a run of Maelstrom", () => {
   const fromNode = (text: string) => entry("n0 stderr", `maelstrom.process: ${text.trimEnd()}`)
 
   const folderWith = Effect.fnUntraced(function* (log: string, history = ok(0, "write", "[0 1]")) {
-    const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+    const fs = yield* FileSystem.FileSystem
+    const folder = yield* emptyFolder
     yield* fs.writeFileString(`${folder}/history.edn`, history)
     yield* fs.writeFileString(`${folder}/jepsen.log`, log)
     return folder

@@ -115,7 +115,8 @@ describe("a run whose setup failed", () => {
     live(Effect.map(refusalOf(log + initTimeout, "n1", "in_reply_to"), (text) => assert.notInclude(text, "rejected")))
   )
 
-  const [topology, init] = ["workload.broadcast$fn__1$topology_BANG___2.invoke", "db$db$reify__3.setup_BANG_"]
+  const topology = "workload.broadcast$fn__1$topology_BANG___2.invoke"
+  const init = "db$db$reify__3.setup_BANG_"
   const error = 'throw+: {:type :rpc-error, :code 10, :name :not-supported, :body {:text "no handler"}}'
   const malformed =
     "Malformed RPC response. Maelstrom sent node n0 the following request:\n... but instead received\n\n{:a 1}\n\n" +
@@ -132,7 +133,8 @@ describe("a run whose setup failed", () => {
 })
 
 describe("a store with several runs", () => {
-  const [oldest, older] = ["lin-kv/20250120T090000.000Z", "lin-kv/20250120T100000.000Z"]
+  const oldest = "lin-kv/20250120T090000.000Z"
+  const older = "lin-kv/20250120T100000.000Z"
   const wrong = ok(0, "read", "[0 nil]", "[0 9]")
   const storeWith = Effect.fnUntraced(function* (files: Record<string, string>, hasLinks = true) {
     const fs = yield* FileSystem.FileSystem

@@ -50,7 +50,8 @@ describe("search and --shrink", () => {
   it.live("the script that --out writes repeats the run, and flags cannot contradict it", () =>
     live(
       Effect.gen(function* () {
-        const [first, second] = [yield* emptyFolder, yield* emptyFolder]
+        const first = yield* emptyFolder
+        const second = yield* emptyFolder
         yield* simulate(`-w kafka --latency 20 --time-limit 2 --nemesis partition --out ${first}`)
         yield* simulate(`--script ${first}/script.json --out ${second}`)
         assert.strictEqual(yield* file(second, "messages.jsonl"), yield* file(first, "messages.jsonl"))

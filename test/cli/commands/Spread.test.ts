@@ -18,11 +18,9 @@ it.live("the table, the CSV and the JSON of spread have the same figures, and a 
   live(
     Effect.gen(function* () {
       const flags = `${small} --loss 0.2 --vary fanout=0,2.5`
-      const [text, csv, json] = [
-        yield* spread(flags),
-        yield* spread(`${flags} --csv`),
-        yield* spread(`${flags} --json`)
-      ]
+      const text = yield* spread(flags)
+      const csv = yield* spread(`${flags} --csv`)
+      const json = yield* spread(`${flags} --json`)
       assert.deepStrictEqual([text.exitCode, text.stderr, csv.stderr], [0, "", ""])
       const objects = json.lines.map((line) => JSON.parse(line))
       const values = objects.slice(0, 8)

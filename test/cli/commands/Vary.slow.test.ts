@@ -10,7 +10,8 @@ import { brief, simulate } from "../CommandLine.ts"
 it.live("the page's command repeats the comparison, and --force removes the runs of an earlier one", () =>
   live(
     Effect.gen(function* () {
-      const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+      const fs = yield* FileSystem.FileSystem
+      const folder = yield* emptyFolder
       const { stdout } = yield* simulate(`${brief} --runs 2 --vary latency=1,2,3 --out ${folder}`)
       const [, flags = ""] = /<pre>.* simulate (.*)<\/pre>/.exec(yield* file(folder, "index.html")) ?? []
       assert.strictEqual((yield* simulate(flags)).stdout, stdout)

@@ -190,7 +190,8 @@ describe("test", () => {
   it.live("each program gets each value as it was written, and a path leads no file out of --out", () =>
     live(
       Effect.gen(function* () {
-        const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* emptyFolder
         for (const name of ["old", "new"]) {
           const text = `#!/bin/sh\necho ${name} "$@" >>${folder}/started\nexec ${process.cwd()}/${script}\n`
           yield* fs.writeFileString(`${folder}/${name}`, text, { mode: 0o755 })

@@ -129,7 +129,8 @@ describe("a run that exceeds max_messages", () => {
     "a value on its way is not shown as never arriving, and the table of runs has no coverage for the run",
     () =>
       Effect.gen(function* () {
-        const [aborted, whole] = [yield* simulate("broadcast", { max_messages: 100 }), yield* simulate("broadcast", {})]
+        const aborted = yield* simulate("broadcast", { max_messages: 100 })
+        const whole = yield* simulate("broadcast", {})
         assertMentions(textOf(aborted), "not yet")
         assert.notInclude(textOf(aborted), "never")
         assert.notMatch(page(aborted), /never (read|did)|Values never/)

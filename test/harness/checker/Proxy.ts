@@ -19,8 +19,11 @@ const error = (code: number) => ({ type: "error", code, text: "not so" })
 
 /** The state of n0, as a function from a request to the fields of its reply. */
 const makeStore = (workload: string) => {
-  const [values, registers, logs] = [[] as Array<unknown>, new Map(), new Map<string, Array<[number, unknown]>>()]
-  let [sum, ids] = [0, 0]
+  const values = [] as Array<unknown>
+  const registers = new Map()
+  const logs = new Map<string, Array<[number, unknown]>>()
+  let sum = 0
+  let ids = 0
   const step = ([f, key, value]: Body) => {
     if (f === "r") return [f, key, registers.get(key) ?? null]
     registers.set(key, f === "append" ? [...(registers.get(key) ?? []), value] : value)

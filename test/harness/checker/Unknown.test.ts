@@ -14,10 +14,8 @@ import { Script } from "../report/evidence/Script.ts"
 const once = (request: { type: string }, reply: object, at = 10, script = new Script()) =>
   script.ask("n0", request, { type: `${request.type}_ok`, ...reply }, [at, at + 1])
 const txn = (steps: ReadonlyArray<unknown>) => ({ type: "txn", txn: steps })
-const [poll, add] = [
-  { type: "poll", offsets: { k: 0 } },
-  { type: "add", element: 1, delta: 1 }
-]
+const poll = { type: "poll", offsets: { k: 0 } }
+const add = { type: "add", element: 1, delta: 1 }
 const read = { type: "read" }
 
 const assertExplained = (report: Report.Report<Scenario.Scenario>, fact: string) => {

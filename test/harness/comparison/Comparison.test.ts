@@ -96,7 +96,8 @@ describe("variants", () => {
     Effect.gen(function* () {
       const nodes = ["a", "b", "c"]
       const options = { parts: { 0.5: plain(1), 2: plain(2), 1: plain(1) }, scenario: { ...scenario, node_count: 3 } }
-      const [numbered, named] = [yield* compare(options), yield* compare({ ...options, nodes, topology: "own" })]
+      const numbered = yield* compare(options)
+      const named = yield* compare({ ...options, nodes, topology: "own" })
       assert.deepStrictEqual(
         named.rows.map(({ variant }) => variant["parts"]),
         [0.5, 1, 2]

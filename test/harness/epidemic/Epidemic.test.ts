@@ -96,7 +96,8 @@ describe("the network", () => {
 
   it.effect("the dead nodes and the first node are drawn anew for each value", () =>
     Effect.gen(function* () {
-      const [firsts, all] = [new Set<string>(), new Set<string>()]
+      const firsts = new Set<string>()
+      const all = new Set<string>()
       yield* withPolicy(
         { node_count: 10, values: 100, dead: 0.5 },
         { forward: ({ sender }, { self }) => ((sender === undefined ? firsts : all).add(self), { peers: 9 }) }
@@ -189,7 +190,8 @@ describe("graphs", () => {
 
   it.effect("Peers get the user's own graph at every node, and no graph with total", () =>
     Effect.gen(function* () {
-      const [seen, topology] = [new Array<Topology>(), { a: ["b"], b: ["c"], c: [] }]
+      const seen = new Array<Topology>()
+      const topology = { a: ["b"], b: ["c"], c: [] }
       yield* Effect.provide(spread({ node_count: 5 }), recording(seen))
       yield* Effect.provide(spread({ topology }), recording(seen))
       assert.deepStrictEqual(seen, [topology, topology, topology])

@@ -37,7 +37,8 @@ const refuseReads = (text: string) =>
 
 it.live.each(sentences)("a node's error with the text %j changes neither the run nor its findings", ([text]) =>
   Effect.gen(function* () {
-    const [usual, other] = [yield* refuseReads("busy"), yield* refuseReads(text)]
+    const usual = yield* refuseReads("busy")
+    const other = yield* refuseReads(text)
     assert.strictEqual(other.history.operations.at(-1)?.reason, text)
     assert.include(other.verdict.signature ?? [], "never-succeeded: read, error")
     assert.deepStrictEqual(other.verdict.signature, usual.verdict.signature)

@@ -99,7 +99,8 @@ describe("prefix sharing", () => {
       collect()
       return process.memoryUsage().heapUsed
     }
-    const [texts, replies] = [new TextPool(), new Replies()]
+    const texts = new TextPool()
+    const replies = new Replies()
     const before = used()
     const kept = Array.from({ length: 300 }, (_, id) => {
       const text = textOf(valuesOf({ order: 1, size: 20 * id }), id)

@@ -20,7 +20,8 @@ it("a malformed reply shows the reply as JSON, and what is wrong with it", () =>
 })
 
 it("a long malformed reply is cut, and keeps the element that is wrong", () => {
-  const [right, nils] = ["7 ".repeat(5000), "nil\n ".repeat(5000)]
+  const right = "7 ".repeat(5000)
+  const nils = "nil\n ".repeat(5000)
   const { reason } = parse(
     malformed(`{:value [${right}"a" ${right}]}`, `{:value [${nils}(not (integer? "a")) ${nils}]}`)
   )

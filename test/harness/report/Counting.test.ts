@@ -92,7 +92,8 @@ it.effect("a run without a value does not count for coverage, in the table as in
 
 it.effect("a spread time that only some values have gets a star, although every run has it", () =>
   Effect.gen(function* () {
-    const [some, all] = [measures([yield* runWith(3)]), measures([yield* runWith(7)])]
+    const some = measures([yield* runWith(3)])
+    const all = measures([yield* runWith(7)])
     assert.deepInclude(some["spread_time_median"], { runs: 1, isOfSomeValues: true })
     assert.notProperty(all["spread_time_median"], "isOfSomeValues")
   })

@@ -10,7 +10,8 @@ import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { Script } from "./evidence/Script.ts"
 
 const error = (code: number, text?: string) => ({ type: "error", code, ...(text !== undefined && { text }) })
-const [add, passOn] = [{ type: "add", delta: 1 }, { type: "pass_on" }]
+const add = { type: "add", delta: 1 }
+const passOn = { type: "pass_on" }
 
 /** Adds an addition that got a malformed reply. */
 const withMalformedReply = (history: History): History => ({
@@ -71,10 +72,8 @@ it.each([0, 11, 14, 20, 22, 30, 1000])("error %i adds no line to a report", (cod
 })
 
 it("two copies of an error count once if the node read its request once, and twice if it read two copies", () => {
-  const [request, reply] = [
-    { ...passOn, msg_id: 1 },
-    { ...error(10), in_reply_to: 1 }
-  ]
+  const request = { ...passOn, msg_id: 1 }
+  const reply = { ...error(10), in_reply_to: 1 }
   const script = new Script().send("n1", "n0", request, 10).send("n0", "n1", reply, 11).send("n0", "n1", reply, 11)
   assertEachMentions(summarize(script.history()), ["1 message"])
   assertEachMentions(summarize(script.send("n1", "n0", request, 10).history()), ["2 messages"])

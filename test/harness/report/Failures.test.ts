@@ -77,7 +77,8 @@ describe("a failed run", () => {
   })
 
   it("a node's log comes with the number and the types of the requests that timed out at that node", () => {
-    const [add, read] = [{ type: "add", element: 7 }, { type: "read" }]
+    const add = { type: "add", element: 7 }
+    const read = { type: "read" }
     const report = new Script()
       .ask("n1", add, undefined, [1, 50])
       .ask("n1", add, undefined, [51, 100])

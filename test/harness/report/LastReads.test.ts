@@ -60,7 +60,8 @@ it.each<Case>([
 })
 
 it("the legend of several runs says that nodes learned values only if all runs passed", () => {
-  const [passed, failed] = [outline(reportOf(deliver, [7])), outline(reportOf(deliver, []))]
+  const passed = outline(reportOf(deliver, [7]))
+  const failed = outline(reportOf(deliver, []))
   assertMentions(legend([passed, passed], columnsOf(passed)), "learned")
   assertMentions(legend([passed, failed], columnsOf(passed)), "received", "messages")
 })

@@ -44,7 +44,8 @@ const reportOf = ({ fields, play, value = 7, shown = [value] }: Run) => {
 }
 
 const assertTraced = (report: ReturnType<typeof reportOf>, isTraced: boolean) => {
-  const [text, html] = [account(report).join("\n"), page(report)]
+  const text = account(report).join("\n")
+  const html = page(report)
   for (const start of ["who ", "coverage", "spread time", "redundancy", "hops", "healing"]) {
     assert.strictEqual(text.includes(`\n${start}`), isTraced, start)
   }
@@ -162,7 +163,8 @@ it.each<[string, (text: (message: string) => object) => Run]>([
     })
   ]
 ])("a status text %s gets no row, and changes no figure of the trace", (_, runWith) => {
-  const [report, plain] = [reportOf(runWith((message) => ({ message }))), reportOf(runWith(() => ({})))]
+  const report = reportOf(runWith((message) => ({ message })))
+  const plain = reportOf(runWith(() => ({})))
   assertTraced(report, true)
   assert.deepStrictEqual([...report.courses.byKey.keys()], ["7"])
   assert.deepStrictEqual([report.spread, report.healing], [plain.spread, plain.healing])

@@ -84,7 +84,8 @@ it.each<{ what: string; changes: Partial<Script>; facts: ReadonlyArray<string> }
 it("the explanation of a failure does not round a low rate of requests to 0", () => {
   const [challenge] = challenges
   assert.isDefined(challenge)
-  const [failing, passing] = [valuesOf(original), { ...challenge, rate: 0.2 }]
+  const failing = valuesOf(original)
+  const passing = { ...challenge, rate: 0.2 }
   const { text } = explainCause(
     { condition: "time_limit", changed: ["time_limit"], challenge, failing, passing },
     { ...failure, script: original }

@@ -173,7 +173,8 @@ describe("edits of nodes and clients", () => {
   })
 
   it("making requests collide sends all at the time of the first, each from its own client if that is allowed", () => {
-    const [own, shared] = [Edits.collide(clients, true), Edits.collide(clients, false)]
+    const own = Edits.collide(clients, true)
+    const shared = Edits.collide(clients, false)
     assert.deepStrictEqual(
       [timesOf(own)[0], timesOf(shared)[0]],
       [

@@ -9,7 +9,8 @@ import { machineOf, timedOut } from "./Machines.ts"
 
 it.live("timeouts that occur only in parallel runs stay unconfirmed, and reduce the number of parallel runs", () =>
   Effect.gen(function* () {
-    let [running, most] = [0, 0]
+    let running = 0
+    let most = 0
     const run = Effect.fnUntraced(function* (_script: unknown, onStarted: () => void) {
       most = Math.max(most, ++running)
       onStarted()

@@ -29,7 +29,8 @@ it.effect.each([
 
 /** A guard whose runs all pass, and the most that it runs at once when it is given this many. */
 const passingGuard = Effect.fnUntraced(function* (jobs: number, isCrowded: boolean) {
-  let [running, most] = [0, 0]
+  let running = 0
+  let most = 0
   const run = Effect.fnUntraced(function* (_script: unknown, onStarted: () => void) {
     most = Math.max(most, ++running)
     onStarted()

@@ -35,10 +35,8 @@ describe("removing", () => {
   })
 
   it("shrinking removes the faults and per-message faults that the failure does not need", () => {
-    const [faults, fates] = [
-      [crash, loss, crash].map((fault) => during(0, 1, fault)),
-      [0, 1, 2].map((cause) => fateOf("lost", cause))
-    ]
+    const faults = [crash, loss, crash].map((fault) => during(0, 1, fault))
+    const fates = [0, 1, 2].map((cause) => fateOf("lost", cause))
     const fails = (script: Script) =>
       script.faults.some(({ fault }) => fault === loss) && script.fates.some(({ cause }) => cause === 1)
     assert.deepInclude(run(Passes.removeFaults, scriptOf([], { faults, fates }), fails).result, {
@@ -158,10 +156,8 @@ describe("removing nodes", () => {
 
   it("shrinking removes needless nodes from a pause or a clock fault, but not from a partition", () => {
     const offset = { _tag: "Offset", offset: 1 } as const
-    const [partition, pause] = [
-      Fault.Partition({ groups: [["a", "b"], ["c"]] }),
-      Fault.Pause({ nodes: ["a", "b", "c"] })
-    ]
+    const partition = Fault.Partition({ groups: [["a", "b"], ["c"]] })
+    const pause = Fault.Pause({ nodes: ["a", "b", "c"] })
     const faults = [
       partition,
       pause,

@@ -17,7 +17,10 @@ const hasSecond = ({ requests }: Script) => requests.some(({ id }) => id === 1)
 
 describe("a descent", () => {
   const start = { ...failure, script: scriptOf(evenly(5)) }
-  const [five, four, three, two] = [start.script, scriptOf(evenly(4)), scriptOf(evenly(3)), scriptOf(evenly(2))]
+  const five = start.script
+  const four = scriptOf(evenly(4))
+  const three = scriptOf(evenly(3))
+  const two = scriptOf(evenly(2))
 
   /** A pass that tries these scripts, whatever their answers. */
   const trying = (...scripts: ReadonlyArray<Script>): Pass =>

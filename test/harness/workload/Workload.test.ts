@@ -44,7 +44,8 @@ const endings = (reply: RawBody | undefined) => Effect.map(ends(reply), (both) =
 describe("arrivals", () => {
   it.effect("requests come at intervals that are uniform from 0 to twice their mean", () =>
     Effect.gen(function* () {
-      const [rate, count] = [50, 5000]
+      const rate = 50
+      const count = 5000
       const source = Workload.arrivals(workload, yield* seeded("workload"), rate)
       const intervals = Array.from({ length: count }, () => source.next().value.after)
       const mean = intervals.reduce((sum, interval) => sum + interval, 0) / count
@@ -270,7 +271,8 @@ describe("a session", () => {
       const random = yield* seeded("workload")
       const { arrive, last } = Workload.begin(workload, { nodes: 2, clients: 2, rate: 10, random })
       for (let count = 0; count < 10; count++) {
-        const [expected, { after, ask }] = [source.next().value, arrive()]
+        const expected = source.next().value
+        const { after, ask } = arrive()
         assert.deepStrictEqual([after, ask(turn).body], [expected.after, expected.asked.body])
       }
       const finals = [0, 1, 0, 1].map((place) => last({ ...turn, place })?.body.type)

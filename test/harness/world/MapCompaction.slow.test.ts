@@ -25,7 +25,8 @@ type Ask = (body: object) => Effect.Effect<{ readonly version: string; readonly 
 
 /** Runs a cluster of one for as long as its client does. */
 const withNode = Effect.fnUntraced(function* <A>(client: (ask: Ask) => Effect.Effect<A>) {
-  const [requests, replies] = [yield* Queue.unbounded<string>(), yield* Queue.unbounded<string>()]
+  const requests = yield* Queue.unbounded<string>()
+  const replies = yield* Queue.unbounded<string>()
   const transport = Transport.of({
     incoming: Stream.fromQueue(requests),
     send: (messages) => Effect.asVoid(Queue.offerAll(replies, messages.map(Wire.printer())))
@@ -94,7 +95,8 @@ it.each(["a power cut", "kill -9"])("%s at any operation of a compaction loses n
   const crashedAt = new Set<string>()
   for (let point = 0, isDone = false; !isDone; point++) {
     const machine = new Machine(point).write(journal)
-    let [operations, acknowledged] = [0, 0]
+    let operations = 0
+    let acknowledged = 0
     const isDead = () => operations > point
     machine.intercept = intercepting((operation, name) => {
       if (operations++ === point) crashedAt.add(`${operation} ${name}`)

@@ -133,7 +133,8 @@ describe("a run with faults", () => {
       for (const period of periods) {
         const [small = []] = period.fault._tag === "Partition" ? period.fault.groups : []
         for (const message of dueDuring(history, period)) {
-          const [isFrom, isTo] = [small.includes(message.src), small.includes(message.dest)]
+          const isFrom = small.includes(message.src)
+          const isTo = small.includes(message.dest)
           if (isFrom === isTo) assert.isDefined(deliveredAt(message))
           else assert.include(message.fate, { _tag: "Dropped", why: "partition" })
           if (isFrom && !isTo) ways.out++

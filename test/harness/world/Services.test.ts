@@ -81,7 +81,9 @@ describe("a service in the simulated world", () => {
   it.effect("a simulated service keeps every digit of a number that is too large for JavaScript", () =>
     Effect.gen(function* () {
       const { network, run } = yield* make({})
-      const [key, at, id] = ["1766183580123456789", '[1766183580123456788, "a"]', "1766183580123456787"]
+      const key = "1766183580123456789"
+      const at = '[1766183580123456788, "a"]'
+      const id = "1766183580123456787"
       const ask = (type: string, fields: string) => {
         const body = `{"type": "${type}", "key": ${key}, ${fields}"msg_id": ${id}}`
         network.send({ src: "n0", dest: "lin-kv", type, text: `{"src": "n0", "dest": "lin-kv", "body": ${body}}` })

@@ -9,7 +9,8 @@ it.each([
   { hasBroker: true, expected: ["crash", "restart with its disk", "heal"] },
   { hasBroker: false, expected: ["crash", "heal", "restart with its disk"] }
 ])("a slow journal replay is simulated as the steps $expected (broker: $hasBroker)", ({ expected, hasBroker }) => {
-  const [conditions, time] = [Injector.healthy(), new VirtualTime()]
+  const conditions = Injector.healthy()
+  const time = new VirtualTime()
   const events: Array<string> = []
   const unused = { pause: constVoid, resume: constVoid, leave: constVoid, rollBack: constVoid, setClock: constVoid }
   const nodes = {

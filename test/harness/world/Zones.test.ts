@@ -83,10 +83,8 @@ it.effect("reordering, timeouts and the estimate of memory allow for the slowest
     const { history } = yield* simulate({ scenario: faulty, parts: Gossip.layer })
     assert.deepInclude(history.faults[0]?.fault, { jitter: 320 })
     assert.strictEqual(requestTimeoutMs({ scenario: { ...scenario, zone_latency: 500 }, workload: linKv }), 5000)
-    const [large, settings] = [
-      { ...Scenario.defaults, node_count: 1000 },
-      { fanout: 2, meeting_ms: 300 }
-    ]
+    const large = { ...Scenario.defaults, node_count: 1000 }
+    const settings = { fanout: 2, meeting_ms: 300 }
     assert.strictEqual(
       estimateBytes({ ...large, ...zones }, settings),
       estimateBytes({ ...large, latency: 80 }, settings)
@@ -118,7 +116,8 @@ it.effect("a search refuses zones, and a simulation refuses one of the two setti
 it.live("the flags need each other, a script replays its zones, and the playground gets no link", () =>
   live(
     Effect.gen(function* () {
-      const [flags, folder] = [`${brief} --zones 2 --zone-latency 30`, yield* emptyFolder]
+      const flags = `${brief} --zones 2 --zone-latency 30`
+      const folder = yield* emptyFolder
       assertRefused(yield* simulateCommand("--zones 2"), "--zone-latency")
       assertRefused(yield* run("test --bin /bin/cat --zone-latency 2".split(" ")), "--zones")
       const replay = `--script ${folder}/script.json`

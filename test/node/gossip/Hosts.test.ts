@@ -47,7 +47,8 @@ describe("the hosts of a meeting", () => {
     "the hosts of a meeting stay the same when another node leaves; if a host leaves, the next highest replaces it",
     { size: Size, count: Count, begin: Begin },
     ({ begin, count, size }) => {
-      const [hosts, next] = [Hosts.of(names(size), begin, count), Hosts.of(names(size), begin, count + 1)]
+      const hosts = Hosts.of(names(size), begin, count)
+      const next = Hosts.of(names(size), begin, count + 1)
       for (const gone of names(size)) {
         const left = names(size).filter((node) => node !== gone)
         const expected = hosts.includes(gone) ? next.filter((node) => node !== gone) : hosts

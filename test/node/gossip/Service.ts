@@ -61,7 +61,8 @@ export const meter = () => {
   const total: Work = { multiplications: 0, unpacked: 0 }
   const maxStep: Work = { multiplications: 0, unpacked: 0 }
   const around = <A>(_: string, step: () => A): A => {
-    const [{ imul }, { parse }] = [Math, JSON]
+    const { imul } = Math
+    const { parse } = JSON
     const work: Work = { multiplications: 0, unpacked: 0 }
     Math.imul = (a, b) => (work.multiplications++, imul(a, b))
     JSON.parse = (text) => (work.unpacked++, parse(text))

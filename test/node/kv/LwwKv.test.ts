@@ -31,7 +31,8 @@ describe("replicas of lww-kv", () => {
     "two replicas of lww-kv converge on the latest writes after merging in both directions",
     { one: Replica, other: Replica },
     ({ one, other }) => {
-      const [a, b] = [toReplica(one), toReplica(other)]
+      const a = toReplica(one)
+      const b = toReplica(other)
       const merged = LwwKv.merge(a, b)
       assert.strictEqual(merged.clock, Math.max(a.clock, b.clock))
       for (const key of ["a", "b", "c"] as const) {

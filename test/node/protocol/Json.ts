@@ -11,7 +11,8 @@ export const nested = (depth: number, core: Value = []): Value => {
 
 /** How deep brackets nest in a text that has none within strings. */
 export const depthOf = (text: string): number => {
-  let [depth, deepest] = [0, 0]
+  let depth = 0
+  let deepest = 0
   for (const char of text) {
     if (char === "[" || char === "{") deepest = Math.max(deepest, ++depth)
     else if (char === "]" || char === "}") depth--

@@ -94,10 +94,8 @@ it.effect("plain fields beside a Set omit undefined members, and refuse the text
   Effect.gen(function* () {
     // @effect-diagnostics-next-line schemaNumber:off
     const x = Schema.Struct({ seen: Ints, n: Schema.optional(Schema.Number), any: Schema.Unknown })
-    const [value, json] = [
-      { seen: new Set(), n: undefined, any: { a: undefined } },
-      { seen: [], any: {} }
-    ]
+    const value = { seen: new Set(), n: undefined, any: { a: undefined } }
+    const json = { seen: [], any: {} }
     assert.deepStrictEqual((yield* exchange(x, value, json)).reply.x, json)
     assert.strictEqual((yield* exchange(x, value, { ...json, n: "NaN" })).reply.code, 12)
   })

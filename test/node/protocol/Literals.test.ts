@@ -19,7 +19,8 @@ const tooDeep = "nested deeper than 1000 levels"
 /** The integers m and e for which m · 2^e is exactly this positive float. */
 const fractionOf = (float: number): readonly [m: bigint, e: bigint] => {
   const bits = new DataView(new Float64Array([float]).buffer).getBigUint64(0, true)
-  const [exponent, fraction] = [(bits >> 52n) & 0x7ffn, bits & 0xfffffffffffffn]
+  const exponent = (bits >> 52n) & 0x7ffn
+  const fraction = bits & 0xfffffffffffffn
   return exponent === 0n ? [fraction, -1074n] : [fraction + 2n ** 52n, exponent - 1075n]
 }
 

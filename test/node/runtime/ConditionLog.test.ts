@@ -10,7 +10,8 @@ it.effect.each([
   ["Error", []]
 ] as const)("a log of the level %s shows the end of a condition once, if it shows the warning", ([level, expected]) =>
   Effect.gen(function* () {
-    const [{ end, warn }, log] = [ConditionLog.make(), new Array<string>()]
+    const { end, warn } = ConditionLog.make()
+    const log = new Array<string>()
     yield* Effect.provide(Effect.all([end("up"), warn("down"), end("up"), end("up")]), layerLogFrom(level, log))
     assert.deepStrictEqual<unknown>(log, expected)
   })
@@ -18,7 +19,8 @@ it.effect.each([
 
 it.effect("a rate limit holds back the repeats of a warning, but not the warning that follows an end", () =>
   Effect.gen(function* () {
-    const [condition, log] = [ConditionLog.make(), new Array<string>()]
+    const condition = ConditionLog.make()
+    const log = new Array<string>()
     const warn = (text: string) => condition.warn(text, { intervalMs: 1000 })
     const steps = [warn("1"), warn("2"), TestClock.adjust(1000), warn("3"), condition.end("4"), warn("5")]
     yield* Effect.provide(Effect.all(steps), layerLogFrom("Warn", log))

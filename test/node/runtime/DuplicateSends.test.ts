@@ -34,7 +34,8 @@ it.effect.each<[string, Message.MessageSchema]>([
   Effect.map(refusalOf(getOk(Schema.Int), other), assert.isUndefined)
 )
 
-const [wide, narrow] = [Schema.Struct({ a: Schema.Int, b: Schema.Int }), Schema.Struct({ a: Schema.Int })]
+const wide = Schema.Struct({ a: Schema.Int, b: Schema.Int })
+const narrow = Schema.Struct({ a: Schema.Int })
 
 const refusalOfFields = (...fields: ReadonlyArray<Schema.Codec<unknown>>) =>
   refusalOf(...fields.map((x) => Message.body("get_ok", { x })))

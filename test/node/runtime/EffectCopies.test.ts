@@ -36,7 +36,8 @@ const handlerOf = (request: MessageSchema) => Handler.layer({ request, handle: (
 const refusalOf = (parts: Parts) => defectOf(Layer.build(TestCluster.layer(parts, { nodes: 3, seed: 1 })))
 
 const goOfOther = body("go", { value: Other.Json })
-const [ownCopy, otherCopy] = [union(body("go", {})), union(goOfOther)]
+const ownCopy = union(body("go", {}))
+const otherCopy = union(goOfOther)
 
 const componentOf = (schemas: Partial<Record<"requests" | "returns" | "sends", Bodies>>) =>
   Component.layer({ name: "c", requests: ownCopy, sends: ownCopy, ...schemas, initial: 0, step: (n) => [n, []] })

@@ -179,7 +179,8 @@ it.effect("a node refuses a Journal of its parts beside another one around it, b
   })
 )
 
-const [Go, Ok] = [body("go", {}), body("ok", {})]
+const Go = body("go", {})
+const Ok = body("ok", {})
 const go = { type: "go" }
 
 it.effect("LatestReply takes effect wherever all parts have it, and is refused if only some have", () =>

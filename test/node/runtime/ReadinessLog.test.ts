@@ -59,7 +59,8 @@ const link = {
  * logged as a warning is `current!`.
  */
 const logOf = Effect.fnUntraced(function* (script: string, hasBetterPeer = true) {
-  const [log, members] = [[] as Array<string>, yield* Queue.unbounded<Identity>()]
+  const log = [] as Array<string>
+  const members = yield* Queue.unbounded<Identity>()
   const transport = Transport.of({
     members: Stream.fromQueue(members),
     incoming: Stream.never,

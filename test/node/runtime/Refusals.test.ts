@@ -17,7 +17,8 @@ import { assertMentions } from "../../Mentions.ts"
 import { defectOf, init, lines, message, type Parts, runIn } from "./Cluster.ts"
 
 const makeAdd = () => body("add", { delta: Schema.Int })
-const [Add, Ok] = [makeAdd(), body("add_ok", {})]
+const Add = makeAdd()
+const Ok = body("add_ok", {})
 const ok = [Output.of<typeof Ok.Type>().reply({ type: "add_ok" })]
 
 /** A component that notes its name for each `add`. */

@@ -70,7 +70,8 @@ describe("Registry", () => {
 
   it.effect("a line is read by the schema of the part that handles its type, even if another part has one too", () =>
     Effect.gen(function* () {
-      const [text, number] = [line({ type: "put", value: "a" }), line({ type: "put", value: 1 })]
+      const text = line({ type: "put", value: "a" })
+      const number = line({ type: "put", value: 1 })
       const { parts: plain } = yield* assemble(memory("memory"))
       assert.deepStrictEqual(
         [text, number].map((one) => plain.read(one)._tag),
@@ -125,10 +126,8 @@ describe("Registry", () => {
     Effect.gen(function* () {
       const { after, initial, parts } = yield* assemble(memory("memory"))
       const awake = yield* after(initial, { _tag: "Lines", lines: [print(init(1))] })
-      const [five, three] = [
-        yield* after(awake, { _tag: "Lines", lines: [line({ type: "put", value: 5 })] }),
-        yield* after(awake, { _tag: "Lines", lines: [line({ type: "put", value: 3 })] })
-      ]
+      const five = yield* after(awake, { _tag: "Lines", lines: [line({ type: "put", value: 5 })] })
+      const three = yield* after(awake, { _tag: "Lines", lines: [line({ type: "put", value: 3 })] })
       const [part] = parts.parts
       assert.deepStrictEqual(part?.violations(three.slices, five.slices), [])
       assert.deepStrictEqual(part?.violations(five.slices, three.slices), ["3 follows 5"])

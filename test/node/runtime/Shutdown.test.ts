@@ -65,7 +65,8 @@ const startWithInbox = Effect.fnUntraced(function* (setup: Setup) {
   const { commitMs, keeper, other, parts, peerHasDisk = false, wrap = identity } = setup
   const log: Array<string> = []
   const records: Array<Journal.Entry> = []
-  let [syncedCount, delayMs] = [0, 0]
+  let syncedCount = 0
+  let delayMs = 0
   let inFlight: Fiber.Fiber<void> | undefined
   /** Group commit: one commit at a time, for the records that were noted before it began. */
   const awaitSynced = Effect.fnUntraced(function* (count: number) {
@@ -90,7 +91,8 @@ const startWithInbox = Effect.fnUntraced(function* (setup: Setup) {
     awaitFailed: Effect.never,
     ...keeper
   }
-  const [inbox, scope] = [yield* Queue.unbounded<string, Cause.Done>(), yield* Scope.make()]
+  const inbox = yield* Queue.unbounded<string, Cause.Done>()
+  const scope = yield* Scope.make()
   const link = { ...connected, peers: new Map([["n2", { process: "first", isDurable: peerHasDisk }]]) }
   const identities = yield* Queue.unbounded<Identity>()
   yield* Queue.offer(identities, { self: "n1", nodes: ["n1", "n2"], link })

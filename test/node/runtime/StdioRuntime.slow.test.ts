@@ -7,7 +7,8 @@ import { emptyFolder, init, lib, live, request, root, run, start } from "../../p
 
 /** Writes a program into a project of its own. Returns the options that start it. */
 const program = Effect.fnUntraced(function* (source: string) {
-  const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+  const fs = yield* FileSystem.FileSystem
+  const folder = yield* emptyFolder
   yield* fs.makeDirectory(`${folder}/node_modules`)
   yield* fs.symlink(`${root}node_modules/effect`, `${folder}/node_modules/effect`)
   yield* fs.writeFileString(

@@ -42,7 +42,8 @@ describe("a step that is taken again", () => {
   it.effect("two steps from one state do not change each other's result", () =>
     Effect.gen(function* () {
       const { after, state, step } = yield* started
-      const [left, right] = [yield* after(state, broadcast("a"), broadcast("c")), yield* after(state, broadcast("b"))]
+      const left = yield* after(state, broadcast("a"), broadcast("c"))
+      const right = yield* after(state, broadcast("b"))
       for (const [of, values] of [
         [state, []],
         [left, ["a", "c"]],

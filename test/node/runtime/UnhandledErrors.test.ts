@@ -64,7 +64,8 @@ it.effect("a peer's name and text are logged as one short line without control c
   })
 )
 
-const [Go, Note] = [Message.body("go", {}), Message.body("note", {})]
+const Go = Message.body("go", {})
+const Note = Message.body("note", {})
 const caller = Handler.layer({
   request: Go,
   handle: () => Effect.ignore(Rpc.call("n2", { type: "note" }, { sends: Note, reply: Note }))

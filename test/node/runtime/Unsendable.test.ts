@@ -13,7 +13,8 @@ import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 import { init, message, type Parts } from "./Cluster.ts"
 
-const [Go, Ok] = [body("go", {}), body("ok", { x: Schema.Unknown })]
+const Go = body("go", {})
+const Ok = body("ok", { x: Schema.Unknown })
 const { call, reply, send } = Output.of<typeof Ok.Type>()
 
 const component = (output: Output.Output<typeof Ok.Type> | Output.Call<typeof Ok.Type>): Parts =>

@@ -22,7 +22,8 @@ const makeLoop = () => {
   }
   /** Schedules a task, and accepts a connection in every turn until the task has run. Returns how long it waited. */
   const waitInFloodMs = (taskMs = 0) => {
-    const [startMs, task] = [clock.nowMs, { hasRun: false }]
+    const startMs = clock.nowMs
+    const task = { hasRun: false }
     schedule(() => {
       task.hasRun = true
       clock.nowMs += taskMs
@@ -38,7 +39,8 @@ const makeLoop = () => {
 
 it("without connections, a task takes one immediate, and no reading of the clock", () => {
   const { clock, immediates, schedule, turn } = makeLoop()
-  const [ran, reads] = [new Array<number>(), clock.reads]
+  const ran = new Array<number>()
+  const reads = clock.reads
   schedule(() => ran.push(1))
   assert.strictEqual(immediates.size, 1)
   turn()
@@ -102,7 +104,8 @@ it("a backlog of messages ends a hold with its turn, and holds work again once t
 
 it("a flush runs a held task at once, and the next task of its fiber keeps its place in the order", () => {
   const { acceptingTurn, schedule, scheduler, turn } = makeLoop()
-  const [dispatcher, ran] = [scheduler.makeDispatcher(), new Array<number>()]
+  const dispatcher = scheduler.makeDispatcher()
+  const ran = new Array<number>()
   dispatcher.scheduleTask(() => ran.push(1), 0)
   acceptingTurn()
   dispatcher.flush()

@@ -100,7 +100,9 @@ it.effect("a batch that has begun is finished, although its client gives up and 
 it.effect("failed, interrupted and dropped batches leave the queue with exactly four turns", () =>
   Effect.gen(function* () {
     const { finish, post, running } = yield* start
-    const [justAdmitted, interrupted, abandoned] = [yield* post("a"), yield* post("b"), yield* post("c")]
+    const justAdmitted = yield* post("a")
+    const interrupted = yield* post("b")
+    const abandoned = yield* post("c")
     yield* post("invalid", Effect.fail("invalid"))
     yield* pass(1000)
     // This client gives up when its batch has its turn, but has not begun.

@@ -30,7 +30,8 @@ import { nextTurn } from "./Uploading.ts"
 
 /** A server whose turns for batches are all taken. */
 const start = Effect.gen(function* () {
-  const [port, canWrite] = [yield* freePort, yield* Latch.make()]
+  const port = yield* freePort
+  const canWrite = yield* Latch.make()
   const log = yield* Queue.unbounded<string>()
   let onReceived = constVoid
   const keys: Array<string> = []
@@ -109,7 +110,8 @@ it.live.each(["end", "destroy", "resetAndDestroy"] as const)(
   (close) =>
     Effect.gen(function* () {
       const { canWrite, nextLog, post, written } = yield* start
-      const [abandoned, patient] = [yield* post("abandoned"), yield* post("patient")]
+      const abandoned = yield* post("abandoned")
+      const patient = yield* post("patient")
       yield* outlastGrace
       abandoned.socket[close]()
       if (close === "end") assertMentions(yield* abandoned.response, "503", "nothing was written")

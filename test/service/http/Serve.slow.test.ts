@@ -162,7 +162,8 @@ describe.concurrent("serve --standalone", () => {
       Effect.gen(function* () {
         const port = yield* freePort
         const { get, put, send } = yield* standalone("--max-memory-mb", "1", "--metrics-port", `${port}`)
-        const [x, y] = [`"${"x".repeat(600_000)}"`, `"${"y".repeat(600_000)}"`]
+        const x = `"${"x".repeat(600_000)}"`
+        const y = `"${"y".repeat(600_000)}"`
         yield* put("a", x)
         assertProblem(yield* put("b", y), 507, "--max-memory-mb")
         yield* send("DELETE", "/v1/keys/a")

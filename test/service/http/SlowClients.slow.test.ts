@@ -22,7 +22,8 @@ const mustGo = (advance: Advance, now: View): boolean => {
 
 it("the memory counted for a lagging watcher includes the old map from which its events were computed", () => {
   const map = new LoneMap("watcher")
-  const [from, to] = [overwrite(map, 40, 500_000), overwrite(map, 40, 1)]
+  const from = overwrite(map, 40, 500_000)
+  const to = overwrite(map, 40, 1)
   assert.isTrue(mustGo({ from, to }, to))
   assert.isFalse(mustGo({ from: undefined, to }, to))
 })

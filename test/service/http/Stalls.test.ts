@@ -31,7 +31,8 @@ const piece = "x".repeat(16_000)
 
 /** A server with two slots for streams. `/stream` and `/long` have no end, and `/quiet` is a stream without events. */
 const serve = Effect.gen(function* () {
-  const [port, takeSlot] = [yield* freePort, EventStreams.makeSlots(2, "watchers")]
+  const port = yield* freePort
+  const takeSlot = EventStreams.makeSlots(2, "watchers")
   const log: Array<string> = []
   const exchanges: Array<Connections.Exchange> = []
   let pieceCount = 0
@@ -55,7 +56,8 @@ const serve = Effect.gen(function* () {
   yield* Effect.provide(Connections.listen("http", { host: "127.0.0.1", port }, app), logger)
 
   const request = Effect.fnUntraced(function* (path: string) {
-    const [connection, index] = [yield* bare(port), exchanges.length]
+    const connection = yield* bare(port)
+    const index = exchanges.length
     yield* connection.write(head(`GET ${path}`))
     yield* until(() => exchanges.length > index)
     const { client, incoming } = exchanges[index] ?? assert.fail()

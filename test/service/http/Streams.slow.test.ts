@@ -89,7 +89,9 @@ describe.concurrent("event streams", () => {
           assert.include(yield* next, { value, version: (yield* held.next)["version"] })
           return held
         })
-        const [first, second, third] = [yield* hold(1), yield* hold(2), yield* hold(3)]
+        const first = yield* hold(1)
+        const second = yield* hold(2)
+        const third = yield* hold(3)
         yield* third.close
         assert.include(yield* next, { type: "put", value: 2 })
         yield* first.close
@@ -105,7 +107,8 @@ describe.concurrent("event streams", () => {
       Effect.gen(function* () {
         const { announce } = yield* standalone()
         const large = JSON.stringify("x".repeat(40_000))
-        const [first, second] = [yield* announce("k", large), yield* announce("k", "2")]
+        const first = yield* announce("k", large)
+        const second = yield* announce("k", "2")
         yield* announce("other", large)
         yield* second.close
         assert.lengthOf(yield* first.rest, 1)
@@ -203,7 +206,8 @@ describe.concurrent("event streams", () => {
         const { announce, exitCode, log, port, put, signal, watch } = yield* standalone()
         const streams = [yield* watch("none"), yield* announce("a", "1")]
         yield* Effect.forEach(streams, ({ next }) => next)
-        const [unread, unfinished] = [yield* bare(port), yield* bare(port)]
+        const unread = yield* bare(port)
+        const unfinished = yield* bare(port)
         yield* unread.write(head("GET /v1/watch"))
         yield* unfinished.write(head("PUT /v1/keys/b", "Content-Length: 9"))
         yield* Effect.replicateEffect(put("large", `"${"x".repeat(999_000)}"`), 12)

@@ -10,7 +10,8 @@ it.live("an unfinished request gets 408, while idle event streams stay open and 
   live(
     Effect.gen(function* () {
       const { announce, get, port, put } = yield* standalone()
-      const [quiet, unfinished] = [yield* bare(port), yield* bare(port)]
+      const quiet = yield* bare(port)
+      const unfinished = yield* bare(port)
       yield* quiet.write(head("GET /v1/watch?prefix=quiet"))
       yield* unfinished.write(head("PUT /v1/keys/unfinished", "Content-Length: 9"))
       yield* announce("held", "1")

@@ -27,7 +27,8 @@ it.effect.each([
 
 it.effect("beyond the limit, large uploads are left unread, and get their turns in the order of their arrival", () =>
   Effect.gen(function* () {
-    const [receive, written] = [Uploads.make(), yield* Latch.make()]
+    const receive = Uploads.make()
+    const written = yield* Latch.make()
     const order: Array<number> = []
     const head = 2 * limits.smallBodyBytes
     const fibers = yield* Effect.forEach(

@@ -19,7 +19,8 @@ it.effect(
       })
       const head = 2 * limits.smallBodyBytes
       yield* Effect.replicateEffect(send(limits.bodyBytes), fitting)
-      const [trickling, silent] = [yield* send(head), yield* send(head)]
+      const trickling = yield* send(head)
+      const silent = yield* send(head)
       yield* Effect.replicateEffect(send(head), fitting - 1)
       const last = yield* send(head)
       last.incoming.end()

@@ -32,7 +32,9 @@ describe("compaction on a simulated disk", () => {
     (size) => {
       const rows = Array.from({ length: size }, (_, index) => record(`key ${index}`, "value"))
       const machine = new Machine().write(Buffer.concat([Records.header, Records.encode([...rows, ...rows, ...rows])]))
-      let [records, inSlice, largestSlice] = [0, 0, 0]
+      let records = 0
+      let inSlice = 0
+      let largestSlice = 0
       const onRecord = () => {
         records++
         if (inSlice++ === 0) machine.time.soon(() => (inSlice = 0))

@@ -27,7 +27,8 @@ describe.each([true, false])("a full disk, with fsync for each commit %s", (sync
   it("a crash while a write reclaims the disk space of a compaction loses nothing acknowledged", () => {
     for (let point = 0, isDone = false; !isDone; point++) {
       const { machine, quota } = machineWith(bloated, 21_500, { seed: point })
-      let [operations, acknowledged] = [0, 0]
+      let operations = 0
+      let acknowledged = 0
       const isDead = () => operations > point
       const limited = machine.intercept
       const mortal = intercepting(() => (operations++ >= point ? Effect.interrupt : Effect.void))

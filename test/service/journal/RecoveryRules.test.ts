@@ -15,7 +15,8 @@ import { failure } from "./Quota.ts"
 const add = (value: number | string) => ({ set: "gossip", kind: "add", at: 0, values: [value] })
 const line = (record: unknown) => Buffer.from(Records.frame([JSON.stringify(record)]))
 const { header, marker } = Records
-const [first, second] = [line(add(1)), line(add(2))]
+const first = line(add(1))
+const second = line(add(2))
 const checkpoint = (boot: string) => line(Records.checkpointRecord(boot))
 
 const machineWith = (...parts: ReadonlyArray<Uint8Array | string>) =>
@@ -226,7 +227,8 @@ describe("what recovery does to the disk", () => {
   )
 
   it("reopening a journal in the same cluster writes nothing and logs no warning", () => {
-    const [machine, plain] = [new Machine(), new Machine()]
+    const machine = new Machine()
+    const plain = new Machine()
     machine.replay({ cluster: "shop" })
     plain.replay()
     assert.deepStrictEqual([operationsOf(machine, { cluster: "shop" }), machine.log, plain.log], [synced, [], []])

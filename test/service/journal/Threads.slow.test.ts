@@ -171,7 +171,8 @@ describe("a journal in an application", () => {
   it.live("FileJournal bundles to one chunk, so that a bundler that splits code can write it to one file", () =>
     live(
       Effect.gen(function* () {
-        const [entryPoints, outdir] = [[`${yield* lib}/service/journal/FileJournal.js`], yield* emptyFolder]
+        const entryPoints = [`${yield* lib}/service/journal/FileJournal.js`]
+        const outdir = yield* emptyFolder
         yield* Effect.promise(() =>
           esbuild.build({ entryPoints, outdir, bundle: true, platform: "node", format: "esm", splitting: true })
         )

@@ -28,7 +28,8 @@ describe("the journal's I/O threads", () => {
   it.live("a journal fails if its thread dies, and the commit in flight is not acknowledged", () =>
     live(
       Effect.gen(function* () {
-        const [folder, workers] = [yield* emptyFolder, yield* watchWorkers]
+        const folder = yield* emptyFolder
+        const workers = yield* watchWorkers
         const error = yield* open.pipe(
           Effect.andThen(commit([add(1)])),
           Effect.map(() => void workers[0]?.terminate()),
@@ -66,7 +67,8 @@ describe("the journal's I/O threads", () => {
   it.live.skipIf(!Fs.existsSync("/dev/full"))("a thread ends a list at a full disk or at an unmet condition", () =>
     live(
       Effect.gen(function* () {
-        const [path, executor] = [`${yield* emptyFolder}/file`, yield* (yield* makePool).reserve]
+        const path = `${yield* emptyFolder}/file`
+        const executor = yield* (yield* makePool).reserve
         const fd = yield* Executor.open(executor, { path, flag: "a+" })
         const write = { call: "write", fd, bytes: Buffer.from("x") } as const
         const full = yield* Executor.open(executor, { path: "/dev/full", flag: "a+" })
@@ -93,7 +95,9 @@ describe("the journal's I/O threads", () => {
   it.live("a journal on a user's own FileSystem writes through that service, and starts no thread", () =>
     live(
       Effect.gen(function* () {
-        const [folder, workers, fs] = [yield* emptyFolder, yield* watchWorkers, yield* FileSystem.FileSystem]
+        const folder = yield* emptyFolder
+        const workers = yield* watchWorkers
+        const fs = yield* FileSystem.FileSystem
         let written = ""
         const wrap = (file: FileSystem.File) =>
           ({

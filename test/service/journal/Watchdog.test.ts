@@ -16,7 +16,8 @@ import { bloated, compactionCount, draftPath, openTable, runOn } from "./Rows.ts
 
 /** A standalone node whose disk has just begun to hang in one kind of operation. */
 const withHungDisk = (hanging: string, options: Options = {}) => {
-  const [machine, disk] = [new Machine(), Latch.makeUnsafe(true)]
+  const machine = new Machine()
+  const disk = Latch.makeUnsafe(true)
   machine.intercept = intercepting((operation) => (operation === hanging ? disk.await : Effect.void))
   const getServices = Effect.all({ map: ReplicatedMap, local: LocalNode, getAvailability: AvailabilityNow.make })
   const started: Array<Effect.Success<typeof getServices>> = []

@@ -204,7 +204,9 @@ describe("announcements whose revision is in the membership", () => {
   })
 
   it("a node ignores reports that it or a departed peer is unresponsive, and reports by unresponsive peers", () => {
-    const [own, departed, outdated] = [linked(), following(), linked()]
+    const own = linked()
+    const departed = following()
+    const outdated = linked()
     own.update(showing(own.state.process?.id ?? ""))
     departed.update(showing("p"))
     outdated.update(showing("p", { isSilent: true }))

@@ -22,7 +22,8 @@ describe("a batch of puts", () => {
     "a batch stores and refuses the same puts as single puts do",
     { batches: Batches },
     ({ batches }) => {
-      const [batched, single] = [linked({ maxBytes: 4000 }), linked({ maxBytes: 4000 })]
+      const batched = linked({ maxBytes: 4000 })
+      const single = linked({ maxBytes: 4000 })
       for (const batch of batches) {
         const puts = Arr.dedupeWith(batch, (a, b) => a.key === b.key).map(({ hasTtl, key, size }) => ({
           key: `k${key}`,

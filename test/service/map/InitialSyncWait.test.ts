@@ -61,8 +61,10 @@ const joining = Effect.fnUntraced(function* (
   parts: Layer.Layer<never, never, Gossip | LocalNode | ReplicatedMap | Node.Provided> = caller,
   shutsDownGracefully = false
 ) {
-  const [incoming, members] = [yield* Queue.unbounded<string, Cause.Done>(), yield* Queue.unbounded<Identity>()]
-  const [replies, log] = [new Array<WireBody>(), new Array<string>()]
+  const incoming = yield* Queue.unbounded<string, Cause.Done>()
+  const members = yield* Queue.unbounded<Identity>()
+  const replies = new Array<WireBody>()
+  const log = new Array<string>()
   const transport = Transport.of({
     incoming: Stream.fromQueue(incoming),
     members: Stream.fromQueue(members),

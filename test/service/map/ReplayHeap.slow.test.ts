@@ -24,7 +24,8 @@ const overwrite = (seq: number) => ({
 it.live("a node replays 150 MB of overwrites of one key with a heap of 64 MB", () =>
   live(
     Effect.gen(function* () {
-      const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+      const fs = yield* FileSystem.FileSystem
+      const folder = yield* emptyFolder
       const records = Array.from({ length: 300 }, (_, seq) => Records.encode([overwrite(seq)]))
       yield* fs.makeDirectory(`${folder}/standalone`)
       yield* fs.writeFile(`${folder}/standalone/journal`, Buffer.concat([Records.header, ...records, Records.marker]))

@@ -344,7 +344,8 @@ describe("a long poll", () => {
 
   it("once a step has answered with 2 MiB, even a poll without news waits for the next tick", () => {
     const map = linked()
-    const [old, level] = [cursorAt(map), (map.learn(put(0, "k", "x".repeat(800_000))), cursorAt(map))]
+    const old = cursorAt(map)
+    const level = (map.learn(put(0, "k", "x".repeat(800_000))), cursorAt(map))
     map.more = true
     for (const cursor of [old, old, old, level]) map.receive("client", { type: "map_watch", cursor })
     map.more = false

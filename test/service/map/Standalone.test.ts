@@ -45,7 +45,8 @@ it("what one watcher does to an event, however large, no other watcher sees", ()
   withNode({}, async ({ map }) => {
     const value = JSON.parse(`{"__proto__":[1],"text":"${"x".repeat(100_000)}"}`)
     await map.put("k", value)
-    const [first, second] = [map.watch()[Symbol.asyncIterator](), map.watch()[Symbol.asyncIterator]()]
+    const first = map.watch()[Symbol.asyncIterator]()
+    const second = map.watch()[Symbol.asyncIterator]()
     const puts = await Promise.all([first.next(), second.next()])
     puts[0].value.value["__proto__"].push(2)
     assert.deepStrictEqual(puts[1].value.value, value)
@@ -138,7 +139,8 @@ describe("the map with promises", () => {
 
   it("withdrawing an announcement that a later one has replaced leaves the later one", () =>
     withNode({}, async ({ map }) => {
-      const [first, second] = [await map.announce("k", 1), await map.announce("k", 2)]
+      const first = await map.announce("k", 1)
+      const second = await map.announce("k", 2)
       await first.withdraw()
       assert.strictEqual(await map.get("k"), 2)
       await second.withdraw()
@@ -148,7 +150,8 @@ describe("the map with promises", () => {
   it("withdrawing the latest announcement of a key shows the one before again, as it was announced", () =>
     withNode({}, async ({ map }) => {
       const value = { port: 1 }
-      const [first, second] = [await map.announce("k", value), await map.announce("k", 2)]
+      const first = await map.announce("k", value)
+      const second = await map.announce("k", 2)
       value.port = 3
       await second.withdraw()
       assert.deepStrictEqual(await map.get("k"), { port: 1 })

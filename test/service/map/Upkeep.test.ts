@@ -115,7 +115,8 @@ describe("the map in the journal", () => {
   const uptimes = ({ records }: ScriptedMap) => records.map(({ uptime }) => uptime)
 
   it("while a key has a TTL, the node journals its uptime every second and at shutdown", () => {
-    const [counting, plain] = [linked(), linked()]
+    const counting = linked()
+    const plain = linked()
     counting.learn(put(0, "a", 60_000))
     plain.learn(put(0, "a"))
     for (const map of [counting, plain]) {
@@ -129,7 +130,8 @@ describe("the map in the journal", () => {
   it.each(["records", "snapshot"])(
     "a process that replays the %s resumes each TTL with the time that was left",
     (source) => {
-      const [first, next] = [linked(), new ScriptedMap()]
+      const first = linked()
+      const next = new ScriptedMap()
       first.wait(500)
       first.learn(put(0, "a", 3000), put(1, "b"), { gone: [["w", 1, 2]] })
       first.wait(1500)

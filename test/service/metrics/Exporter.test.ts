@@ -50,7 +50,8 @@ const start = async (answer: Answer, env: Record<string, string> = {}, isProxy =
   onTestFinished(() => void ((globalAgent.options.proxyEnv = proxyEnv), server.close()))
   const endpoint = `${isProxy ? "https" : "http"}://${address}`
   const { config } = await Effect.runPromise(load({ OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, ...env }))
-  const [controller, snapshot] = [new AbortController(), { atMs: 0, series: [] }]
+  const controller = new AbortController()
+  const snapshot = { atMs: 0, series: [] }
   const outcome = Exporter.send(config ?? assert.fail(), { start: snapshot, end: snapshot }, controller.signal).then(
     (result) => (result._tag === "Refused" ? `refused ${result.status} ${result.retryAfter}`.trim() : "accepted"),
     () => "failed"

@@ -121,7 +121,8 @@ describe.concurrent("the exporter", () => {
     "the connection of an export that gets %i is closed, although its response never ends",
     (status) =>
       Effect.gen(function* () {
-        let [requests, isClosed] = [0, false]
+        let requests = 0
+        let isClosed = false
         const collector = createServer((_, response) => {
           if (requests++ > 0) return void response.end()
           response

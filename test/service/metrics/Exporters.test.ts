@@ -89,7 +89,8 @@ describe("the probes of a node", () => {
 
   it.live("a client that pipelines requests and reads nothing is not answered beyond its buffers", () =>
     Effect.gen(function* () {
-      const [port, requests] = [yield* freePort, 300]
+      const port = yield* freePort
+      const requests = 300
       let answered = 0
       const getReadiness = () => (answered++, Readiness.catchingUp("x".repeat(500_000)))
       yield* Endpoint.serve({

@@ -37,7 +37,8 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
   const posts = yield* Queue.unbounded<Post>()
   const clock = yield* Effect.clockWith(Effect.succeed)
   const collector = createServer(async (request, response) => {
-    const [text, type] = [Buffer.concat(await request.toArray()).toString(), request.headers["content-type"]]
+    const text = Buffer.concat(await request.toArray()).toString()
+    const type = request.headers["content-type"]
     const [data] = type === "application/json" ? JSON.parse(text).resourceMetrics : []
     assert.deepStrictEqual(
       [request.url, request.headers.authorization],
@@ -59,7 +60,8 @@ const start = Effect.fnUntraced(function* (answers: Array<Answer> = [], env: Rec
     OTEL_METRIC_EXPORT_TIMEOUT: "0",
     ...env
   })
-  const [registry, log] = [new Map() as Metric.MetricRegistry, new Array<string>()]
+  const registry = new Map() as Metric.MetricRegistry
+  const log = new Array<string>()
   const measure = Effect.provideService(Metric.MetricRegistry, registry)
   yield* measure(Effect.andThen(Metric.update(requests, 3), Metric.value(latency)))
   const scope = yield* Scope.fork(yield* Effect.scope)
@@ -114,7 +116,8 @@ const delta = { OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE: "delta" }
 it.effect.each([400, 500])("an export that gets %i is dropped, and the next interval is exported", (status) =>
   Effect.gen(function* () {
     const { awaitLines, log, next } = yield* start([[status]], delta)
-    const [refused, following] = [yield* next, yield* next]
+    const refused = yield* next
+    const following = yield* next
     assert.isAtLeast(following.atMs - refused.atMs, 10_000)
     assert.isBelow(following.atMs - refused.atMs, 60_000)
     assert.strictEqual(pointOf(following, "requests")["asDouble"], 0)

@@ -113,7 +113,8 @@ describe("a connection to NATS", () => {
           const fs = yield* FileSystem.FileSystem
           const file = `${yield* emptyFolder}/user.creds`
           const user = nkeys.createUser()
-          const [jwt, seed] = [`eyJ0.${"e".repeat(200)}.c2ln`, new TextDecoder().decode(user.getSeed())]
+          const jwt = `eyJ0.${"e".repeat(200)}.c2ln`
+          const seed = new TextDecoder().decode(user.getSeed())
           const text = [
             `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT------\n`,
             "************************* IMPORTANT *************************\nNKEY Seed printed below can be used to sign.\n",
@@ -152,7 +153,8 @@ describe("a connection to NATS", () => {
   it.live("an unreadable credentials or CA file is an error even with waitForServer: false", () =>
     live(
       Effect.gen(function* () {
-        const [servers, file] = [yield* absent, `${yield* emptyFolder}/missing`]
+        const servers = yield* absent
+        const file = `${yield* emptyFolder}/missing`
         for (const files of [{ credentials: file }, { tls: { ca: file } }]) {
           const { message } = yield* Effect.flip(Connection.open({ servers, ...files }, { waitForServer: false }))
           assert.include(message, file)

@@ -16,7 +16,9 @@ it.effect(
   "under constant churn, a membership change costs each node a few messages, and a missed change is repaired",
   () =>
     Effect.map(seeded(1), (random) => {
-      const [count, changesPerSecond, seconds] = [40, 5, 20]
+      const count = 40
+      const changesPerSecond = 5
+      const seconds = 20
       const cluster = running(count)
       const [victim = "", ...others] = cluster.names
       cluster.latencyMs = 50

@@ -216,7 +216,8 @@ export class MembershipCluster {
 
   /** Advances while 1 % of the messages are lost, and some node pauses for 2 s every 2.5 to 3.5 s. */
   disturb(durationMs: number, random: Random.Random): void {
-    const [endMs, names] = [this.time.now + durationMs, this.names]
+    const endMs = this.time.now + durationMs
+    const names = this.names
     this.drops = () => random.nextDoubleUnsafe() < 0.01
     while (this.time.now < endMs) {
       this.advance(2500 + 1000 * random.nextDoubleUnsafe())

@@ -13,7 +13,8 @@ import { freePort, pollSchedule } from "../../nats/Servers.ts"
 /** What a mock does with a connection. */
 type Behaviour = (socket: Socket) => void
 
-const [full, denied] = ["maximum connections exceeded", "Authorization Violation"]
+const full = "maximum connections exceeded"
+const denied = "Authorization Violation"
 
 const info = (fields: object = {}): string =>
   `INFO ${JSON.stringify({ version: "2.9.10", proto: 1, max_payload: 1 << 20, ...fields })}\r\n`

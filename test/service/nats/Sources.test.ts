@@ -7,8 +7,10 @@ import { described, ScriptedMember } from "./ScriptedMember.ts"
 const synced = { process: "first", initial_sync_done: true }
 const here = (fields: object): Message => ({ type: "here", ...described, age: 0, ...synced, ...fields })
 const gone = (fields: object): Message => ({ type: "gone", ...synced, has_data: true, durable: true, ...fields })
-const [empty, holding] = [here({ has_data: false }), here({ has_data: true })]
-const [withDisk, withoutDisk] = [gone({ durable: true }), gone({ durable: false })]
+const empty = here({ has_data: false })
+const holding = here({ has_data: true })
+const withDisk = gone({ durable: true })
+const withoutDisk = gone({ durable: false })
 const successor = here({ process: "second", has_data: true })
 
 const joiner = (initial_sync_done = false) => {

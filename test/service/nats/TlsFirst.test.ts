@@ -88,7 +88,8 @@ const tryWithOutcomes = async (outcomes: Record<string, Array<Error | "connected
   return { outcome, dialled, reported }
 }
 
-const [plainGreeting, wrongPassword] = [new NotTlsFirst("leave out --tlsfirst"), new Misconfiguration("wrong password")]
+const plainGreeting = new NotTlsFirst("leave out --tlsfirst")
+const wrongPassword = new Misconfiguration("wrong password")
 
 it("with TLS first, an address that greets in plain text once is dialled again, and reports no error", async () => {
   assert.deepStrictEqual(await tryWithOutcomes({ "127.0.0.2": [plainGreeting, "connected"], "127.0.0.3": [] }), {

@@ -30,7 +30,8 @@ import { makeServer } from "./MemoryServer.ts"
 
 const makeTransport = Effect.fnUntraced(function* (connection: Connection, self: string) {
   const presence = yield* Effect.orDie(Presence.make(connection, "c", self, FailureTimeout.defaultMs))
-  const [inbox, scope] = [yield* Queue.unbounded<Message>(), yield* Effect.scope]
+  const inbox = yield* Queue.unbounded<Message>()
+  const scope = yield* Effect.scope
   const enqueue = (message: Message) => void (presence.intercept(message) || Queue.offerUnsafe(inbox, message))
   const join = Effect.suspend(() => {
     connection.subscribe(Subjects.wildcard("c", self), enqueue)
@@ -67,7 +68,8 @@ const asOfRelease090 = (text: string): string | undefined => {
  * A node whose name ends with `old` sends what 0.9.0 sends.
  */
 export const makeCluster = Effect.fnUntraced(function* (profile?: Profile) {
-  const [server, scope] = [yield* makeServer, yield* Scope.fork(yield* Effect.scope)]
+  const server = yield* makeServer
+  const scope = yield* Scope.fork(yield* Effect.scope)
   const disks = new Map<string, Array<Journal.Entry>>()
   const nodes = new Map<string, Effect.Success<ReturnType<typeof launch>>>()
   const nodeOf = (name: string) => nodes.get(name) ?? assert.fail(`${name} is not running`)
@@ -88,13 +90,15 @@ export const makeCluster = Effect.fnUntraced(function* (profile?: Profile) {
     const connection = server.connect((text) =>
       link.isCut ? undefined : name.endsWith("old") ? asOfRelease090(text) : text
     )
-    const [state, map] = [yield* Ref.make(State.initial), yield* Deferred.make<ReplicatedMap["Service"]>()]
+    const state = yield* Ref.make(State.initial)
+    const map = yield* Deferred.make<ReplicatedMap["Service"]>()
     const configuration = Parts.configuration(Parts.ofService({ profile, settings: {}, peers: "all" }))
     const parts = Layer.effectDiscard(Deferred.into(ReplicatedMap, map)).pipe(
       Layer.provide(ReplicatedMap.layerNoDeps),
       Layer.provide(configuration)
     )
-    const [journal, isMerged] = [journalOf(name), name.endsWith("merged")]
+    const journal = journalOf(name)
+    const isMerged = name.endsWith("merged")
     const fiber = yield* Node.runIn(
       state,
       isMerged ? Layer.merge(parts, Layer.succeed(Journal.Journal, journal)) : parts
@@ -115,7 +119,8 @@ export const makeCluster = Effect.fnUntraced(function* (profile?: Profile) {
 
   /** Shuts nodes down together. Returns how long that took, and the nodes that have reported a loss, as in "a: 2". */
   const stop = Effect.fnUntraced(function* (...names: ReadonlyArray<string>) {
-    const [beganMs, stopping] = [yield* Clock.currentTimeMillis, names.map(nodeOf)]
+    const beganMs = yield* Clock.currentTimeMillis
+    const stopping = names.map(nodeOf)
     for (const { fiber } of stopping) yield* Effect.forkChild(Fiber.interrupt(fiber))
     yield* advanceUntil(() => stopping.every(({ fiber }) => fiber.pollUnsafe() !== undefined))
     const losses = names.flatMap((name) => {

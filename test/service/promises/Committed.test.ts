@@ -26,11 +26,9 @@ const publishOf = (key: string, seq: number): string => {
 
 it.effect("a synchronous read shows a peer's write as soon as it is committed, and not before", () =>
   Effect.gen(function* () {
-    const [state, lines, disk] = [
-      yield* Ref.make(State.initial),
-      yield* Queue.unbounded<string>(),
-      yield* Latch.make(true)
-    ]
+    const state = yield* Ref.make(State.initial)
+    const lines = yield* Queue.unbounded<string>()
+    const disk = yield* Latch.make(true)
     const { follow, wrap } = Committed.make(state)
     const started = yield* Deferred.make<() => Views.Snapshot>()
     const parts = Layer.provide(

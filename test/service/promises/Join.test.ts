@@ -77,7 +77,9 @@ it.each([{ logger: console.log }, { logger: { warn: console.log } }, { signal: n
 
 describe("the signal", () => {
   it.each(["before", "during"])("an abort %s a join rejects with its reason, and frees the folder", async (when) => {
-    const [data, controller, reason] = [emptyFolder(), new AbortController(), new Error("enough")]
+    const data = emptyFolder()
+    const controller = new AbortController()
+    const reason = new Error("enough")
     if (when === "before") controller.abort(reason)
     const joining = start({ data, signal: controller.signal })
     controller.abort(reason)
@@ -170,7 +172,8 @@ it("after close(), every read and write fails with HasLeft, and every loop ends"
   const { map } = node
   const [{ withdraw }] = await Promise.all([map.announce("a", 1), map.put("k", 1), node.add(1)])
   const loops = () => [map.watch(), map.mirror(), node.learned()].map((loop) => loop[Symbol.asyncIterator]())
-  const [unstarted, waiting] = [loops(), map.watch("none")[Symbol.asyncIterator]().next()]
+  const unstarted = loops()
+  const waiting = map.watch("none")[Symbol.asyncIterator]().next()
   await node.close()
   const ends = await Promise.all([waiting, ...[...unstarted, ...loops()].map((loop) => loop.next())])
   assert.isTrue(ends.every(({ done }) => done))

@@ -17,7 +17,8 @@ it.live("every write refuses a JSON.rawJSON, and takes an object that only looks
     Effect.gen(function* () {
       const args = ["--input-type=module", "-e", program, `${yield* lib}/promises.js`]
       const child = yield* ChildProcess.make(process.execPath, args)
-      const [refused, taken] = ["rejected,rejected,rejected", "fulfilled,fulfilled,fulfilled"]
+      const refused = "rejected,rejected,rejected"
+      const taken = "fulfilled,fulfilled,fulfilled"
       assert.deepStrictEqual((yield* text(child.stdout)).trim().split("\n"), [refused, refused, taken])
     })
   )

@@ -8,7 +8,8 @@ import * as Core from "./Core.ts"
 import type { Figure } from "./Figure.ts"
 import * as Lines from "./Lines.ts"
 
-const [batches, batchSize] = [1000, 1000]
+const batches = 1000
+const batchSize = 1000
 
 /** A node may skip the first comparisons, while it computes its IBLT. */
 const sketches = 8

@@ -11,7 +11,9 @@ import * as Schema from "effect/Schema"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import type { Figure } from "./Figure.ts"
 
-const [nodes, rate, seconds] = [25, 1000, 20]
+const nodes = 25
+const rate = 1000
+const seconds = 20
 
 const decodeTimes = Schema.decodeSync(Schema.fromJsonString(Schema.Array(Schema.Finite)))
 

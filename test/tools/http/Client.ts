@@ -28,7 +28,8 @@ export const isComplete = (response: string): boolean => {
 
 const loop = (socket: Socket, { expected, next }: Load) =>
   Effect.callback<number, RunFailed>((resume) => {
-    let [response, answered] = ["", 0]
+    let response = ""
+    let answered = 0
     const fail = (message: string) => resume(Effect.fail(new RunFailed({ message })))
     const sendNext = () => {
       const request = next()

@@ -46,7 +46,8 @@ const measureMs = Effect.fnUntraced(function* (action: Effect.Effect<unknown, Er
 const startNode = Effect.fnUntraced(function* (dist: string, seconds: number) {
   const { ports } = yield* Servers.standalone(yield* install(dist), 0, "--data", yield* emptyFolder)
   const port = roundRobin(ports, 0)
-  const [writer, reader] = [yield* Http.make(port), yield* Http.make(port)]
+  const writer = yield* Http.make(port)
+  const reader = yield* Http.make(port)
   let written = 0
   const write = Effect.suspend(() => writer.request(`PUT /v1/keys/k/${written++ % keys}`, `${written}`))
   yield* Effect.replicateEffect(write, writers, concurrently)
@@ -54,7 +55,8 @@ const startNode = Effect.fnUntraced(function* (dist: string, seconds: number) {
   const readOnNewConnection = Effect.scoped(Effect.flatMap(Http.make(port), ({ request }) => request(read)))
 
   const measureWriteRate = Effect.fnUntraced(function* (inFlight: number) {
-    const [startMs, before] = [nowMs(), written]
+    const startMs = nowMs()
+    const before = written
     const loop = Effect.repeat(write, { while: () => nowMs() - startMs < 1000 * seconds })
     yield* Effect.replicateEffect(loop, inFlight, concurrently)
     return (1000 * (written - before)) / (nowMs() - startMs)
@@ -69,8 +71,10 @@ const startNode = Effect.fnUntraced(function* (dist: string, seconds: number) {
       ],
       concurrently
     )
-    const [newP50Ms, newP99Ms] = [median(newMs), quantile(newMs, 0.99)]
-    const [openP50Ms, openP99Ms] = [median(openMs), quantile(openMs, 0.99)]
+    const newP50Ms = median(newMs)
+    const newP99Ms = quantile(newMs, 0.99)
+    const openP50Ms = median(openMs)
+    const openP99Ms = quantile(openMs, 0.99)
     const quietWrites = yield* measureWriteRate(1)
     const floodWrites = yield* Effect.scoped(Effect.andThen(Flood.start(port, read), measureWriteRate(1)))
     const ratios = {

@@ -103,7 +103,8 @@ const forSeconds = (seconds: number, nextKey: () => string): (() => string | und
 
 /** Warms a server up, and returns what measures one run. Every write has a new key; reads go through the keys of the warm-up. */
 const warmUp = Effect.fnUntraced(function* (server: Servers.Server, writes: number, seconds: number) {
-  let [written, read] = [0, 0]
+  let written = 0
+  let read = 0
   const keys = { put: () => `block/${written++}`, get: () => `block/${read++ % writes}` }
   yield* apply(server, { operation: "put", inFlight: 64 }, () => (written < writes ? keys.put() : undefined))
   yield* apply(server, { operation: "get", inFlight: 64 }, () => (read < writes ? keys.get() : undefined))
@@ -140,7 +141,8 @@ const compare = Effect.fnUntraced(function* (
 ) {
   const prepare = (server: Servers.Server) => warmUp(server, Math.ceil(share * writes), share * seconds)
   const servers = yield* start(dist)
-  const [own, baseline] = [yield* prepare(servers[0]), yield* prepare(servers[1])]
+  const own = yield* prepare(servers[0])
+  const baseline = yield* prepare(servers[1])
   const rounds = yield* Effect.forEach(
     indices(runs).flatMap((run) => workloads.map((workload) => ({ run, workload }))),
     Effect.fnUntraced(function* ({ run, workload }) {

@@ -47,7 +47,9 @@ const untilAnswer = (port: number, path: string, isGood: (body: string) => boole
 
 /** Five sidecars with `--data`, on one NATS server. */
 export const sidecars = Effect.fnUntraced(function* (dist: string) {
-  const [{ pid, url }, data, ports] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(nodeCount)]
+  const { pid, url } = yield* natsServer()
+  const data = yield* emptyFolder
+  const ports = yield* freePorts(nodeCount)
   const pids = yield* Effect.forEach(ports, (port, index) =>
     Nodes.serve({ data, dist, url, name: Nodes.nodeName(index), flags: ["--http-port", `${port}`] })
   )

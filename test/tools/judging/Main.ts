@@ -48,7 +48,8 @@ const measure = Effect.fnUntraced(function* <Op extends Operation>(
     return (user + system) / 1000 / histories.length
   }
   const pairs = Array.from({ length: runs }, () => [judged(few), judged([many])] as const)
-  const [first, second] = [median(pairs.map(([one]) => one)), median(pairs.map(([, one]) => one))]
+  const first = median(pairs.map(([one]) => one))
+  const second = median(pairs.map(([, one]) => one))
   const ratio = second / first
   if (!(ratio <= limit))
     yield* reportFailure(`${workload.name}: ${ratio.toFixed(1)} times as long; the limit is ${limit}`)

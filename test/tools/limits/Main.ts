@@ -54,7 +54,9 @@ const startFull = Effect.fnUntraced(function* (
   { dist, heapMb, maxMemoryMb }: Options,
   onLiveHeap: (mb: number) => void
 ) {
-  const [{ url }, data, [port = 0, peerPort = 0]] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(2)]
+  const { url } = yield* natsServer()
+  const data = yield* emptyFolder
+  const [port = 0, peerPort = 0] = yield* freePorts(2)
   const serve = [`${dist}/maelstrom-gossip.cjs`, "serve", "--nats", url, "--cluster", cluster]
   const peerLimitMb = Math.floor(1.5 * maxMemoryMb) - 1
   const peerFlags = ["--node", "peer", "--in-memory", "--http-port", `${peerPort}`, "--max-memory-mb", `${peerLimitMb}`]

@@ -44,7 +44,8 @@ const replacementsOf = (node: Node, parent: Node, source: string): ReadonlyArray
     case "LogicalExpression": {
       const operator = operators[node.operator]
       if (operator === undefined) return negated
-      const [left, right] = [text(node.left), text(node.right)]
+      const left = text(node.left)
+      const right = text(node.right)
       const dropped = node.type === "LogicalExpression" ? [left, right] : []
       return [...negated, ...dropped, `(${left} ${operator} ${right})`]
     }

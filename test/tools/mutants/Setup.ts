@@ -29,7 +29,8 @@ const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
 
 beforeEach(({ onTestFinished, skip, task }) => {
   if (selected?.has(task.id) === false) skip()
-  const [number, beganMs] = [++begun, cpuMs()]
+  const number = ++begun
+  const beganMs = cpuMs()
   onTestFinished(() => {
     const outcome: Outcome = {
       id: task.id,

@@ -26,7 +26,9 @@ export const measure = Effect.fnUntraced(function* (work: Run<unknown>, onTurn: 
   const observer = new PerformanceObserver((list) => collections.push(...list.getEntries()))
   observer.observe({ type: "gc" })
   let last = readClocks()
-  let [from, to, maxRunningMs] = [last, last, 0]
+  let from = last
+  let to = last
+  let maxRunningMs = 0
   const timer = setInterval(() => {
     const now = readClocks()
     if (now.wallMs - last.wallMs > to.wallMs - from.wallMs) [from, to] = [last, now]
@@ -42,7 +44,8 @@ export const measure = Effect.fnUntraced(function* (work: Run<unknown>, onTurn: 
   // The last hold ends only at the next turn.
   yield* work.pipe(Effect.andThen(Effect.sleep(2)), Effect.ensuring(stop))
   const holdMs = to.wallMs - from.wallMs
-  const [runningMs, waitingMs] = [to.runningMs - from.runningMs, to.waitingMs - from.waitingMs]
+  const runningMs = to.runningMs - from.runningMs
+  const waitingMs = to.waitingMs - from.waitingMs
   const pauses = collections.filter(({ startTime }) => from.wallMs <= startTime && startTime < to.wallMs)
   const gcMs = sumAll(pauses.map(({ duration }) => duration))
   return { holdMs, runningMs, waitingMs, otherMs: Math.max(0, holdMs - runningMs - waitingMs), gcMs, maxRunningMs }

@@ -60,7 +60,9 @@ type Way = "http" | "nats"
 
 /** Starts nodes with `--data`. `flags` make a command ask the first. */
 const startCluster = Effect.fnUntraced(function* (dist: string, nodeCount: number, way: Way) {
-  const [{ url }, data, ports] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(nodeCount)]
+  const { url } = yield* natsServer()
+  const data = yield* emptyFolder
+  const ports = yield* freePorts(nodeCount)
   const pids = yield* Effect.forEach(ports, (port, index) =>
     Nodes.serve({ dist, url, name: Nodes.nodeName(index), data, flags: ["--http-port", `${port}`] })
   )
@@ -78,7 +80,8 @@ const execute = Effect.fnUntraced(function* ({ dist, keys }: Options, args: Read
   const child = yield* ChildProcess.make(process.execPath, [`${dist}/maelstrom-gossip.cjs`, ...args], {
     stderr: "inherit"
   })
-  const [stdout, exitCode] = [yield* text(child.stdout), Number(yield* child.exitCode)]
+  const stdout = yield* text(child.stdout)
+  const exitCode = Number(yield* child.exitCode)
   if (exitCode !== 0 || !stdout.includes(` ${keys} `)) {
     return yield* new RunFailed({ message: `${args[0]} has exited with ${exitCode}: ${stdout}` })
   }
@@ -86,7 +89,9 @@ const execute = Effect.fnUntraced(function* ({ dist, keys }: Options, args: Read
 
 /** In seconds. The processor time of the nodes includes what they do afterwards, such as a compaction. */
 const time = Effect.fnUntraced(function* (pids: ReadonlyArray<number>, work: Run<unknown>) {
-  const [beganMs, clientMs, nodesMs] = [performance.now(), Usage.childrenCpuMs(), Usage.cpuMs(pids)]
+  const beganMs = performance.now()
+  const clientMs = Usage.childrenCpuMs()
+  const nodesMs = Usage.cpuMs(pids)
   yield* work
   const wall = (performance.now() - beganMs) / 1000
   yield* Usage.untilIdle(pids, 300)
@@ -143,7 +148,8 @@ const renewal = (way: Way): Benchmark.Scenario<Options> => ({
       execute(options, ["import", ...flags, ...listFlags, file]),
       untilSpread(urls, `${prefix}${addresses.at(-1)}`)
     )
-    const [loaded, renewed] = [yield* time(pids, importList), yield* time(pids, importList)]
+    const loaded = yield* time(pids, importList)
+    const renewed = yield* time(pids, importList)
     return {
       ...sampleOf("load", loaded),
       ...sampleOf("renewal", renewed),
@@ -175,7 +181,8 @@ const timeRequests = Effect.fnUntraced(function* (request: () => Promise<unknown
 
 /** Starts a server behind the recipe's guard. Returns a function that asks it as a client with some address. */
 const serveGuarded = Effect.fnUntraced(function* (map: NodeMap) {
-  const [[port], agent] = [yield* freePorts(1), new Agent({ keepAlive: true })]
+  const [port] = yield* freePorts(1)
+  const agent = new Agent({ keepAlive: true })
   const listener = guard(map, (_, response) => response.end(), { addressOf: ({ headers }) => headers.from })
   yield* Effect.acquireRelease(
     Effect.sync(() => createServer({ keepAliveTimeout: 0 }, listener).listen(port, loopback)),
@@ -203,7 +210,8 @@ const recipe = (writer: "n0" | "service"): Benchmark.Scenario<Options> => ({
       (index) => `2001:db8:${(index >> 12).toString(16)}:${(index & 0xfff).toString(16)}::/64`
     )
     const file = yield* fileWith(networks.join("\n"))
-    const [{ natsUrl, pids }, data] = [yield* startCluster(options.dist, 1, "nats"), yield* emptyFolder]
+    const { natsUrl, pids } = yield* startCluster(options.dist, 1, "nats")
+    const data = yield* emptyFolder
     const importAt = (node: string) =>
       execute(options, ["import", "--nats", natsUrl, "--cluster", cluster, "--node", node, ...listFlags, file])
     yield* importAt("n0")

@@ -42,7 +42,9 @@ const real = (count: number): Benchmark.Scenario<Options> => ({
   rows: () => [...idleRows, { id: "cpuMs", label: "processor ms that it takes in a second" }, ...changeRows],
   run: Effect.fnUntraced(function* ({ dist, seconds, settleSeconds }) {
     const { monitorUrl, url } = yield* natsServer()
-    const [data, client, names] = [yield* emptyFolder, yield* Nodes.client(url), Nodes.nodeNames(count)]
+    const data = yield* emptyFolder
+    const client = yield* Nodes.client(url)
+    const names = Nodes.nodeNames(count)
     const announce = client.requester(Schema.Struct({ type: Schema.Literal("map_announce_ok") }))
     const start = (name: string) =>
       Effect.tap(Nodes.serve({ dist, url, name, data }), () =>
@@ -54,7 +56,8 @@ const real = (count: number): Benchmark.Scenario<Options> => ({
     const counters = Effect.flatMap(httpGet(`${monitorUrl}/varz`), decodeCounters)
     /** What the server delivers for each node, during an event and for some seconds after it. */
     const measure = Effect.fnUntraced(function* (event: Run<unknown>, afterSeconds: number) {
-      const [before, beganMs] = [yield* counters, performance.now()]
+      const before = yield* counters
+      const beganMs = performance.now()
       yield* Effect.andThen(event, Effect.sleep(1000 * afterSeconds))
       const after = yield* counters
       return {

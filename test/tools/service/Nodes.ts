@@ -87,7 +87,9 @@ export const statusRequest = '{"type":"gossip_status"}'
 /** A client of the nodes on a server. */
 export const client = Effect.fnUntraced(function* (url: string) {
   const { connection, requester } = yield* connectNats(url)
-  const [requestAdd, requestStatus, requestPage] = [requester(BroadcastOk), requester(StatusOk), requester(ReadOk)]
+  const requestAdd = requester(BroadcastOk)
+  const requestStatus = requester(StatusOk)
+  const requestPage = requester(ReadOk)
   const status = (name: string) => requestStatus(subjectOf(name), statusRequest)
   return {
     connection,

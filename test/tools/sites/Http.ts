@@ -14,7 +14,8 @@ const format = (line: string, body: string): string => head(line, `Content-Lengt
 
 /** A client of one server. `request` succeeds with a response of the status 200. `stream` hands on the chunks of one that has no end. */
 export const make = Effect.fnUntraced(function* (port: number) {
-  const [all, idle] = [new Set<Socket>(), new Array<Socket>()]
+  const all = new Set<Socket>()
+  const idle = new Array<Socket>()
   yield* Effect.addFinalizer(() => Effect.sync(() => all.forEach((socket) => socket.destroy())))
   const take = (): Socket => {
     // The one that has waited longest, so that the server closes none for being idle just as it is used.

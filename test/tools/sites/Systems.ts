@@ -68,7 +68,8 @@ export const map: System = {
     "a NATS server and a sidecar at each site. A write is acknowledged after an fsync at its own site."
   ),
   start: Effect.fnUntraced(function* (network, dist) {
-    const [servers, data] = [yield* startNats(network, () => []), yield* emptyFolder]
+    const servers = yield* startNats(network, () => [])
+    const data = yield* emptyFolder
     const sites = yield* Effect.forEach(
       network.sites,
       Effect.fnUntraced(function* ({ clientPort, name }, index) {

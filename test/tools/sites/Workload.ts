@@ -48,7 +48,8 @@ const readCoreTimes = () => ({
 
 /** Writes new keys, and counts those that were acknowledged. */
 const makeWriter = (sites: ReadonlyArray<Site>) => {
-  let [sent, acknowledged] = [0, 0]
+  let sent = 0
+  let acknowledged = 0
   const put = (site: Site, prefix: string) =>
     Effect.suspend(() => {
       const key = `${prefix}${sent++}`
@@ -87,7 +88,8 @@ const measureRate = Effect.fnUntraced(function* ({ untilAgreed, write }: Writer,
 /** Has more writes in flight, for as long as that gains a tenth. */
 const saturate = Effect.fnUntraced(function* (writer: Writer, seconds: number) {
   const rate64 = yield* measureRate(writer, 64, seconds)
-  let [rate, earlier] = [rate64, 0]
+  let rate = rate64
+  let earlier = 0
   for (const inFlight of inFlightSteps) {
     if (rate < 1.1 * earlier) break
     earlier = rate
@@ -117,7 +119,8 @@ const measureCut = Effect.fnUntraced(function* (
   { put, untilAgreed, write }: Writer,
   seconds: number
 ) {
-  const [cutOff, other] = [roundRobin(sites, 0), roundRobin(sites, 1)]
+  const cutOff = roundRobin(sites, 0)
+  const other = roundRobin(sites, 1)
   const known = yield* Effect.tap(write("k"), untilAgreed)
   const percentOk = (request: Effect.Effect<unknown, Error>) =>
     Effect.map(

@@ -62,7 +62,8 @@ const soak = Command.make("soak", flags, ({ faultSelections, first, profiles, se
     yield* Stream.runForEach(
       Workers.reports<Report>(new URL("Worker.mjs", import.meta.url), threads, seeds, { configs }),
       Effect.fnUntraced(function* ({ finding, configIndex: index }) {
-        const [config, findings] = [configs[index], found[index]]
+        const config = configs[index]
+        const findings = found[index]
         if (config === undefined || findings === undefined) return
         findings.push(finding)
         yield* progress(`${config.profile}, ${config.faults}: ${findings.length} of ${count}`)

@@ -36,7 +36,8 @@ const soak = Command.make(
   flags,
   Effect.fnUntraced(function* ({ first, jobs, seeds }) {
     const all = Array.from({ length: seeds }, (_, index) => first + index)
-    let [done, failed] = [0, 0]
+    let done = 0
+    let failed = 0
     yield* Stream.runForEach(
       Workers.reports<ReadonlyArray<string>>(new URL("MapWorker.mjs", import.meta.url), jobs, all),
       Effect.fnUntraced(function* (failures) {

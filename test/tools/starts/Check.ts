@@ -19,7 +19,10 @@ import { all, type Kind, type Start } from "./Starts.ts"
 const keyCount = 32
 /** Running nodes get their data before this time. The others start at it, and the later times count from it. */
 const startMs = 9000
-const [healMs, endMs, sampleMs, listIntervalMs] = [25_000, 42_000, 250, 2000]
+const healMs = 25_000
+const endMs = 42_000
+const sampleMs = 250
+const listIntervalMs = 2000
 
 /** The journals are those that nodes write. Their source has gone for good. */
 const writeJournals = (): Partial<Record<Kind, Cluster.Machine["journal"]>> => {

@@ -64,7 +64,8 @@ export const make = (
   seed: number,
   onFrame: (frame: Frame) => void
 ) => {
-  const [names, time] = [Object.keys(machines), new VirtualTime()]
+  const names = Object.keys(machines)
+  const time = new VirtualTime()
   const machineOf = (node: string): Machine => machines[node] ?? new Machine(undefined)
   const defects: Array<string> = []
   const broker = new (class extends Broker {

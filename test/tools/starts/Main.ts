@@ -20,7 +20,9 @@ const main = Effect.gen(function* () {
     process.exitCode = 2
     return yield* Console.error(`Use npm run soak -- starts [NUMBER…], with numbers from 0 to ${all.length - 1}.`)
   }
-  let [done, failed, excused] = [0, 0, 0]
+  let done = 0
+  let failed = 0
+  let excused = 0
   yield* Stream.runForEach(
     Workers.reports<ReturnType<typeof check>>(new URL("Worker.mjs", import.meta.url), availableParallelism(), indexes),
     Effect.fnUntraced(function* ({ isExcused, problems }) {

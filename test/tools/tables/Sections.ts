@@ -15,6 +15,7 @@ export const update = (document: string, command: string, tables: Readonly<Recor
 
 /** A generated section with its marker comments. If the document has none, only the markers. */
 export const find = (document: string, command: string, name: string): string => {
-  const [begin, end] = [`<!-- ${name}: ${command} -->`, `<!-- /${name} -->`]
+  const begin = `<!-- ${name}: ${command} -->`
+  const end = `<!-- /${name} -->`
   return new RegExp(`${begin}.*${end}`, "s").exec(document)?.[0] ?? `${begin}\n${end}`
 }

@@ -20,7 +20,8 @@ describe("Sums", () => {
       for (let round = 0; round < 200; round++) {
         const spread = round < 100 ? 10 : 200
         const numbers = Array.from({ length: round % 11 }, () => Math.floor((random.nextDoubleUnsafe() - 0.5) * spread))
-        const [sums, expected] = [Sums.of(round, numbers), all(round, numbers)]
+        const sums = Sums.of(round, numbers)
+        const expected = all(round, numbers)
         assert.isTrue(sums.exact)
         const bound = round + 11 * spread
         const tried = Array.from({ length: 2 * bound + 1 }, (_, index) => index - bound)

@@ -23,7 +23,8 @@ const randomHistory = (random: Random.Random): ReadonlyArray<LinKvOperation> => 
     const invoked = (free[client] ?? 0) + draw(4) + client / 10
     const completed = invoked + 0.5 + draw(6)
     free[client] = completed
-    const [from, to] = [draw(8) > 0 ? value : draw(values.length), draw(values.length)]
+    const from = draw(8) > 0 ? value : draw(values.length)
+    const to = draw(values.length)
     if (draw(2) === 0) {
       return { ...answered({ type: "read", key: 0 }, { type: "read_ok", value: from }), invoked, completed }
     }

@@ -29,11 +29,14 @@ const checkCases = (cases: ReadonlyArray<Case>) =>
 
 const onBroker = (...faults: History["faults"]): World => ({ faults, options: { brokerLatencyMs: 0 } })
 
-const [n0, n1, all] = [{ nodes: ["n0"] }, { nodes: ["n1"] }, { nodes }]
+const n0 = { nodes: ["n0"] }
+const n1 = { nodes: ["n1"] }
+const all = { nodes }
 const isolateN1 = { groups: [["n1"], ["n0", "n2"]] }
 
 describe("keys that go missing", () => {
-  const [old, next] = [put("n0", 100, 1), put("n0", 300, 2)]
+  const old = put("n0", 100, 1)
+  const next = put("n0", 300, 2)
   const shown = [old, get("n1", 200, [old])]
   const vanished = ["vanished-key"]
 
@@ -121,7 +124,8 @@ describe("keys that are hidden", () => {
 })
 
 describe("watchers", () => {
-  const [old, next] = [put("n0", 100, 1), put("n0", 300, 2)]
+  const old = put("n0", 100, 1)
+  const next = put("n0", 300, 2)
   const vanished = ["vanished-key"]
 
   checkCases([
@@ -168,7 +172,8 @@ describe("announcements when the broker is in trouble", () => {
   })
   const web = announce("n0", 1000, 1)
   const dropped = [web, get("n1", 1500, [web]), stale(get("n1", 9000, []))]
-  const [vanished, early] = [["vanished-announcement"], ["current-too-early"]]
+  const vanished = ["vanished-announcement"]
+  const early = ["current-too-early"]
   const trouble = (fault: Fault) => onBroker(during(2000, 20_000, fault))
   const reconnected = onBroker(during(500, 5000, Fault.Disconnect(n1)))
 

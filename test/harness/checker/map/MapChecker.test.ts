@@ -189,7 +189,8 @@ describe("puts that return", () => {
 
 describe("times to live", () => {
   const brief = put("n0", 1000, 1, { ttl_ms: 5000 })
-  const [early, late] = [["expired-early"], ["expired-late"]]
+  const early = ["expired-early"]
+  const late = ["expired-late"]
   const crash = { faults: [during(2000, 4000, Fault.Crash(n0))] }
 
   checkCases([
@@ -252,7 +253,9 @@ describe("times to live", () => {
 })
 
 describe("masks", () => {
-  const [old, middle, latest] = [put("n0", 100, 1), put("n0", 200, 2), put("n0", 300, 3)]
+  const old = put("n0", 100, 1)
+  const middle = put("n0", 200, 2)
+  const latest = put("n0", 300, 3)
   const written = [old, middle, latest, remove("n0", 400), get("n1", 350, [latest, old])]
 
   checkCases([
@@ -288,7 +291,9 @@ describe("masks", () => {
 describe("announcements", () => {
   const web = announce("n0", 1000, 1)
   const killed = during(2000, 3000, Fault.Crash(n0))
-  const [ghost, stale, missing] = [["ghost"], ["stale-announcement"], ["missing-announcement"]]
+  const ghost = ["ghost"]
+  const stale = ["stale-announcement"]
+  const missing = ["missing-announcement"]
 
   checkCases([
     ["an announcement may be missing at another node just after it was made", [], [web, get("n1", 1100, [])]],
@@ -397,7 +402,8 @@ describe("values that nobody wrote", () => {
 })
 
 describe("final reads", () => {
-  const [one, other] = [put("n0", 100, 1), put("n1", 100, 2)]
+  const one = put("n0", 100, 1)
+  const other = put("n1", 100, 2)
   const agreed = [one, other, ...nodes.map((node) => final(get(node, 9000, [other, one])))]
 
   it("a history is complete if all nodes end with the same winner and the same conflicts", () => {

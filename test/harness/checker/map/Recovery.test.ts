@@ -26,10 +26,13 @@ const checkCases = (cases: ReadonlyArray<Case>) =>
 
 const onBroker = (...faults: History["faults"]): World => ({ faults, options: { brokerLatencyMs: 0 } })
 
-const [n0, n1, n2] = [{ nodes: ["n0"] }, { nodes: ["n1"] }, { nodes: ["n2"] }]
+const n0 = { nodes: ["n0"] }
+const n1 = { nodes: ["n1"] }
+const n2 = { nodes: ["n2"] }
 
 describe("the staleness bound of a current node", () => {
-  const [old, next] = [put("n0", 100, 1), put("n0", 1000, 2)]
+  const old = put("n0", 100, 1)
+  const next = put("n0", 1000, 2)
   const behind = [old, next, get("n1", 12_000, [old])]
   const throughout = (fault: Fault) => onBroker(during(500, 20_000, fault))
 
@@ -159,10 +162,8 @@ describe("recovery", () => {
     status("n0", 0),
     status("n0", 40_000, { nodes: ["n0"], current: false, ...fields })
   ]
-  const [dies, leaves] = [
-    (at: number) => during(at, 20_000, Fault.Die(n1)),
-    (at: number) => during(at, 20_000, Fault.ScaleDown(n2))
-  ]
+  const dies = (at: number) => during(at, 20_000, Fault.Die(n1))
+  const leaves = (at: number) => during(at, 20_000, Fault.ScaleDown(n2))
   const idle = (received: number, fields: object = {}) => [
     final(list("n0", 30_000, [])),
     status("n0", 31_000, fields),

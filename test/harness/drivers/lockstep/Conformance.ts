@@ -56,7 +56,8 @@ export const waysOfWaiting = (file: string, ways: string, refused: Readonly<Reco
     Effect.gen(function* () {
       const args = ways.split(" ")
       const run = runEcho(file, { args, rate: 2, time_limit: 2000 })
-      const [first, second] = [yield* run, yield* run]
+      const first = yield* run
+      const second = yield* run
       assert.isEmpty(first.failures, JSON.stringify(first.logs))
       const all = observations(first)
       assert.lengthOf(all, first.operations.length)

@@ -52,7 +52,9 @@ describe("a run in lock-step", () => {
     Effect.gen(function* () {
       const run = (seed: number) =>
         Effect.map(runEcho(`${nodeFolder}/sources.cjs`, { seed, time_limit: 1000 }), observations)
-      const [[first], [second], [other]] = [yield* run(1), yield* run(1), yield* run(2)]
+      const [first] = yield* run(1)
+      const [second] = yield* run(1)
+      const [other] = yield* run(2)
       assert.deepStrictEqual(first, second)
       for (const [name, drawn] of Object.entries(first.random)) assert.notDeepEqual(drawn, other.random[name], name)
       for (const [name, year] of Object.entries(first.years)) assert.strictEqual(year, 2030, name)

@@ -40,7 +40,8 @@ describe("a manual run", () => {
           Run.start({ scenario, parts: Gossip.layer, workload: broadcast, topology }),
           ({ finish }) => finish
         )
-      const [full, own] = [yield* of("whole"), yield* of("own")]
+      const full = yield* of("whole")
+      const own = yield* of("own")
       const topologies = ({ transmissions }: History) =>
         transmissions.flatMap(({ dest, text, type }): ReadonlyArray<readonly [string, ReadonlyArray<string>]> =>
           type === "topology" ? [[dest, Object.keys(JSON.parse(text).body.topology)]] : []
@@ -74,10 +75,12 @@ describe("a manual run", () => {
   it.effect("a manual run equals its script with several simultaneous actions, including crashes", () =>
     Effect.gen(function* () {
       const message = (value: string) => ({ type: "broadcast", message: value }) as const
-      const [down, slow] = [Fault.Crash({ nodes: ["n1"] }), Fault.Pause({ nodes: ["n0"] })]
+      const down = Fault.Crash({ nodes: ["n1"] })
+      const slow = Fault.Pause({ nodes: ["n0"] })
       const run = yield* Run.start({ scenario, parts: Gossip.layer, workload: broadcast, disks: true })
       yield* run.advance(1000)
-      const [crash, pause] = [yield* run.inflict(down), yield* run.inflict(slow)]
+      const crash = yield* run.inflict(down)
+      const pause = yield* run.inflict(slow)
       yield* run.ask("n0", message("a"))
       yield* run.ask("n2", message("b"))
       yield* run.advance(2000)

@@ -21,7 +21,8 @@ const scenario: Scenario.Scenario = {
 }
 
 /** The mean time for which a node runs, and for which it is then descheduled. */
-const [runningMs, descheduledMs] = [20, 1000]
+const runningMs = 20
+const descheduledMs = 1000
 
 const exponential = (mean: number, random: Random.Random) => -Math.log(1 - random.nextDoubleUnsafe()) * mean
 

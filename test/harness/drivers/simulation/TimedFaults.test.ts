@@ -228,7 +228,8 @@ describe("faults that overlap", () => {
   })
 
   it("a clock is correct again when the last of its errors has ended", () => {
-    const [fast, slow] = [ClockError.Offset({ offset: 50 }), ClockError.Offset({ offset: -50 })]
+    const fast = ClockError.Offset({ offset: 50 })
+    const slow = ClockError.Offset({ offset: -50 })
     const faults = [
       { from: 0, to: 20, fault: Fault.Clock({ errors: [["n0", fast]] }) },
       { from: 10, to: 30, fault: Fault.Clock({ errors: [["n0", slow]] }) }

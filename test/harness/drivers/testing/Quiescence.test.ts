@@ -16,7 +16,8 @@ describe("Quiescence", () => {
       const quiescence = yield* Quiescence.make
       yield* Effect.gen(function* () {
         const count = yield* Ref.make(0)
-        const [there, back] = [yield* Queue.unbounded<number>(), yield* Queue.unbounded<number>()]
+        const there = yield* Queue.unbounded<number>()
+        const back = yield* Queue.unbounded<number>()
         const play = (from: Queue.Queue<number>, to: Queue.Queue<number>) =>
           Effect.forever(
             Effect.gen(function* () {
@@ -37,7 +38,8 @@ describe("Quiescence", () => {
   it.effect("a fiber that is woken from another scheduler is waited for", () =>
     Effect.gen(function* () {
       const quiescence = yield* Quiescence.make
-      const [asked, answered] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+      const asked = yield* Deferred.make<void>()
+      const answered = yield* Deferred.make<void>()
       yield* Effect.forkScoped(Effect.andThen(Deferred.await(asked), Deferred.succeed(answered, undefined)))
       const fiber = yield* Deferred.succeed(asked, undefined).pipe(
         Effect.andThen(Deferred.await(answered)),

@@ -574,7 +574,8 @@ describe("TestCluster with handlers and services", () => {
       yield* TestClock.adjust(1)
       assert.strictEqual((yield* first.reply)["n"], 1)
       yield* partition([["n0"], ["n1", "counter"]])
-      const [cut, connected] = [yield* request("n0", { type: "next" }), yield* request("n1", { type: "next" })]
+      const cut = yield* request("n0", { type: "next" })
+      const connected = yield* request("n1", { type: "next" })
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* connected.reply)["n"], 2)
       assert.deepInclude(yield* cut.reply, { type: "error", code: 0 })

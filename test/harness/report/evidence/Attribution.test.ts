@@ -18,7 +18,8 @@ const attributed = (script: Script) => {
   )
 }
 
-const [add, ok] = [{ type: "add" }, { type: "add_ok" }]
+const add = { type: "add" }
+const ok = { type: "add_ok" }
 
 describe("attribution", () => {
   it("calls to a service are attributed to the right request if two requests interleave at one node", () => {

@@ -238,7 +238,8 @@ describe("the evidence for requests that did not succeed", () => {
 
   const ignoring = () => succeeding().ask("n0", generate, undefined, [40, 540])
   const later = { type: "generate_ok", id: 2 }
-  const [cas, refusal] = [{ type: "cas" }, { type: "error", code: 22 }]
+  const cas = { type: "cas" }
+  const refusal = { type: "error", code: 22 }
 
   it.each([
     { what: "answered another client", script: ignoring().ask("n0", generate, later, [50, 60]), isSilent: true },

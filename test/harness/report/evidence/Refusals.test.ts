@@ -6,7 +6,8 @@ import { gSet } from "../../../../src/harness/workload/GSet.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { deliveredAt, evidenceOf, Script } from "./Script.ts"
 
-const [add, addOk] = [{ type: "add", element: 7 }, { type: "add_ok" }]
+const add = { type: "add", element: 7 }
+const addOk = { type: "add_ok" }
 const share = { type: "share", item: 7 }
 const error = (code: number) => ({ type: "error", code, text: "no thanks" })
 
@@ -78,10 +79,8 @@ it("a retry with the same msg_id that gets no error counts as received", () => {
 })
 
 it("a node that reads two copies of a message and then refuses both has not received the value", () => {
-  const [copy, refusal] = [
-    { ...share, msg_id: 1 },
-    { ...error(10), in_reply_to: 1 }
-  ]
+  const copy = { ...share, msg_id: 1 }
+  const refusal = { ...error(10), in_reply_to: 1 }
   const script = adding().send("n0", "n2", copy, 20).send("n0", "n2", copy, 20)
   script.send("n2", "n0", refusal, 21).send("n2", "n0", refusal, 21)
   assertEachMentions(missingAt("n2", script).notes, ["n2", "error 10"])

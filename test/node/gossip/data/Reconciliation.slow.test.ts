@@ -74,7 +74,8 @@ const reconcile = (
   { about = 0, ourBytes = large, theirBytes = large } = {}
 ) => {
   const result = exchange({ values: ours, messageBytes: ourBytes }, { values: theirs, messageBytes: theirBytes }, about)
-  const [known, knownThere] = [Sets.setOf(ours), Sets.setOf(theirs)]
+  const known = Sets.setOf(ours)
+  const knownThere = Sets.setOf(theirs)
   assert.deepStrictEqual(sorted(result.received[0]), sorted(theirs.filter((value) => !known.has(value))))
   assert.deepStrictEqual(sorted(result.received[1]), sorted(ours.filter((value) => !knownThere.has(value))))
   return result
@@ -166,7 +167,8 @@ describe("Reconciliation", () => {
     { what: "that does not exist", part: Number.MAX_SAFE_INTEGER, parts: 1 }
   ])("an IBLT of a part $what is not answered", ({ part, parts }) => {
     const cells = Array.from({ length: 3 * 1920 }, (_, index) => index)
-    const [side, summary] = [Sets.sideOf(integers(0, 10)), { kind: "sketch", part, parts, cells } as const]
+    const side = Sets.sideOf(integers(0, 10))
+    const summary = { kind: "sketch", part, parts, cells } as const
     assert.isUndefined(Reconciliation.difference(side, summary))
     assert.deepStrictEqual(Reconciliation.refine(side, summary, large), [])
   })

@@ -64,7 +64,8 @@ describe("Ring", () => {
       takes: Schema.NonEmptyArray(Schema.Struct({ count: AnyCount, sender: Count }))
     },
     ({ draws, self, size, takes }) => {
-      const [nodes, random] = [names(size), cycling(draws)]
+      const nodes = names(size)
+      const random = cycling(draws)
       const own = nodes[self % size] ?? ""
       let ring = Ring.make(nodes, own)
       for (const { count, sender } of takes) {
@@ -259,7 +260,8 @@ describe("Sample", () => {
 
   it.effect("a sample of 3,000 nodes has all parts equally often: χ² of 9,000 peers below its 99.9 % quantile", () =>
     Effect.gen(function* () {
-      const [peers, random] = [names(3000), yield* seeded(8)]
+      const peers = names(3000)
+      const random = yield* seeded(8)
       const all = repeat(9000, 1).flatMap((count) => Sample.take(peers, "n0", count, undefined, random))
       const parts = all.map((peer) => `${Math.floor(peers.indexOf(peer) / 375)}`)
       assert.isBelow(chiSquare(["0", "1", "2", "3", "4", "5", "6", "7"], parts), quantile[7])

@@ -97,8 +97,10 @@ describe("the wait of a host", () => {
   )
 
   it("a host's wait grows faster than it decays, because a late guest costs more than waiting", () => {
-    const [short, long] = [later(undefined, 100, 300) ?? 0, later(undefined, 200, 300) ?? 0]
-    const [up, down] = [Wait.adapt(short, 200) - short, long - Wait.adapt(long, 100)]
+    const short = later(undefined, 100, 300) ?? 0
+    const long = later(undefined, 200, 300) ?? 0
+    const up = Wait.adapt(short, 200) - short
+    const down = long - Wait.adapt(long, 100)
     assert.isAbove(up, 2 * down)
   })
 

@@ -96,7 +96,8 @@ describe("the reasons of its own", () => {
   })
 
   it("a node that is disconnected or shutting down is not ready, even if no peer is up to date", () => {
-    const [disconnected, draining] = [inService(), inService()]
+    const disconnected = inService()
+    const draining = inService()
     disconnected.update({ ...stale, isConnected: false })
     draining.update(stale)
     draining.drain()

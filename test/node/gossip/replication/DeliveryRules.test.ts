@@ -220,7 +220,8 @@ describe("retransmission", () => {
   })
 
   it("a node asks a peer to pull its replayed data only after its own pull, or when it shuts down", () => {
-    const [staying, draining] = [joining({ store: setOf([1]) }), joining({ store: setOf([1]) })]
+    const staying = joining({ store: setOf([1]) })
+    const draining = joining({ store: setOf([1]) })
     assert.isEmpty(only("gossip_offer", staying.wait(500)))
     staying.page()
     assert.deepStrictEqual(times("gossip_offer", staying.wait(500)), ["500 n2"])
@@ -378,7 +379,9 @@ describe("a drain", () => {
 
   it("a node with a disk, without data or without a connection has nothing to offer, and leaves at once", () => {
     const store = setOf([1])
-    const [durable, empty, disconnected] = [caughtUp({ store }), caughtUp(), caughtUp({ store })]
+    const durable = caughtUp({ store })
+    const empty = caughtUp()
+    const disconnected = caughtUp({ store })
     disconnected.update({ isConnected: false })
     assert.isEmpty([...durable.drain(true), ...empty.drain(), ...disconnected.drain()])
     assert.deepStrictEqual([durable, empty, disconnected].map(drainMs), [0, 0, 0])
@@ -472,7 +475,8 @@ describe("the last complete copy", () => {
     { situation: "all peers were declared dead", link: { hasLostPeers: true }, nodes: ["n1"] },
     { situation: "its last live peer has left", link: {}, nodes: ["n1"] }
   ])("if $situation, a leaving node waits 3 s and reports a loss only if it knows of a joiner", ({ link, nodes }) => {
-    const [needed, unneeded] = [withJoiners(), withJoiners([])]
+    const needed = withJoiners()
+    const unneeded = withJoiners([])
     for (const node of [needed, unneeded]) {
       node.update({ ...link, epoch: 2 }, nodes)
       node.drain()
@@ -513,7 +517,9 @@ describe("the last complete copy", () => {
 
   it("a node with a disk, without data or in its own initial sync does not wait for a joiner", () => {
     const link = { joiners: ["n3"] }
-    const [durable, empty, partial] = [withJoiners(), caughtUp({}, link), joining({}, link)]
+    const durable = withJoiners()
+    const empty = caughtUp({}, link)
+    const partial = joining({}, link)
     partial.page({ messages: [1], ...leaving(1) })
     for (const node of [durable, empty, partial]) {
       node.drain(node === durable)

@@ -196,7 +196,8 @@ describe("a peer's backlog", () => {
   ])(
     "a node that missed the value 2 in an interrupted pull, and pulls $rest from another peer, is $readiness",
     ({ readiness, rest }) => {
-      const [node, { digest }] = [caughtUp({}, ready), setOf([1, 2])]
+      const node = caughtUp({}, ready)
+      const { digest } = setOf([1, 2])
       node.receive("n3", { type: "gossip_offer" })
       node.page({ digest, ...leaving(2) })
       node.page({ digest, messages: [1], covered: 1 })
@@ -287,7 +288,8 @@ describe("the renewal of the lease", () => {
   )
 
   it("a node that is catching up, full or disconnected does not ask", () => {
-    const [full, disconnected] = [caughtUp({ options: { maxHeapBytes: 100 } }, ready), caughtUp({}, ready)]
+    const full = caughtUp({ options: { maxHeapBytes: 100 } }, ready)
+    const disconnected = caughtUp({}, ready)
     full.receive("n2", { type: "gossip", kind: "forward", values: ["x".repeat(1000)] })
     disconnected.update({ isConnected: false })
     for (const node of [joining({}, ready), full, disconnected]) assert.isEmpty(only("renewal", node.wait(6000)))
@@ -348,7 +350,8 @@ describe("the comparisons of a node that publishes", () => {
   })
 
   it("a node that is alone, disconnected or in a transfer sends no digest", () => {
-    const [disconnected, transferring] = [caughtUp(), joining()]
+    const disconnected = caughtUp()
+    const transferring = joining()
     disconnected.update({ isConnected: false })
     transferring.page(leaving(1))
     assert.isEmpty(transferring.compare("n3", -1))

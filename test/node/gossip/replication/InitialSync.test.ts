@@ -6,7 +6,8 @@ import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
 import { joining, leaving, peers, type ScriptedNode } from "../transitions/ScriptedNode.ts"
 
-const [pair, noSources] = [["n1", "n2"], { sources: new Set<string>() }]
+const pair = ["n1", "n2"]
+const noSources = { sources: new Set<string>() }
 const link = { ...peers({ n2: false }), ...noSources }
 const [synced, unsynced] = [true, false].map((initial_sync_done) => ({ current: false, initial_sync_done }))
 

@@ -50,7 +50,8 @@ describe.each(["link", "stdio"] as const)("repair over %s", (transport) => {
   it.effect("a difference of 10 costs no more among 50,000 objects than twice what it does among 5,000", () =>
     Effect.gen(function* () {
       const at = (size: number) => repair(transport, blocklist(0, size), blocklist(5, size + 5))
-      const [small, large] = [yield* at(5000), yield* at(50_000)]
+      const small = yield* at(5000)
+      const large = yield* at(50_000)
       assert.isAtMost(large.total.multiplications, 2 * small.total.multiplications)
       assert.isAtMost(large.total.unpacked, 2 * small.total.unpacked)
       assert.isAtMost(large.bytes, 2 * small.bytes)
@@ -71,10 +72,8 @@ describe.each(["link", "stdio"] as const)("repair over %s", (transport) => {
 
   it.effect("no step of a join to 120,000 objects costs much more than one of a join to 12,000", () =>
     Effect.gen(function* () {
-      const [small, large] = [
-        yield* repair(transport, blocklist(0, 12_000), []),
-        yield* repair(transport, blocklist(0, 120_000), [])
-      ]
+      const small = yield* repair(transport, blocklist(0, 12_000), [])
+      const large = yield* repair(transport, blocklist(0, 120_000), [])
       assert.isAtMost(large.maxStep.multiplications, 2 * small.maxStep.multiplications)
       assert.isAtMost(large.maxStep.unpacked, 2 * small.maxStep.unpacked)
       // Each value is hashed once, by the joiner.

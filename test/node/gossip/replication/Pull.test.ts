@@ -56,7 +56,8 @@ describe("a pull", () => {
 
   it.effect("a node still repairs a loss after its round trips have become a hundred times as long", () =>
     Effect.gen(function* () {
-      let [isCut, pageMs] = [false, 10]
+      let isCut = false
+      let pageMs = 10
       const cluster = yield* connected({
         count: 3,
         delaysMs: ({ kind, to }) => (isCut && to === "n2" ? [] : [kind === "gossip_page" ? pageMs : 10])

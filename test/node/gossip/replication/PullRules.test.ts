@@ -307,7 +307,8 @@ describe("catching up", () => {
       assert.deepStrictEqual([node.readiness, times("renewal", node.wait(1))], ["catching-up", ["0 n2"]])
       return node
     }
-    const [proven, left] = [afterTransfer(), afterTransfer()]
+    const proven = afterTransfer()
+    const left = afterTransfer()
     proven.page({ id: 0, confirmed: proven.digest() })
     left.update(peers({}), ["n1"])
     assert.deepStrictEqual([proven.readiness, left.readiness], ["current", "current"])

@@ -94,7 +94,8 @@ describe("the snapshots of a replica with removals", () => {
   })
 
   it("neither a pull of one page nor a pull of a set keeps a snapshot", () => {
-    const [map, set] = [caughtUp({ store }), caughtUp({ ...setup, store: setOf(Arr.range(1, 20)) })]
+    const map = caughtUp({ store })
+    const set = caughtUp({ ...setup, store: setOf(Arr.range(1, 20)) })
     pull(map)
     assert.isFalse(isTorn(set))
     assert.isEmpty([...map.state.snapshots, ...set.state.snapshots])

@@ -70,7 +70,8 @@ const compared = Effect.fnUntraced(function* (
 ) {
   const { knowAll, advance, sent } = yield* pair([ours, theirs], { settings, onlyFirst: true })
   advance(1000)
-  const [known, knownThere] = [Sets.setOf(ours), Sets.setOf(theirs)]
+  const known = Sets.setOf(ours)
+  const knownThere = Sets.setOf(theirs)
   return {
     messages: sent,
     bytes: sent.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -132,7 +132,8 @@ describe("the host of a meeting", () => {
   )
 
   it("a host sets its wait from the first measured lateness of guests, and smooths later measurements", () => {
-    const [first, later] = [hostedBy("n1"), waiting(100, hostedBy("n1"))]
+    const first = hostedBy("n1")
+    const later = waiting(100, hostedBy("n1"))
     for (const node of [first, later]) listTimes(node, 18)
     assert.deepStrictEqual([first.state.meetings.waitMs, later.state.meetings.waitMs], [20, 60])
   })

@@ -957,7 +957,8 @@ describe("messages of a meeting", () => {
         cluster.broadcast("n1", ...Array.from({ length: 10 }, (_, index) => `a${index}`))
         cluster.broadcast("n2", ...Array.from({ length: 4 }, (_, index) => `b${index}`))
         cluster.advanceTo(begin + second)
-        const [arrivals, lists] = [ofKind(cluster.sent, "arrival"), ofKind(cluster.sent, "list")]
+        const arrivals = ofKind(cluster.sent, "arrival")
+        const lists = ofKind(cluster.sent, "list")
         assert.deepStrictEqual(
           arrivals.map(({ from, values }) => [from, values.length]),
           [

@@ -136,7 +136,8 @@ export class ScriptedNode {
 
   /** Lets time pass, with each tick just when it is due. */
   wait(durationMs: number): ReadonlyArray<Message> {
-    const [beganMs, first] = [this.nowMs, this.sent.length]
+    const beganMs = this.nowMs
+    const first = this.sent.length
     for (let ticks = 0; Protocol.dueMs(this.state, 50_000) <= beganMs + durationMs; ticks++) {
       const dueMs = Protocol.dueMs(this.state, 50_000)
       assert.isTrue(ticks === 0 || dueMs > this.nowMs, "a tick is due again at once")

@@ -113,7 +113,8 @@ describe("a comparison without a link", () => {
   })
 
   it("a digest is dated back far enough for all lists to have arrived, and further with attendance below 1", () => {
-    const [node, hasty] = [withoutLink([]), withoutLink([], { attendance: 0.5 })]
+    const node = withoutLink([])
+    const hasty = withoutLink([], { attendance: 0.5 })
     node.receive("n2", { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, needed: 48 })
     assert.deepStrictEqual(
       [node.wait(1000)[0]?.["confirmed"], hasty.wait(1000)[0]?.["confirmed"]],
@@ -170,7 +171,7 @@ describe("a comparison without a link", () => {
 })
 
 describe("the answer to a summary", () => {
-  const [wanted] = [Digest.hash("theirs")]
+  const wanted = Digest.hash("theirs")
 
   it("a peer is sent what it lacks, and is asked for the rest in the last of those messages", () => {
     const node = withoutLink([1, 2], { message_values: 1 })

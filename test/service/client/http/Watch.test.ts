@@ -60,7 +60,8 @@ it.effect("to a client that watches its values over HTTP, an idle node sends eac
 
 it.effect("if a proxy drops the header Gossip-Cursor, a watch of the values says so once, and repeats nothing", () =>
   Effect.gen(function* () {
-    const [printed, warnings] = [new Array<unknown>(), new Array<string>()]
+    const printed = new Array<unknown>()
+    const warnings = new Array<string>()
     const send = () => Effect.succeed({ headers: {}, text: '{"values":["a"]}' })
     yield* Stream.runForEach(Watch.values(stub({ send })), (page) => Effect.sync(() => printed.push(...page))).pipe(
       Effect.provide(Logger.layer([Logger.make(({ message }) => void warnings.push(String(message)))])),

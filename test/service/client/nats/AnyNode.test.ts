@@ -16,11 +16,9 @@ import type { Requests } from "../../../../src/service/nats/Requests.ts"
 type Address = "@any" | "@all" | "a"
 
 const called = { dest: "shop", request: "broadcast", text: "no" }
-const [denied, notSupported, refused] = [
-  new PublishDenied({ message: "denied" }),
-  new NotSupported(called),
-  new Abort(called)
-]
+const denied = new PublishDenied({ message: "denied" })
+const notSupported = new NotSupported(called)
+const refused = new Abort(called)
 const slow = Effect.sleep("900 millis")
 
 /** The error, if there is one, and the addresses that were asked. The request must end within a second. */

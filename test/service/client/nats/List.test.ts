@@ -10,7 +10,8 @@ import { StubCluster } from "./Stub.ts"
 
 it.effect("a client looks a key up at the node that has listed it", () =>
   Effect.gen(function* () {
-    const [cluster, asked] = [new StubCluster(), new Set<string>()]
+    const cluster = new StubCluster()
+    const asked = new Set<string>()
     cluster.intercept = (name) => void asked.add(name)
     const client = NatsClient.make(cluster.client, undefined, 1000)
     yield* Stream.runDrain(client.list(""))

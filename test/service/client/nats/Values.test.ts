@@ -88,7 +88,8 @@ it.effect("read ends while values keep arriving at a node that stays behind its 
 it.effect("watch skips only the values that are too large, and reports each once, even if it starts over", () =>
   Effect.gen(function* () {
     const all = ["a", "large", "b", "large", "large", "c"]
-    const [printed, warnings] = [new Array<unknown>(), new Array<string>()]
+    const printed = new Array<unknown>()
+    const warnings = new Array<string>()
     let hasHitBug = false
     const ask: Requests["ask"] = (_, { reply, request }) => {
       const crash = (text: string) => Effect.fail(new CallError.Crash({ dest: "a", request: request.type, text }))
@@ -119,7 +120,8 @@ const watchStub = Effect.fnUntraced(function* (node: {
   started: number
   current: boolean
 }) {
-  const [printed, log] = [new Array<unknown>(), new Array<string>()]
+  const printed = new Array<unknown>()
+  const log = new Array<string>()
   const ask: Requests["ask"] = (_, { reply, request }) =>
     Effect.suspend(() => {
       const { current, started, values } = node

@@ -64,7 +64,8 @@ const assertBuildsAsMerged = (records: Records, keyCount: number): void => {
   const builder = emptyTable.toBuilder()
   let merged = emptyTable
   for (const record of records) {
-    const [deltas, uptimeMs] = [deltasOf(record, keyCount), merged.uptimeMs + record.gapMs]
+    const deltas = deltasOf(record, keyCount)
+    const uptimeMs = merged.uptimeMs + record.gapMs
     builder.add(deltas, uptimeMs)
     merged = merged.at(uptimeMs).merge(deltas, Infinity).replica.applyPendingRemovals(Infinity)
   }

@@ -43,7 +43,8 @@ it("a removal takes just the versions in its range, and joins the ranges that it
       const inside = picture.slice(range.seq, range.end)
       const live = [...inside].flatMap((dot, index) => (dot === "v" ? [range.seq + index] : []))
       const expected = picture.slice(0, range.seq) + "x".repeat(inside.length) + picture.slice(range.end)
-      const [listed, isCovered] = [[...dots.versionsIn(range)], inside === "" || dots.covers(range)]
+      const listed = [...dots.versionsIn(range)]
+      const isCovered = inside === "" || dots.covers(range)
       const { rest, versions } = dots.remove(range, Infinity)
       assert.deepStrictEqual(
         [pictureOf(dots, 4), dots.rangeCount, dots.digest, versions.map(({ seq }) => seq), listed, isCovered, rest],

@@ -65,7 +65,8 @@ describe("the table of the map", () => {
     "the order and repetition of deltas change neither digest nor ranges",
     { stretches: Stretches },
     ({ stretches }) => {
-      const [forwards, backwards] = [mergeAll(stretches), mergeAll([...stretches.toReversed(), ...stretches])]
+      const forwards = mergeAll(stretches)
+      const backwards = mergeAll([...stretches.toReversed(), ...stretches])
       assert.deepStrictEqual(backwards.digest, forwards.digest)
       assert.deepStrictEqual(allDeltas(backwards), allDeltas(forwards))
       // Masks depend on the order.

@@ -281,7 +281,8 @@ describe("deltas and versions", () => {
   it.each([10, 20_000])("each reader gets its own copy of a value with a text of %i characters", (length) => {
     const value = { list: [{ text: "x".repeat(length) }, null, 1] }
     const version = versionOf(put(0, "k", { value }))
-    const [first, second] = [Copies.valueOf(version), Copies.valueOf(version)]
+    const first = Copies.valueOf(version)
+    const second = Copies.valueOf(version)
     assert.deepStrictEqual([first, second], [value, value])
     assert.notStrictEqual(Object(first).list[0], Object(second).list[0])
   })

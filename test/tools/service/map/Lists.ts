@@ -73,7 +73,8 @@ interface Store {
 }
 
 const makeNode = Effect.fnUntraced(function* (options: Options, list: List) {
-  const [data, [port]] = [yield* emptyFolder, yield* freePorts(1)]
+  const data = yield* emptyFolder
+  const [port] = yield* freePorts(1)
   const url = `http://${loopback}:${port}`
   const flags = ["--standalone", "--data", data, "--http-port", `${port}`, "--max-memory-mb", "2000"]
   return {
@@ -179,9 +180,11 @@ const scenarioOf = (name: string, kind: Kind, loadCount: 1 | 2 = 1): Scenario =>
     ],
     run: Effect.fnUntraced(function* (options) {
       const list = yield* writeList(kind, options.scale)
-      const [node, etcd] = [yield* makeNode(options, list), yield* makeEtcd(list)]
+      const node = yield* makeNode(options, list)
+      const etcd = yield* makeEtcd(list)
       const load = sampleOf("load", yield* measureLoad(node, loadCount), yield* measureLoad(etcd, loadCount))
-      const [own, peer] = [yield* measureRestart(node, options), yield* measureRestart(etcd, options)]
+      const own = yield* measureRestart(node, options)
+      const peer = yield* measureRestart(etcd, options)
       return {
         ...load,
         ...sampleOf("restart", own.seconds, peer.seconds),

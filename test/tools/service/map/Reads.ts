@@ -60,7 +60,8 @@ export const reads: Scenario = {
   },
   run: ({ scale }) =>
     Effect.sync(() => {
-      const [small, large] = [fill(scaled(keyCounts.small, scale)), fill(scaled(keyCounts.large, scale))]
+      const small = fill(scaled(keyCounts.small, scale))
+      const large = fill(scaled(keyCounts.large, scale))
       const readsPerTurn = Math.max(minReadsPerTurn, scaled(20_000, scale))
       const compare = (read: Read) => {
         const pairs = Array.from({ length: turns }, (_, turn) => ({
@@ -72,7 +73,8 @@ export const reads: Scenario = {
           median(pairs.map(({ largeUs, smallUs }) => largeUs / smallUs))
         ] as const
       }
-      const [[getUs, getRatio], [listUs, listRatio]] = [compare(get), compare(list)]
+      const [getUs, getRatio] = compare(get)
+      const [listUs, listRatio] = compare(list)
       return { getUs, get: getRatio, listUs, list: listRatio }
     })
 }

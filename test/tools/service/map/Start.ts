@@ -22,7 +22,9 @@ export const start: Scenario = {
     { id: "residentMiB", label: "MiB of resident memory by then" }
   ],
   run: Effect.fnUntraced(function* ({ dist, scale }) {
-    const [data, port, at] = [yield* emptyFolder, yield* freePort, Date.now()]
+    const data = yield* emptyFolder
+    const port = yield* freePort
+    const at = Date.now()
     const value = "v".repeat(valueBytes)
     const deltas = shuffled(scaled(keyCount, scale), 1).map((index, seq) => ({
       put: ["0123456789abcd", seq, at, keyOf(index)],

@@ -9,7 +9,8 @@ import { dataFolder } from "./Journals.ts"
 import { formatScaled, type Options, scaled, type Scenario, settle, untilRepaired } from "./Scenario.ts"
 
 const missing = 10
-const [smallCount, largeCount] = [20_000, 200_000]
+const smallCount = 20_000
+const largeCount = 200_000
 
 /** The two nodes start on either side of a partition, so that their start-up is over when the repair begins. */
 const repair = Effect.fnUntraced(function* (valueCount: number, options: Options) {
@@ -21,7 +22,8 @@ const repair = Effect.fnUntraced(function* (valueCount: number, options: Options
     yield* Nodes.serve({ dist, data, url: urls[0], name: "holder" }),
     yield* Nodes.serve({ dist, data, url: urls[1], name: "behind" })
   ]
-  const [near, far] = [yield* Nodes.client(urls[0]), yield* Nodes.client(urls[1])]
+  const near = yield* Nodes.client(urls[0])
+  const far = yield* Nodes.client(urls[1])
   const ready = Effect.all([near.untilReady(["holder"], valueCount), far.untilReady(["behind"], valueCount - missing)])
   yield* settle(ready, pids, options)
 

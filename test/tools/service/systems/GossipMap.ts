@@ -22,7 +22,9 @@ export const gossipMap: System = {
   start: Effect.fnUntraced(function* (options) {
     const { client, pids } = yield* startNodes(options, "map")
     const { requester } = client
-    const [requestPut, requestStatus, requestPage] = [requester(PutOk), requester(StatusOk), requester(ListOk)]
+    const requestPut = requester(PutOk)
+    const requestStatus = requester(StatusOk)
+    const requestPage = requester(ListOk)
     return {
       pids,
       put: (node, key, value) => requestPut(subjectOf(node), JSON.stringify({ type: "map_put", key, value })),

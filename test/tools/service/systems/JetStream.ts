@@ -38,7 +38,9 @@ const decodeJsz = Schema.decodeEffect(Schema.fromJsonString(Schema.Struct({ mess
 
 export const connect = Effect.fnUntraced(function* (url: string) {
   const { connection, requester } = yield* connectNats(url)
-  const [create, publish, info] = [requester(Created), requester(PubAck), requester(StreamInfo)]
+  const create = requester(Created)
+  const publish = requester(PubAck)
+  const info = requester(StreamInfo)
   return {
     version: connection.info?.version,
     createBucket: create(`$JS.API.STREAM.CREATE.${stream}`, JSON.stringify(streamConfig)),
