@@ -15,7 +15,7 @@ import * as Faults from "../faults/Fault.ts"
 
 /** The part of a run that only a folder of `--out` has. */
 export interface SavedRun {
-  /** Whether too few successful requests did not fail it, as in most runs of a search. */
+  /** Whether the run may pass although few of its requests succeeded, as most runs of a search may. */
   readonly allowsInconclusive: boolean
   readonly faults: ReadonlyArray<{ readonly fault: Faults.Fault }>
   /** The findings of the rules that `judge` does not apply again. */

@@ -62,6 +62,7 @@ export const drawBridge = (
   const size = Math.floor(nodes.length / 2) + 1
   const majorities = [shuffled.slice(0, size), shuffled.slice(-size)].map((majority) => new Set(majority))
   const areLinked = (a: NodeId, b: NodeId) => a !== b && majorities.some((one) => one.has(a) && one.has(b))
+  // The fault `MajoritiesRing` lists for each node the nodes whose messages reach it, and so fits any set of links.
   const heard = nodes.map((node) => [node, nodes.filter((other) => areLinked(node, other))] as const)
   const shared = nodes.filter((node) => majorities.every((one) => one.has(node)))
   const faults: Array<TimedFault> = [{ from: 0, to: time_limit, fault: Faults.Fault.MajoritiesRing({ heard }) }]

@@ -90,7 +90,8 @@ export const make = Effect.fnUntraced(function* (options: Options): Effect.fn.Re
     connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), enqueue)
     yield* Scope.provide(presence.join(onServing), scope)
     const isStopping = yield* Lifecycle.makeIsStopping
-    // Without a graceful shutdown, another process may have taken this node's name, and be applying the same requests.
+    // A leaving node keeps none of its unread messages, so that their writes are refused. It must not refuse them
+    // after a failure: another process may have taken this node's name, and be applying the same requests.
     const refuseUnread = Effect.sync(() => {
       if (isStopping()) inbox.close(constFalse)
     })

@@ -44,8 +44,8 @@ export const make = Effect.fnUntraced(function* (
   let waitingBytes = 0
 
   const afterCommit = Effect.fnUntraced(function* (effects: Effect.Effect<void>, previous: typeof latest) {
-    // Wait for the commit before the previous step. `synced` covers all records so far, so a later call would also wait
-    // for the records of later steps.
+    // Wait first for the commit, and then for the previous step. `synced` covers all records so far, so a later call
+    // would also wait for the records of later steps.
     yield* journal.synced
     if (previous !== undefined) yield* Fiber.await(previous)
     yield* effects
@@ -55,7 +55,8 @@ export const make = Effect.fnUntraced(function* (
     const { turn } = taken
     const refusals = turn.messages.filter(isRefusal)
     const messages = turn.messages.filter((message) => !isRefusal(message))
-    const effects = apply(taken, false, messages)
+    const awaitsJournal = false
+    const effects = apply(taken, awaitsJournal, messages)
     latest = yield* fork(supervise(afterCommit(effects, latest)))
     // A refusal promises nothing, so it need not wait for a disk that may hang. Its client can then ask another node.
     if (refusals.length > 0) yield* supervise(PlainData.send(transport, refusals))

@@ -35,7 +35,7 @@ const awaitIdleReader = Effect.fnUntraced(function* (awaitGrace: Effect.Effect<v
 })
 
 /**
- * Ends the input. Returns one grace period after that, or once the reader is idle. This bounds the shutdown if a
+ * Ends the input, and then waits for one grace period, or until the reader is idle. This bounds the shutdown if a
  * program's wrapper around `incoming` keeps the stream open: it may merge in an endless source, or hold lines back.
  */
 export const endAndAwaitIdle = (
