@@ -15,8 +15,11 @@ it.effect("an operation has the code of its error, although the workload's own c
     const scenario = { ...Scenario.defaults, time_limit: 1000 }
     const { history } = yield* simulate({ scenario, parts: Layer.empty, workload: echo })
     const { errorCode: _, ...refused } = history.operations[0] ?? assert.fail()
-    const asked: Asked<typeof refused> = { body: { type: "echo" }, conclude: () => refused }
+    const asked: Asked<typeof refused> = { body: { type: "echo" }, conclude: () => ({ ...refused }) }
     assert.propertyVal(conclude(asked, refused, { type: "error", code: 22 }), "errorCode", 22)
     assert.notProperty(conclude(asked, refused, undefined), "errorCode")
+    const instance = Object.assign(Object.create({ isGranted: () => false }), refused)
+    const concluded = conclude({ ...asked, conclude: () => instance }, refused, { type: "error", code: 22 })
+    assert.deepStrictEqual([concluded.isGranted(), concluded.errorCode], [false, 22])
   })
 )

@@ -14,5 +14,8 @@ export const conclude = <Op extends Operation>(
 ): Op => {
   const operation = asked.conclude(circumstances, reply)
   const lacksCode = reply?.["type"] === "error" && operation.ending !== "ok" && operation.errorCode === undefined
-  return lacksCode ? { ...operation, errorCode: codeOfError(reply) } : operation
+  if (!lacksCode) return operation
+  const errorCode = codeOfError(reply)
+  // A copy would lose the methods of an operation that is an instance of the user's class.
+  return Object.isExtensible(operation) ? Object.assign(operation, { errorCode }) : { ...operation, errorCode }
 }
