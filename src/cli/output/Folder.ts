@@ -75,13 +75,21 @@ export const prepare = Effect.fnUntraced(function* (
   if (!isForced) {
     return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
   }
-  const discardData = Effect.forEach(dataFiles, (name) => fs.remove(`${folder}/${name}`, { force: true }))
-  yield* Effect.mapError(Effect.andThen(discardRuns(folder, true), discardData), (error) => notWritten(folder, error))
+  const discardAll = Effect.andThen(discardRuns(folder, true), RunFiles.discardCurves(folder))
+  yield* Effect.mapError(discardAll, (error) => notWritten(folder, error))
 })
 
-/** The data files of `simulate` and `test` for these series of runs. Only a comparison has curves. */
-export const dataFilesOf = (all: ReadonlyArray<{ readonly variant?: object | undefined }>): ReadonlyArray<string> =>
-  all[0]?.variant === undefined ? [] : [RunFiles.curveFile]
+/** The runs of one command line, or of one of its variants. */
+interface Series {
+  readonly variant?: object | undefined
+  readonly jobOf: (index: number) => { readonly workload: string }
+}
+
+/** The data files of `simulate` and `test` for these runs. Only a comparison of broadcasts has curves. */
+export const dataFilesOf = (all: ReadonlyArray<Series>): ReadonlyArray<string> =>
+  all.some(({ jobOf, variant }) => variant !== undefined && jobOf(0).workload === "broadcast")
+    ? [RunFiles.curveFile]
+    : []
 
 const sizeOf = (files: ReadonlyArray<Written>): string => Words.size(files.reduce((sum, { size }) => sum + size, 0n))
 

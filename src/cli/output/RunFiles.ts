@@ -100,6 +100,15 @@ export const discard = Effect.fnUntraced(function* (folder: string, isOnly: bool
   if (!isOnly && (yield* fs.readDirectory(folder)).length === 0) yield* fs.remove(folder, { recursive: true })
 })
 
+/** Removes the curves of an earlier comparison, but not a user's own file of that name. */
+export const discardCurves = Effect.fnUntraced(function* (folder: string) {
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const file = path.join(folder, curveFile)
+  const text = yield* Effect.orElseSucceed(fs.readFileString(file), () => "")
+  if (CurveCsv.hasHeader(text)) yield* fs.remove(file)
+})
+
 /** Removes the files of a run that was interrupted while they were written. */
 export const discardUnfinished = Effect.fnUntraced(function* (folder: string, isOnly: boolean) {
   const fs = yield* FileSystem.FileSystem

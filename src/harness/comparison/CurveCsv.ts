@@ -4,6 +4,11 @@
 import * as Csv from "./Csv.ts"
 import * as Rows from "./Rows.ts"
 
+const columns = ["ms", "coverage"]
+
+/** Whether a text begins with the header that {@link format} writes. */
+export const hasHeader = (text: string): boolean => text.split("\n", 1).join().endsWith(columns.join())
+
 /** Has a line for each point of each curve, at the curve's own resolution. Undefined if no variant has a curve. */
 export const format = (comparison: Rows.Comparison): string | undefined => {
   const lines = comparison.rows.flatMap(({ curve, variant }) =>
@@ -11,5 +16,5 @@ export const format = (comparison: Rows.Comparison): string | undefined => {
       ? []
       : curve.shares.map((share, step) => [...Object.values(variant), step * curve.stepMs, share])
   )
-  return lines.length === 0 ? undefined : Csv.format([[...Rows.namesOf(comparison), "ms", "coverage"], ...lines])
+  return lines.length === 0 ? undefined : Csv.format([[...Rows.namesOf(comparison), ...columns], ...lines])
 }

@@ -53,6 +53,8 @@ describe("simulate", () => {
         const folder = yield* emptyFolder
         yield* simulate(`${plain} --vary fanout=6,7 --out ${folder}`)
         assert.match(yield* file(folder, "curve.csv"), /^fanout,ms,coverage\n6,0,0\.\d+\n.*\n7,\d+,1\n$/s)
+        yield* simulate(`${brief} --out ${folder} --force`)
+        assert.notInclude(yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(folder)), "curve.csv")
       })
     )
   )
@@ -65,6 +67,7 @@ describe("simulate", () => {
         assert.strictEqual((yield* simulate(`${brief} --vary fanout=1,2 --out ${folder}`)).exitCode, 3)
         assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 0)
         yield* simulate(`${brief} --out ${folder} --force`)
+        yield* simulate(`${brief} -w echo --vary latency=1,2 --out ${folder} --force`)
         assert.strictEqual(yield* file(folder, "curve.csv"), "mine")
       })
     )
