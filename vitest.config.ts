@@ -5,6 +5,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node"
 const slow = [
   "planning/Forecast.slow",
   "map/Traps.slow",
+  "search/WorkloadShapes.slow",
+  "process/Spread.slow",
   "map/Scripts.slow",
   "workload/Map.slow",
   "lockstep/LockstepRun.slow",

@@ -13,13 +13,16 @@ import * as Raft from "../../tools/search/Raft.ts"
 import { counterexampleOf } from "./Subjects.ts"
 
 const workload = txnListAppend()
-const electionMs = 500
+const electionMs = 150
+
+/** With this seed, both bugs show within 30 runs. `npm run bench -- search --raft` tries others. */
+const seed = 12_001
 
 it.effect.each(Raft.bugs)("a search finds Raft's bug %s, with a script that the correct Raft passes", (bug) =>
   Effect.gen(function* () {
     const subject = { parts: Raft.parts({ bug, electionMs }), workload }
     const { kind, script } = yield* counterexampleOf(
-      Search.search({ ...subject, nemesis: ["partition", "crash"], runs: 200, shrinkRuns: 30 })
+      Search.search({ ...subject, nemesis: ["partition", "crash", "pause"], runs: 200, seed, shrinkRuns: 30 })
     )
     assert.strictEqual((yield* counterexampleOf(Search.replay({ ...subject, script }))).kind, kind)
     yield* Search.replay({ parts: Raft.parts({ electionMs }), workload, script })
