@@ -18,8 +18,10 @@ it.effect("an operation has the code of its error, although the workload's own c
     const asked: Asked<typeof refused> = { body: { type: "echo" }, conclude: () => ({ ...refused }) }
     assert.propertyVal(conclude(asked, refused, { type: "error", code: 22 }), "errorCode", 22)
     assert.notProperty(conclude(asked, refused, undefined), "errorCode")
-    const instance = Object.assign(Object.create({ isGranted: () => false }), refused)
-    const concluded = conclude({ ...asked, conclude: () => instance }, refused, { type: "error", code: 22 })
-    assert.deepStrictEqual([concluded.isGranted(), concluded.errorCode], [false, 22])
+    const makeInstance = () => Object.assign(Object.create({ isGranted: () => false }), refused)
+    for (const instance of [makeInstance(), Object.freeze(makeInstance())]) {
+      const concluded = conclude({ ...asked, conclude: () => instance }, refused, { type: "error", code: 22 })
+      assert.deepStrictEqual([concluded.isGranted(), concluded.errorCode], [false, 22])
+    }
   })
 )

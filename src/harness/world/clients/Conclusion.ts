@@ -16,6 +16,7 @@ export const conclude = <Op extends Operation>(
   const lacksCode = reply?.["type"] === "error" && operation.ending !== "ok" && operation.errorCode === undefined
   if (!lacksCode) return operation
   const errorCode = codeOfError(reply)
-  // A copy would lose the methods of an operation that is an instance of the user's class.
-  return Object.isExtensible(operation) ? Object.assign(operation, { errorCode }) : { ...operation, errorCode }
+  // A copy loses the private fields of a user's class, so only a frozen operation is copied.
+  const isSet = Reflect.set(operation, "errorCode", errorCode)
+  return isSet ? operation : Object.setPrototypeOf({ ...operation, errorCode }, Object.getPrototypeOf(operation))
 }
