@@ -71,9 +71,12 @@ export const prepare = Effect.fnUntraced(function* (
     Effect.mapError((error) => notWritten(folder, error))
   )
   const ownFiles = new Set(["index.html", RunFiles.scriptFile, ...dataFiles])
-  if (!present.some((name) => isSubfolder(name) || ownFiles.has(name))) return
+  const found = present.find((name) => isSubfolder(name) || ownFiles.has(name))
+  if (found === undefined) return
   if (!isForced) {
-    return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
+    return yield* new NotWritten({
+      message: `--out ${folder}: holds ${found} already; --force replaces it and any earlier run`
+    })
   }
   const discardAll = Effect.andThen(discardRuns(folder, true), RunFiles.discardCurves(folder))
   yield* Effect.mapError(discardAll, (error) => notWritten(folder, error))

@@ -63,12 +63,15 @@ describe("simulate", () => {
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
-        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(`${folder}/curve.csv`, "mine"))
-        assert.strictEqual((yield* simulate(`${brief} --vary fanout=1,2 --out ${folder}`)).exitCode, 3)
+        const own = "time_ms,coverage\n0,0.2\n"
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(`${folder}/curve.csv`, own))
+        const refused = yield* simulate(`${brief} --vary fanout=1,2 --out ${folder}`)
+        assert.strictEqual(refused.exitCode, 3)
+        assert.include(refused.stderr, "curve.csv")
         assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 0)
         yield* simulate(`${brief} --out ${folder} --force`)
         yield* simulate(`${brief} -w echo --vary latency=1,2 --out ${folder} --force`)
-        assert.strictEqual(yield* file(folder, "curve.csv"), "mine")
+        assert.strictEqual(yield* file(folder, "curve.csv"), own)
       })
     )
   )
