@@ -7,7 +7,10 @@ import * as Rows from "./Rows.ts"
 const columns = ["ms", "coverage"]
 
 /** Whether a text begins with the header that {@link format} writes for varied flags, as in `fanout,ms,coverage`. */
-export const hasHeader = (text: string): boolean => text.split("\n", 1).join().endsWith(`,${columns.join()}`)
+export const hasHeader = (text: string): boolean => {
+  const [firstLine = ""] = text.split("\n", 1)
+  return firstLine.endsWith(`,${columns.join(",")}`)
+}
 
 /** Has a line for each point of each curve, at the curve's own resolution. Undefined if no variant has a curve. */
 export const format = (comparison: Rows.Comparison): string | undefined => {
