@@ -15,15 +15,16 @@ const layers = {
   "node/runtime": ["protocol", "text"],
   "node/kv": ["runtime", "protocol"],
   "node/gossip": ["runtime", "protocol", "text"],
-  "node/api": ["gossip", "runtime", "protocol"],
-  service: ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
+  "node/replication": ["gossip", "runtime", "protocol", "text"],
+  "node/api": ["replication", "gossip", "runtime", "protocol", "text"],
+  service: ["nats", "journal", "map", "api", "replication", "gossip", "runtime", "protocol", "text"],
   "service/nats": ["runtime", "protocol", "text", "collections"],
   "service/journal": ["runtime", "protocol", "text"],
-  "service/map": ["api", "gossip", "runtime", "protocol", "text", "collections"],
-  "service/http": ["map", "api", "gossip", "runtime", "protocol", "text"],
-  "service/metrics": ["http", "map", "api", "gossip", "runtime", "protocol", "text"],
-  "service/client": ["http", "nats", "map", "api", "gossip", "runtime", "protocol", "text"],
-  "service/promises": ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
+  "service/map": ["api", "replication", "gossip", "runtime", "protocol", "text", "collections"],
+  "service/http": ["map", "api", "replication", "gossip", "runtime", "protocol", "text"],
+  "service/metrics": ["http", "map", "api", "replication", "gossip", "runtime", "protocol", "text"],
+  "service/client": ["http", "nats", "map", "api", "replication", "gossip", "runtime", "protocol", "text"],
+  "service/promises": ["nats", "journal", "map", "api", "replication", "gossip", "runtime", "protocol", "text"],
   "harness/planning": ["gossip"],
   "harness/faults": ["protocol", "text"],
   "harness/history": ["faults", "protocol"],
@@ -52,6 +53,7 @@ const layers = {
     "history",
     "map",
     "api",
+    "replication",
     "gossip",
     "runtime",
     "protocol"
@@ -65,6 +67,7 @@ const layers = {
     "checker",
     "world",
     "history",
+    "api",
     "gossip",
     "runtime",
     "protocol",
@@ -91,7 +94,9 @@ const layers = {
     "history",
     "nats",
     "api",
+    "replication",
     "gossip",
+    "runtime",
     "protocol",
     "text"
   ]
@@ -127,6 +132,11 @@ const rooms = [
 ]
 
 const outsideSrc = { regex: "^(\\.\\./)+(docs|test)/", message: "src/ imports nothing from docs/ or test/." }
+
+const serviceOnlyRuntime = {
+  regex: "/runtime/(cluster|persistence|transport)/",
+  message: "gossip/ knows nothing of links, disks or transports. Put that code into replication/, which wraps gossip."
+}
 
 /**
  * Refuses the imports from rooms that a room may not use.
@@ -213,12 +223,13 @@ export default {
           higherLayers(name, runtimeLayers.slice(index + 1))
         )
       ),
+    restrictImports("node/gossip", otherRooms("node/gossip"), serviceOnlyRuntime),
     restrictImports(
       "node/gossip/primitives",
       otherRooms("node/gossip"),
-      higherLayers("primitives", ["replication", "transitions"])
+      serviceOnlyRuntime,
+      higherLayers("primitives", ["transitions"])
     ),
-    restrictImports("node/gossip/replication", otherRooms("node/gossip"), higherLayers("replication", ["transitions"])),
     restrictImports("cli/node", higherLayers("node", ["flags"]))
   ]
 }

@@ -2,7 +2,6 @@
  * Simulates a run for the playground, and converts it to the data that the page shows.
  */
 import * as Effect from "effect/Effect"
-import { parts } from "../../node/api/Parts.ts"
 import * as Report from "../checker/Report.ts"
 import { headline } from "../report/recording/Headline.ts"
 import { record } from "../report/recording/Recorder.ts"
@@ -14,6 +13,7 @@ import { broadcast } from "../workload/Broadcast.ts"
 import type { Play } from "./Address.ts"
 import * as Flags from "./Flags.ts"
 import * as Limits from "./Limits.ts"
+import { parts } from "./Node.ts"
 import { applyScript } from "../drivers/ActionScript.ts"
 
 /** The result of a simulation, as the page needs it. */

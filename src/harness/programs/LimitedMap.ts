@@ -3,9 +3,9 @@
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Options from "../../node/gossip/Options.ts"
+import * as Options from "../../node/replication/Options.ts"
 import { Peers } from "../../node/gossip/Peers.ts"
-import { Settings } from "../../node/gossip/Settings.ts"
+import { Settings } from "../../node/api/Settings.ts"
 import * as Component from "../../node/runtime/parts/Component.ts"
 import { component } from "../../service/map/Component.ts"
 import { MemoryLimit } from "../world/nodes/MemoryLimit.ts"

@@ -28,7 +28,7 @@ const addValue = (value: Value) =>
 
 /** Makes the effect that gets gossip's set after the initial sync. `Gossip.known` would copy all values each time. */
 const makeGetStore = Effect.zipWith(NodeState, InitialSyncWait.make(setIn), (ref, { after }) =>
-  Effect.map(after("read", Ref.get(ref)), (node) => asGSet(setIn(node)?.store ?? Store.empty))
+  Effect.map(after("read", Ref.get(ref)), (node) => asGSet(setIn(node)?.gossip.store ?? Store.empty))
 )
 
 /** A grow-only set. It overrides gossip's `read`. */

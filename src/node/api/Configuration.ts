@@ -9,7 +9,7 @@ import * as Equal from "effect/Equal"
 import * as Layer from "effect/Layer"
 import { Forwarding } from "../gossip/Forwarding.ts"
 import { Peers } from "../gossip/Peers.ts"
-import { Configurable, defaults, MaxMemoryMb, Publish, Settings } from "../gossip/Settings.ts"
+import { Configurable, defaults, MaxMemoryMb, Publish, Settings } from "./Settings.ts"
 import * as Placement from "../runtime/setup/Placement.ts"
 import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 

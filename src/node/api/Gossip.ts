@@ -12,12 +12,12 @@ import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import type { RefusalKind } from "../gossip/Admission.ts"
-import { make } from "../gossip/Component.ts"
+import { make } from "../replication/Component.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
 import { Forwarding } from "../gossip/Forwarding.ts"
-import * as Options from "../gossip/Options.ts"
+import * as Options from "../replication/Options.ts"
 import { Peers } from "../gossip/Peers.ts"
-import * as Settings from "../gossip/Settings.ts"
+import * as Settings from "./Settings.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import { areValues, maxDepth, type Value } from "../protocol/Value.ts"
 import * as Chunked from "../runtime/parts/Chunked.ts"
@@ -32,7 +32,7 @@ import { setIn } from "./Replicas.ts"
 import * as Status from "./Status.ts"
 import * as Configuration from "./Configuration.ts"
 
-export { component, due, step } from "../gossip/Component.ts"
+export { component, due, step } from "../replication/Component.ts"
 export { LocalNode, type Status } from "./LocalNode.ts"
 
 /**
@@ -170,10 +170,10 @@ export class Gossip extends Context.Service<
             kind: kindOf(refusalCode)
           })
         }),
-        known: Stream.runCollect(Chunked.flatMap(whole, ({ store }) => asGSet(store).valuesFrom(0))),
+        known: Stream.runCollect(Chunked.flatMap(whole, ({ gossip: { store } }) => asGSet(store).valuesFrom(0))),
         learned: Stream.suspend(() => {
           let seen = 0
-          return Chunked.flatMap(changes, ({ store }) => {
+          return Chunked.flatMap(changes, ({ gossip: { store } }) => {
             const values = asGSet(store).valuesFrom(seen)
             seen = store.size
             return values

@@ -12,7 +12,7 @@ import { availability, NodeState } from "../runtime/step/State.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import { areValues, type Value } from "../protocol/Value.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
-import type { State } from "../gossip/State.ts"
+import type { State } from "../replication/State.ts"
 import type { InitialSyncWait } from "./InitialSyncWait.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
 import * as Placement from "../runtime/setup/Placement.ts"
@@ -91,7 +91,7 @@ export class LocalNode extends Context.Service<
   }
 >()("maelstrom-gossip/gossip/LocalNode") {}
 
-/** Provides `LocalNode`. `getState` reads the state of the node's gossip component. */
+/** Provides `LocalNode`. `getState` reads the state of the node's set. */
 export const layer = (
   getState: Effect.Effect<State>,
   initialSync: InitialSyncWait
@@ -108,7 +108,7 @@ export const layer = (
         const node = yield* Ref.get(ref)
         const { identity } = node
         const found = availability(node, nowMs(), yield* Clock.currentTimeMillis)
-        const map = mapIn(node)?.store
+        const map = mapIn(node)?.gossip.store
         const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
         // The wait comes after the state was read, so that the data on which the reported readiness rests is on disk.
         const readiness = (yield* awaitDisk) === "stalled" ? Readiness.diskStalled : found.readiness
@@ -120,18 +120,18 @@ export const layer = (
           reason: readiness.reason,
           state: readiness.state,
           initialSyncDone: found.isInitialSyncDone,
-          values: state.store.size,
+          values: state.gossip.store.size,
           keys: map?.size ?? 0,
           unconfirmed: unconfirmedCount(node),
           lagMs: lagMs(node, nowMs()),
-          memoryBytes: state.store.heapBytes,
+          memoryBytes: state.gossip.store.heapBytes,
           maxMemoryBytes: state.options.maxHeapBytes,
           mapMemoryBytes: map?.heapBytes ?? 0
         }
       })
       return {
         has: (value) => {
-          const lookup = Effect.map(getState, ({ store }) => areValues([value]) && asGSet(store).has(value))
+          const lookup = Effect.map(getState, ({ gossip: { store } }) => areValues([value]) && asGSet(store).has(value))
           return initialSync.unlessFound("LocalNode.has", lookup, (isFound) => isFound)
         },
         status,

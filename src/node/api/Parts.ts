@@ -4,7 +4,7 @@
 import * as Layer from "effect/Layer"
 import { Gossip } from "./Gossip.ts"
 import { Peers } from "../gossip/Peers.ts"
-import * as Settings from "../gossip/Settings.ts"
+import * as Settings from "./Settings.ts"
 
 /** How a node chooses its peers: among all, or among the topology's neighbours. */
 export const peerChoices = ["all", "topology"] as const
@@ -23,7 +23,8 @@ export interface Options {
   readonly refuseConfigure?: boolean | undefined
 }
 
-const layerOf = { all: Peers.layer, topology: Peers.layerTopology }
+/** The layer of `Peers` for each choice. */
+export const peerLayers = { all: Peers.layer, topology: Peers.layerTopology }
 
 /**
  * The options of a node on NATS. Such a node publishes new values to all nodes, unless the user has named a profile or
@@ -40,7 +41,7 @@ export const ofService = (
 /** The services that configure the gossip protocol, for the set and for the map. */
 export const configuration = (options: Options): Layer.Layer<Peers | Settings.Settings> =>
   Layer.mergeAll(
-    layerOf[options.peers],
+    peerLayers[options.peers],
     Settings.Settings.layer(options.settings, options.profile),
     Layer.succeed(Settings.Publish, options.publish === true),
     Layer.succeed(Settings.MaxMemoryMb, options.maxMemoryMb),

@@ -2,11 +2,11 @@
  * Reads a node's replicas together: the set and, if the node has one, the map. The status and the metrics report on
  * both.
  */
-import { name as setName } from "../gossip/Component.ts"
-import type { State } from "../gossip/State.ts"
-import * as Delivery from "../gossip/replication/Delivery.ts"
-import * as LastCopy from "../gossip/replication/LastCopy.ts"
-import * as Protocol from "../gossip/transitions/Protocol.ts"
+import { name as setName } from "../replication/Component.ts"
+import type { State } from "../replication/State.ts"
+import * as Delivery from "../replication/Delivery.ts"
+import * as LastCopy from "../replication/LastCopy.ts"
+import * as Protocol from "../replication/Protocol.ts"
 import * as Slices from "../runtime/contract/Slices.ts"
 import type { State as Node } from "../runtime/step/State.ts"
 
@@ -15,7 +15,7 @@ export const mapName = "map"
 
 /** The part of the map component's state that this module reads. */
 export interface MapState {
-  readonly gossip: State
+  readonly replication: State
 }
 
 /** The state of the protocol that replicates the set; undefined if the node has no set. */
@@ -24,7 +24,7 @@ export const setIn = ({ slices }: Node): State | undefined =>
 
 /** The state of the protocol that replicates the map; undefined if the node has no map. */
 export const mapIn = ({ slices }: Node): State | undefined =>
-  Slices.get<MapState | undefined>(slices, { name: mapName, initial: undefined })?.gossip
+  Slices.get<MapState | undefined>(slices, { name: mapName, initial: undefined })?.replication
 
 const replicasIn = (node: Node): ReadonlyArray<State> =>
   [setIn(node), mapIn(node)].filter((state) => state !== undefined)
@@ -47,6 +47,6 @@ export const droppedCounts = (node: Node): { readonly keys: number; readonly val
   // If the transport has ended the node in the middle of its drain, a peer that looked ready may not have the data.
   const isDrainCutShort = node.health?.isDraining === true
   const count = (state: State | undefined): number =>
-    state !== undefined && (isDrainCutShort || LastCopy.isDropped(state, peerCount)) ? state.store.size : 0
+    state !== undefined && (isDrainCutShort || LastCopy.isDropped(state, peerCount)) ? state.gossip.store.size : 0
   return { keys: count(mapIn(node)), values: count(setIn(node)) }
 }

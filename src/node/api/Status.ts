@@ -19,7 +19,8 @@ import type { Registry } from "../runtime/contract/Registry.ts"
 import { availability, NodeState, readiness, type State as Node } from "../runtime/step/State.ts"
 import * as Message from "../protocol/Message.ts"
 import * as Settings from "../gossip/Settings.ts"
-import { boundsOf, type Meetings, publishAddress, type State } from "../gossip/State.ts"
+import { boundsOf, type Meetings } from "../gossip/State.ts"
+import { publishAddress, type State } from "../replication/State.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
 import { Self } from "../runtime/loop/Self.ts"
 import { awaitSyncedOrStalled } from "../runtime/loop/AvailabilityNow.ts"
@@ -98,7 +99,7 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
 
 /** All counters of a node since it started: the two in the gossip state, and every metric that is a counter. */
 export const counters: Effect.Effect<Readonly<Record<string, number>>, never, NodeState> = Effect.gen(function* () {
-  const { broadcasts = 0, gossipSent = 0 } = setIn(yield* Ref.get(yield* NodeState))?.statistics ?? {}
+  const { broadcasts = 0, gossipSent = 0 } = setIn(yield* Ref.get(yield* NodeState))?.gossip.statistics ?? {}
   const metrics = Record.map(yield* Metrics.report, Number)
   return { broadcasts_received: broadcasts, gossip_messages_sent: gossipSent, ...metrics }
 })
@@ -120,11 +121,12 @@ const statusOf = (
   counted: Readonly<Record<string, number>>,
   nowMs: number
 ): typeof GossipStatusOk.Type => {
-  const map = mapIn(node)?.store
+  const { gossip } = state
+  const map = mapIn(node)?.gossip.store
   const { maxHeapBytes } = state.options
   // A NATS server's `max_payload` may be below the minimum of the setting `message_bytes`. Clients check the reported
   // settings against their ranges, so the status reports at least that minimum.
-  const bounds = boundsOf(state)
+  const bounds = boundsOf(gossip)
   const silent = [...(state.link?.peers ?? [])].flatMap(([name, { isSilent }]) => (isSilent === true ? [name] : []))
   return {
     type: "gossip_status_ok",
@@ -133,20 +135,20 @@ const statusOf = (
     ...(silent.length > 0 && { silent: silent.toSorted() }),
     counters: counted,
     settings: {
-      ...state.settings,
+      ...gossip.settings,
       ...bounds,
       message_bytes: Math.max(bounds.message_bytes, Settings.descriptions.message_bytes.range.minimum)
     },
-    values: state.store.size,
+    values: gossip.store.size,
     unconfirmed: unconfirmedCount(node),
     lag: lagMs(node, nowMs),
-    meeting: meetingOf(state.meetings),
+    meeting: meetingOf(gossip.meetings),
     spreading: publishAddress(state) === undefined ? "fanout" : "publish",
     current: Readiness.isCurrent(found),
     ...(found.reason === undefined ? {} : { reason: found.reason }),
     ready: Readiness.isReady(found),
     initial_sync_done: availability(node).isInitialSyncDone,
-    memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
+    memory: { bytes: gossip.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
     ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
   }
 }

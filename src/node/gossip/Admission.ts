@@ -7,7 +7,6 @@ import * as Schema from "effect/Schema"
 import { ErrorCode } from "../protocol/Message.ts"
 import { byteLength, print } from "../protocol/JsonText.ts"
 import type { Note } from "../runtime/contract/Output.ts"
-import type { Readiness } from "../runtime/cluster/Readiness.ts"
 import { mebibyte } from "../runtime/environment/HeapLimit.ts"
 import * as Batches from "./data/Batches.ts"
 import { type Packed, textOf, unpack } from "./data/Packed.ts"
@@ -48,12 +47,9 @@ export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.ma
 /** The wire form takes at most this many bytes per character of the compact JSON text. */
 const maxBytesPerCharacter = 3
 
-/**
- * How many bytes a value takes in a message. A transport with a link (NATS) prints JSON without white space, and other
- * transports print it with spaces.
- */
-export const wireBytesOf = ({ link }: State, packed: Packed): number =>
-  byteLength(link === undefined ? print(unpack(packed)) : textOf(packed))
+/** How many bytes a value takes in a message. */
+export const wireBytesOf = ({ controls }: State, packed: Packed): number =>
+  byteLength(controls.isCompact ? textOf(packed) : print(unpack(packed)))
 
 /** Refuses a value if it has more bytes than `maxBytes`. */
 export const checkSize = (state: State, packed: Packed, maxBytes: number): Refusal | undefined => {
@@ -87,26 +83,19 @@ export const noteIfMemoryFreed = (before: State, after: State): Note | undefined
 }
 
 /** Tells the operator how to free memory or raise the limit. */
-const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {
+export const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {
   const raise = "raise --max-memory-mb (maxMemoryMb)"
   if (conflictBytes === 0) return raise
   const amount = conflictBytes < mebibyte / 10 ? "less than 0.1 MB" : formatMb(conflictBytes)
   return `conflicts take ${amount}, which writing their keys once, at one node, frees; or ${raise}`
 }
 
-/** The readiness of a node that has dropped its peers' values because it is out of memory. */
-export const outOfMemory = (state: State): Readiness => ({
-  state: "out-of-memory",
-  reason: `no room for its peers' values: ${adviceFor(state)}`
-})
-
 /**
  * Why a client's item, which would add `addedBytes` to the replica, is refused; undefined if it is accepted.
  * `admittedBytes` is the growth by earlier items of the same write, which the replica has yet to merge.
  */
 export const refusalOf = (state: State, packed: Packed, addedBytes: number, admittedBytes = 0): Refusal | undefined => {
-  const { delivery, options, store } = state
-  if (delivery.drain !== undefined) return refusal("shutting-down", "this node is shutting down: ask another one")
+  const { options, store } = state
   const tooLarge = checkSize(state, packed, Batches.roomBytes({ message_bytes: maxSharedBytes(state) }))
   if (tooLarge !== undefined) return tooLarge
   const heldBytes = store.heapBytes + admittedBytes

@@ -4,31 +4,27 @@
  * This file dispatches every message, and handles the requests of clients. Fanout.ts has the core of Maelstrom's
  * broadcast challenge, which forwards a new value to K random peers. The rest of the protocol is in `transitions/`.
  */
-import * as Schema from "effect/Schema"
 import type { NodeId } from "../protocol/Message.ts"
-import { type Value, Values } from "../protocol/Value.ts"
+import type { Value } from "../protocol/Value.ts"
 import type * as Component from "../runtime/parts/Component.ts"
 import * as Output from "../runtime/contract/Output.ts"
-import { withParticipants } from "../runtime/parts/Participants.ts"
-import { requireKind } from "../runtime/persistence/UnknownKind.ts"
 import * as Admission from "./Admission.ts"
-import * as Batches from "./data/Batches.ts"
 import { asGSet, GSet, heapBytesOf } from "./data/GSet.ts"
 import * as Packed from "./data/Packed.ts"
 import * as Unlisted from "./data/Unlisted.ts"
-import { type Configure, reply, Request, Sent } from "./Messages.ts"
+import * as Hooks from "./Hooks.ts"
+import { type Configure, type PeerMessage, type ReadOk, reply, Request, Sent } from "./Messages.ts"
 import type { Selection } from "./Peers.ts"
-import * as Reads from "./Reads.ts"
 import * as Settings from "./Settings.ts"
 import * as State from "./State.ts"
+import { andThen, type Step } from "./Step.ts"
 import * as Forwarding from "./transitions/Forwarding.ts"
 import * as Protocol from "./transitions/Protocol.ts"
 
-/** The name of the component, in the node's state and in its journal. */
+/** The name of the component. */
 export const name = "gossip"
 
 type State = State.State
-type Step = State.Step
 
 // The same body every time, so that it is encoded and printed once.
 const broadcastOk = [reply({ type: "broadcast_ok" })]
@@ -60,6 +56,9 @@ const refusalOf = (state: State, value: Value): Admission.Refusal | undefined =>
   return refusal?.kind === "no-room" && asGSet(state.store).has(value) ? undefined : refusal
 }
 
+/** The answer to `read`: all values that the node knows. */
+export const readOk = ({ store }: State): typeof ReadOk.Type => ({ type: "read_ok", messages: asGSet(store).printed() })
+
 const onStats = (state: State): Step => {
   const { broadcasts, gossipSent } = state.statistics
   const stats = reply({
@@ -72,45 +71,48 @@ const onStats = (state: State): Step => {
   return [state, [stats]]
 }
 
+/** Answers `configure`, and logs what it has changed. `alsoChanged` has the changes that are not settings. */
+export const confirmConfigure = (
+  { settings: before }: State,
+  { settings }: State,
+  from: NodeId,
+  alsoChanged: ReadonlyArray<string> = []
+): ReadonlyArray<Output.Output<Sent>> => {
+  const keys = Settings.names.filter((key) => settings[key] !== before[key])
+  const changed = [...keys.map((key) => `${key} ${settings[key]}`), ...alsoChanged]
+  const note = Output.note(`settings changed by ${from}: ${changed.join(", ")}`, "Info")
+  return [reply({ type: "configure_ok" }), ...(changed.length === 0 ? [] : [note])]
+}
+
 const onConfigure = (state: State, message: typeof Configure.Type, from: NodeId, env: Component.Env): Step => {
   if (!state.options.isConfigurable) return [state, [reply({ type: "error", ...Protocol.configureRefusal })]]
   const next = Protocol.reconfigure(state, message, env)
-  const { settings } = next
-  const changed = [
-    ...Settings.names.flatMap((key) => (settings[key] === state.settings[key] ? [] : [`${key} ${settings[key]}`])),
-    ...(State.publishAddress(next) === State.publishAddress(state) ? [] : ["spreading fanout"])
-  ]
-  const note = Output.note(`settings changed by ${from}: ${changed.join(", ")}`, "Info")
-  return [next, [reply({ type: "configure_ok" }), ...(changed.length === 0 ? [] : [note])]]
+  return [next, confirmConfigure(state, next, from)]
 }
 
-type Transition = State.Transition
+type Transition = (state: State, from: NodeId, env: Component.Env) => Step
 
 const fromPeer =
-  (message: Protocol.PeerMessage): Transition =>
-  (state, { from }, env) =>
+  (message: PeerMessage): Transition =>
+  (state, from, env) =>
     Protocol.onMessage(state, message, from, env)
 
 /** What a node does with each message. */
-const transition = Request.match({
+export const transition = Request.match({
   broadcast:
     ({ message }): Transition =>
-    (state, { from }, env) =>
+    (state, from, env) =>
       onBroadcast(state, message, from, env),
-  read:
-    (message): Transition =>
-    (state, received, env) =>
-      Reads.onRead(state, message, received, env),
+  read: (): Transition => (state) => [state, [reply(readOk(state))]],
   topology:
     ({ topology }): Transition =>
     (state, _, env) => [State.withTopology(state, topology, env), [reply({ type: "topology_ok" })]],
   gossip_stats: (): Transition => onStats,
   configure:
     (message): Transition =>
-    (state, { from }, env) =>
+    (state, from, env) =>
       onConfigure(state, message, from, env),
   gossip: fromPeer,
-  gossip_ack: fromPeer,
   gossip_offer: fromPeer,
   gossip_pull: fromPeer,
   gossip_page: fromPeer,
@@ -121,63 +123,20 @@ const transition = Request.match({
 const handle = (state: State, input: Component.Input<Request>, env: Component.Env): Step => {
   switch (input._tag) {
     case "Received":
-      return transition(input.message)(state, input, env)
+      return transition(input.message)(state, input.from, env)
     case "Tick":
       return Protocol.onTick(state, env)
     case "Ended":
-      return State.andThen(Protocol.onEnd(state, env), (next) => Reads.answerDue(next, Infinity))
+      return Protocol.onEnd(state, env)
   }
 }
 
-/**
- * The step of a gossiping node: (state, input, env) → (next state, outputs).
- *
- * @category transitions
- * @since 0.1.0
- */
-export const step = (before: State, input: Component.Input<Request>, env: Component.Env): Step => {
-  const stepped = withParticipants(name, env, (own) => Protocol.step(before, own, (state) => handle(state, input, own)))
-  if (stepped[0].readers.length === 0 || env.more === true) return stepped
-  return State.andThen(stepped, (state) => Reads.answerDue(state, env.now, input._tag === "Tick"))
-}
+/** The step of a gossiping node: (state, input, env) → (next state, outputs). */
+const step = (state: State, input: Component.Input<Request>, env: Component.Env): Step =>
+  andThen(handle(Protocol.advanceClock(state, env), input, env), (next) => Protocol.flush(next, env))
 
-/**
- * When the node next needs a tick, in ms of `env.now`; undefined if it needs none. It needs ticks to attend a meeting,
- * to compare digests, to send a batch, and for timeouts. `awake` is the time at which the node handled its first
- * message.
- *
- * @category transitions
- * @since 0.1.0
- */
-export const due = (state: State, awake: number): number | undefined => {
-  const dueMs = Math.min(Protocol.dueMs(state, awake), Reads.dueMs(state))
-  return dueMs === Infinity ? undefined : dueMs
-}
-
-/** The journal record: values that the node has learned. */
-const decodeAdd = Schema.decodeUnknownSync(Schema.Struct({ kind: Schema.tag("add"), values: Values }))
-
-const recordBounds = { message_values: 4096, message_bytes: 64 * 1024 }
-
-const persistence: Component.Persistence<State> = {
-  perStep: false,
-  added: ({ store: before }, { clock, store }) =>
-    store === before ? [] : [{ kind: "add", at: clock.timeMs, values: asGSet(store).slice(before.size) }],
-  // Everything that was stored is restored, even if the memory limit is lower now.
-  restore: (state, record) =>
-    State.update(state, { store: state.store.merge(decodeAdd(requireKind(record, "add")).values, Infinity).replica }),
-  without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options),
-  // Nothing in a set becomes obsolete, but compacting the journal still saves disk space: the snapshot puts many values
-  // into one record, and the overhead of a record is larger than a small value.
-  snapshot: function* ({ clock, store }) {
-    for (const values of Batches.chunkLazily(asGSet(store).valuesFrom(0), recordBounds, Batches.bytesOf)) {
-      yield { kind: "add", at: Math.max(0, clock.timeMs), values }
-    }
-  },
-  liveBytes: ({ store }) => asGSet(store).textBytes
-}
-
-const violations = (before: State, after: State): ReadonlyArray<string> => {
+/** Checks the invariants of docs/gossip/ALGORITHM.md after a step, and returns one sentence for each violation. */
+export const violations = (before: State, after: State): ReadonlyArray<string> => {
   const set = asGSet(after.store)
   const broken = set === before.store ? [] : set.violations(asGSet(before.store))
   if (broken.length > 0) return broken
@@ -186,36 +145,20 @@ const violations = (before: State, after: State): ReadonlyArray<string> => {
   return unknown > 0 ? [`${unknown} unlisted values are not known`] : State.violations(before, after)
 }
 
-/** Makes the gossip component. Unlike {@link component}, it takes all options. */
+/** Gossip on its own. It starts with `settings`, and sends to the peers that `selection` chooses. */
 export const make = (
   settings: Settings.SettingsShape,
-  selection: Selection,
-  options: State.Options
+  selection: Selection
 ): Component.Component<State, Request, Sent> => ({
-  name: name,
+  name,
   requests: Request,
   sends: Sent,
-  initial: State.initial(GSet.empty, settings, selection, options),
-  step,
-  due,
-  recover: (state) => State.recover(state, selection),
-  members: (state, env) => withParticipants(name, env, (own) => Protocol.onMembers(state, own)),
-  drain: (state, env, isDurable) => withParticipants(name, env, (own) => Protocol.onDrain(state, own, isDurable)),
-  health: Protocol.health,
-  persistence,
+  initial: State.initial(GSet.empty, settings, selection),
+  step: (state, input, env) => Hooks.runDefaults(step(state, input, env), env),
+  due: (state, awakeMs) => {
+    const dueMs = Protocol.dueMs(state, awakeMs)
+    return dueMs === Infinity ? undefined : dueMs
+  },
+  members: (state, env) => [Protocol.onMembers(state, env), []],
   violations
 })
-
-/**
- * The gossip broadcast component. It starts with `settings`, and sends to the peers that `selection` chooses.
- * `maxBytes` is the size limit of a message. Default: no limit.
- *
- * @category constructors
- * @since 0.1.0
- */
-export const component = (
-  settings: Settings.SettingsShape,
-  selection: Selection,
-  maxBytes: number = Infinity
-): Component.Component<State, Request, Sent> =>
-  make(settings, selection, { ...State.defaultOptions, maxMessageBytes: maxBytes })

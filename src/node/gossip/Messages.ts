@@ -37,19 +37,11 @@ const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * M
 /** The digest of the values that were listed at the sender up to a time. On the wire its field is `confirmed`. */
 const ListedDigest = Schema.Struct({ up_to: Time, ...Digest.fields })
 
-/** Asks the receiver named in `by` to send a `gossip_ack` with this `id` once it has stored the values. */
-const AckRequest = Schema.Struct({
-  id: Schema.Int,
-  by: Schema.String,
-  /** How many writes the two nodes then share that no disk has acknowledged. See primitives/VolatileCopies.ts. */
-  unsaved: Schema.optionalKey(Schema.Natural)
-})
-
 /** The fields of all variants that carry values. */
-const valueFields = { type: Schema.tag("gossip"), values: Values, ack: Schema.optional(AckRequest) }
+const valueFields = { type: Schema.tag("gossip"), values: Values }
 
 /** New values, to be stored and forwarded. Nodes of other implementations send this variant, with only the values. */
-const Forward = Schema.Struct({
+export const Forward = Schema.Struct({
   ...valueFields,
   kind: Schema.tag("forward"),
   /**
@@ -62,7 +54,7 @@ const Forward = Schema.Struct({
 })
 
 /** Values that the sender, a guest, brings to a meeting. The receiver acts as the meeting's host. */
-const Arrival = Schema.Struct({
+export const Arrival = Schema.Struct({
   ...valueFields,
   kind: Schema.tag("arrival"),
   /** When the meeting begins. */
@@ -74,11 +66,8 @@ const Arrival = Schema.Struct({
   needed: Schema.optional(Millis)
 })
 
-/**
- * Values that are sent to all nodes. A host sends the values of its meeting this way, and a node that publishes sends
- * its clients' values this way.
- */
-const List = Schema.Struct({
+/** Values that are sent to all nodes, as a host sends the values of its meeting. */
+export const List = Schema.Struct({
   ...valueFields,
   kind: Schema.tag("list"),
   /** When the meeting begins. */
@@ -95,11 +84,16 @@ const List = Schema.Struct({
 })
 
 /** The sender's digest, for anti-entropy. A receiver whose own digest is equal does not answer. */
-const Compare = Schema.Struct({ type: Schema.tag("gossip"), kind: Schema.tag("compare"), confirmed: ListedDigest })
+export const Compare = Schema.Struct({
+  type: Schema.tag("gossip"),
+  kind: Schema.tag("compare"),
+  confirmed: ListedDigest
+})
 
 const GossipVariant = Schema.Union([Forward, Arrival, List, Compare]).pipe(Schema.toTaggedUnion("kind"))
 
-const GossipBody = Message.body("gossip", {
+/** A `gossip` in its wire form. */
+export const GossipBody = Message.body("gossip", {
   messages: Schema.optionalKey(Values),
   /** A single value instead of `messages`, as nodes of other implementations may send it. */
   message: Schema.optionalKey(Value),
@@ -109,7 +103,6 @@ const GossipBody = Message.body("gossip", {
   wait: Schema.optionalKey(Millis),
   needed: Schema.optionalKey(Millis),
   confirmed: Schema.optionalKey(ListedDigest),
-  ack: Schema.optionalKey(AckRequest),
   /**
    * `ago`, `count` and `sum` are the `earlier` of a list. They are inlined to save bytes, because most messages have
    * them.
@@ -124,18 +117,17 @@ const GossipBody = Message.body("gossip", {
   )
 )
 
-const ackField = (ack: typeof AckRequest.Type | undefined) => (ack === undefined ? {} : { ack })
-
 /** The field `header` of a forward, which is absent if there is no header. */
 export const headerField = (header: unknown): { readonly header?: unknown } => (header === undefined ? {} : { header })
 
-const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type => {
-  const { ack, ago, confirmed, count, header, meeting, message, messages = [], needed, sum, until, wait } = body
+/** Finds the variant of a `gossip` from the fields that it has. */
+export const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type => {
+  const { ago, confirmed, count, header, meeting, message, messages = [], needed, sum, until, wait } = body
   const values = message === undefined ? messages : [...messages, message]
   if (meeting !== undefined) {
-    if (wait === undefined) return { type: "gossip", kind: "arrival", values, meeting, needed, ...ackField(ack) }
+    if (wait === undefined) return { type: "gossip", kind: "arrival", values, meeting, needed }
     const earlier = ago === undefined || count === undefined || sum === undefined ? undefined : { ago, count, sum }
-    return { type: "gossip", kind: "list", values, meeting, wait, needed, earlier, ...ackField(ack) }
+    return { type: "gossip", kind: "list", values, meeting, wait, needed, earlier }
   }
   return confirmed !== undefined && values.length === 0
     ? { type: "gossip", kind: "compare", confirmed }
@@ -144,36 +136,33 @@ const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type =
         kind: "forward",
         values,
         ...(until === undefined ? {} : { until }),
-        ...headerField(header),
-        ...ackField(ack)
+        ...headerField(header)
       }
 }
 
 type GossipOnWire = typeof GossipBody.Type
 
-const encodeGossip = GossipVariant.match({
-  forward: ({ ack, header, type, until, values }): GossipOnWire => ({
+/** The wire form of a `gossip`. */
+export const encodeGossip = GossipVariant.match({
+  forward: ({ header, type, until, values }): GossipOnWire => ({
     type,
     messages: values,
     ...(until === undefined ? {} : { until }),
-    ...headerField(header),
-    ...ackField(ack)
+    ...headerField(header)
   }),
-  arrival: ({ ack, meeting, needed, type, values }): GossipOnWire => ({
+  arrival: ({ meeting, needed, type, values }): GossipOnWire => ({
     type,
     messages: values,
     meeting,
-    ...(needed === undefined ? {} : { needed }),
-    ...ackField(ack)
+    ...(needed === undefined ? {} : { needed })
   }),
-  list: ({ ack, earlier, meeting, needed, type, values, wait }): GossipOnWire => ({
+  list: ({ earlier, meeting, needed, type, values, wait }): GossipOnWire => ({
     type,
     messages: values,
     meeting,
     wait,
     ...(needed === undefined ? {} : { needed }),
-    ...earlier,
-    ...ackField(ack)
+    ...earlier
   }),
   compare: ({ confirmed, type }): GossipOnWire => ({ type, messages: [], confirmed })
 })
@@ -320,12 +309,8 @@ export const GossipPage = Message.body("gossip_page", {
   digest: Digest,
   /** True if the sender no longer has the requested `snapshot`, and has served this page from its present state. */
   torn: Schema.optionalKey(Schema.Boolean),
-  /** Whether the sender's data is up to date. */
+  /** Whether the sender's data is up to date, as far as the sender can tell. */
   current: Schema.Boolean,
-  /** Whether the sender has finished its initial sync. Sent only if `current` is false. */
-  initial_sync_done: Schema.optionalKey(Schema.Boolean),
-  /** During the sender's initial sync: a node that the sender knows to have data, and still expects to pull from. */
-  source: Schema.optionalKey(Schema.String),
   confirmed: Schema.optionalKey(ListedDigest)
 })
 
@@ -338,24 +323,7 @@ const PrintedPage = Schema.Struct({ ...GossipPage.fields, messages: Schema.insta
 /** Invites the receiver to pull: the sender has values that it may lack. */
 export const GossipOffer = Message.body("gossip_offer", {
   /** If the offer was caused by digests that differed: the time as of which they were taken. */
-  up_to: Schema.optionalKey(Time),
-  /** Asks for a `gossip_ack` with this id once the pull is complete. */
-  ack: Schema.optionalKey(Schema.Int),
-  /** The sender has no disk, and is shutting down. */
-  leaving: Schema.optionalKey(Schema.Boolean),
-  unsaved: AckRequest.fields.unsaved
-})
-
-/**
- * Acknowledges the `gossip` or `gossip_offer` that asked for this id. After a `gossip`, it says that the sender has
- * stored that message's values. After a `gossip_offer`, it says that the sender has completed the pull.
- */
-export const GossipAck = Message.body("gossip_ack", {
-  id: Schema.Int,
-  /** Whether the sender has the values on a disk, so that they outlive its process. Default: false. */
-  durable: Schema.optionalKey(Schema.Boolean),
-  /** Sent to all nodes when a node with a disk shuts down: the digest of all that is on its disk. */
-  digest: Schema.optionalKey(Digest)
+  up_to: Schema.optionalKey(Time)
 })
 
 /** Asks a node for its counters. */
@@ -391,31 +359,12 @@ export const Configure = Message.body("configure", Struct.map(configurable, Sche
 /** Acknowledges `configure`: the new settings are in effect. */
 export const ConfigureOk = Message.body("configure_ok", {})
 
-/** The longest that a `read` may wait for a value. */
-const maxWaitMs = 60_000
-
-/** Asks for all values that the node knows. With any of the optional fields, it asks for one page of results. */
-export const Read = Message.body("read", {
-  /** How many of the values, oldest first, are skipped. */
-  after: Schema.optionalKey(Schema.Natural),
-  /** How many values are wanted at most. */
-  limit: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
-  /** Makes the read a long poll: if the node has no values beyond the first `after`, it waits this long for one. */
-  wait_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxWaitMs })))
-})
+/** Asks for all values that the node knows. */
+const Read = Message.body("read", {})
 /** The answer to `read`: values, printed by the store. */
-export const ReadOk = Message.body("read_ok", {
-  messages: Schema.instanceOf(Printed),
-  /** The cursor: the `after` for the next page. Present only if a page was requested. */
-  next: Schema.optionalKey(Schema.Int),
-  /**
-   * When the node's process started. The node's next process may have the values in another order, so a cursor is valid
-   * only while this field stays the same. Present only with `next`, and only if the transport has a link, as on NATS.
-   */
-  started: Schema.optionalKey(Schema.Int)
-})
+export const ReadOk = Message.body("read_ok", { messages: Schema.instanceOf(Printed) })
 
-const peerMessages = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipOffer, GossipAck] as const
+const peerMessages = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipOffer] as const
 
 /** The messages that nodes exchange among themselves. */
 export const PeerMessage = Message.union(...peerMessages, GossipPage)

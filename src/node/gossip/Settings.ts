@@ -3,17 +3,9 @@
  *
  * {@link descriptions} is their single definition. Flags, environment variables, the fields of `configure`, the
  * profiles, the help and the tables in the docs are generated from it.
- *
- * @module
- * @since 0.1.0
  */
-import * as Config from "effect/Config"
-import * as Context from "effect/Context"
-import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
-import { refuse } from "../runtime/diagnostics/InvalidSetup.ts"
 
 /**
  * The names of the profiles: presets that trade message count against latency. docs/reference/MEASUREMENTS.md has
@@ -183,106 +175,3 @@ export const defaults: SettingsShape = profiles.default
  */
 export const change = (settings: SettingsShape, changes: Changes): SettingsShape =>
   Record.map(settings, (value, name) => changes[name] ?? value)
-
-/**
- * For each setting, a `Config` that reads its environment variable. The result is undefined if the variable is not set.
- *
- * @category configuration
- * @since 0.1.0
- */
-export const config = Record.map(descriptions, ({ range, variable }) =>
-  Config.schema(Range.fromText(range), variable).pipe(Config.withDefault(undefined))
-)
-
-/**
- * The environment variable that names the profile.
- *
- * @category constants
- * @since 0.1.0
- */
-export const profileVariable = "MAELSTROM_GOSSIP_PROFILE"
-
-/**
- * Reads the profile's name from the environment variable {@link profileVariable}. Default: `"default"`.
- *
- * @category configuration
- * @since 0.1.0
- */
-export const profileConfig = Config.Literals(profileNames, profileVariable).pipe(Config.withDefault("default"))
-
-/** Dies if a setting is outside its range. A computed fanout, such as `Math.log(n)` or `Infinity`, is rounded first. */
-const validate = (given: SettingsShape): Effect.Effect<SettingsShape> => {
-  const fanout = Math.min(Math.ceil(given.fanout), descriptions.fanout.range.maximum)
-  const settings = { ...given, fanout }
-  const name = names.find((one) => !Range.includes(descriptions[one].range, settings[one]))
-  return name === undefined
-    ? Effect.succeed(settings)
-    : refuse(`Settings.layer: ${name} is ${given[name]}, but ${Range.describeExpected(descriptions[name].range)}`)
-}
-
-/**
- * The settings that a node starts with.
- *
- * @category services
- * @since 0.1.0
- */
-export class Settings extends Context.Service<Settings, SettingsShape>()("maelstrom-gossip/gossip/Settings") {
-  /** The settings of a profile, with overrides. It rounds `fanout` up, and dies on a value outside its range. */
-  static readonly layer = (changes: Changes = {}, profile: Profile = "default"): Layer.Layer<Settings> =>
-    Layer.effect(
-      Settings,
-      Effect.suspend(() => validate(change(profiles[profile], changes)))
-    )
-
-  /**
-   * Reads the settings from the environment. It starts from the profile that `MAELSTROM_GOSSIP_PROFILE` names, and
-   * overrides each setting whose own variable is set.
-   */
-  static readonly layerConfig = Layer.effect(
-    Settings,
-    Config.all({ profile: profileConfig, changes: Config.all(config) }).pipe(
-      Config.map(({ changes, profile }) => change(profiles[profile], changes))
-    )
-  )
-}
-
-/**
- * Whether a node publishes its clients' values to all nodes in one message, if its transport can do that. Otherwise the
- * node forwards them to `fanout` random peers. Default: false, but true in a `Gossip.layer` to which you have provided
- * no `Settings`, `Peers` or `Forwarding`.
- *
- * @category references
- * @since 0.3.0
- */
-export const Publish = Context.Reference<boolean>("maelstrom-gossip/gossip/Settings/Publish", {
-  defaultValue: () => false
-})
-
-/**
- * How many MB of the heap a node's set may take. The node's map, if it has one, may take as much again. The node
- * refuses a client's write that would exceed this limit. Default: about a quarter of the heap.
- *
- * @category references
- * @since 0.3.0
- */
-export const MaxMemoryMb = Context.Reference<number | undefined>("maelstrom-gossip/gossip/Settings/MaxMemoryMb", {
-  defaultValue: () => undefined
-})
-
-/**
- * The valid range of {@link MaxMemoryMb}.
- *
- * @category constants
- * @since 0.3.0
- */
-export const maxMemoryRange = Range.integer(1, 1_000_000)
-
-/**
- * Whether a node accepts `configure` messages. Default: true.
- *
- * @category references
- * @since 0.3.0
- */
-export const Configurable = Context.Reference<boolean>("maelstrom-gossip/gossip/Settings/Configurable", {
-  defaultValue: () => true
-})

@@ -1,19 +1,14 @@
 /**
- * The state of the gossip protocol at one node: a component's slice of the node's state. docs/gossip/ALGORITHM.md
- * explains the terms, such as meeting, host, guest and list.
+ * The state of the gossip protocol at one node: one immutable value. docs/gossip/ALGORITHM.md explains the terms, such
+ * as meeting, host, guest and list.
  *
  * Times come from two clocks. Meetings and digest comparisons use the meeting clock, on which all nodes roughly agree
  * (see data/MeetingClock.ts). Timeouts that concern only this node use its monotonic clock, `Env.now`.
  */
 import * as Chunk from "effect/Chunk"
-import * as HashMap from "effect/HashMap"
 import type * as Component from "../runtime/parts/Component.ts"
-import * as Steps from "../runtime/parts/Steps.ts"
-import * as InitialSync from "../runtime/persistence/InitialSync.ts"
-import type { Link } from "../runtime/cluster/Link.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
-import type { Header } from "../protocol/Wire.ts"
 import type { Backoff } from "./data/Backoff.ts"
 import type { Bounds } from "./data/Batches.ts"
 import * as Listed from "./data/Listed.ts"
@@ -21,10 +16,8 @@ import * as Digest from "./data/Digest.ts"
 import * as MeetingClock from "./data/MeetingClock.ts"
 import type { Item, Replica } from "./data/Replica.ts"
 import type { Transfer } from "./data/Transfer.ts"
-import * as Unacknowledged from "./data/Unacknowledged.ts"
 import * as Unlisted from "./data/Unlisted.ts"
 import type { WirePolicy } from "./Forwarding.ts"
-import type { Sent } from "./Messages.ts"
 import type { Selection, Topology } from "./Peers.ts"
 import type { SettingsShape } from "./Settings.ts"
 
@@ -38,29 +31,42 @@ export interface Statistics {
 
 /** The options that are fixed when a node starts. Its settings, in contrast, can be changed by `configure`. */
 export interface Options {
-  /**
-   * Whether new items are published to all nodes, if the transport can do that. Otherwise they go to K random peers.
-   */
-  readonly publishes: boolean
   /** Whether the node accepts `configure`. */
   readonly isConfigurable: boolean
   /** How much of the heap the replica may take before clients' writes are refused. */
   readonly maxHeapBytes: number
-  /** The message size limit, if the transport has no {@link Link}. Otherwise the link reports the limit. */
+  /** The size limit of a message. */
   readonly maxMessageBytes: number
-  /** Whether the node has a journal. */
-  readonly isDurable: boolean
   /** The program's forwarding policy. Default: every new item goes to K peers. */
   readonly policy?: WirePolicy | undefined
 }
 
 /** The options of a node under Maelstrom. */
-export const defaultOptions: Options = {
-  publishes: false,
-  isConfigurable: true,
-  maxHeapBytes: Infinity,
-  maxMessageBytes: Infinity,
-  isDurable: false
+export const defaultOptions: Options = { isConfigurable: true, maxHeapBytes: Infinity, maxMessageBytes: Infinity }
+
+/** What gossip's caller may change between two steps. Under Maelstrom, all controls keep their defaults. */
+export interface Controls {
+  /** The size limit of a message, in place of `Options.maxMessageBytes`. A pull tells its peer this limit. */
+  readonly maxMessageBytes: number | undefined
+  /** The smallest size limit of a message among the peers. */
+  readonly maxPeerMessageBytes: number
+  /** Whether messages are printed without white space. */
+  readonly isCompact: boolean
+  /** Whether even a small difference is repaired by a pull, instead of an IBLT. */
+  readonly prefersPull: boolean
+  /** Whether the caller sends clients' writes to all nodes itself. Gossip then only stores them, as `withheld`. */
+  readonly withholdsWrites: boolean
+  /** The share by which the node lengthens its interval between digest comparisons. */
+  readonly jitter: number
+}
+
+const defaultControls: Controls = {
+  maxMessageBytes: undefined,
+  maxPeerMessageBytes: Infinity,
+  isCompact: false,
+  prefersPull: false,
+  withholdsWrites: false,
+  jitter: 0
 }
 
 /** A node that has sent an arrival to this node, as the host of a meeting. */
@@ -161,79 +167,20 @@ export interface PullTarget {
    * difference too, so the node compares the digests again when the first page arrives.
    */
   readonly upToMs?: number | undefined
-  /** Set if the peer waits for an acknowledgement of the complete pull. */
-  readonly ackId?: number | undefined
   /** Whether this node invites the peer to pull in turn, if their digests still differ after the pull. */
   readonly mayOffer: boolean
-  /** Whether this pull has replaced an active pull that got no answer. If so, it cannot be replaced itself. */
-  readonly hasPreempted?: boolean
+  /** Whether the pull ends if the first request times out. Default: that request is retried, like all others. */
+  readonly failsFast?: boolean
 }
 
 /** A pull in progress. A page is one response of the peer. Times are in ms of `Env.now`. */
 export interface Pull extends PullTarget {
   readonly beganMs: number
   readonly transfer: Transfer
-  /**
-   * The one request that is outstanding. `roundTripMs` is how long the previous page took to arrive. It is 0 if there
-   * was no previous page, or if that page had no items.
-   */
-  readonly request: Readonly<Record<"id" | "sentMs" | "retries" | "roundTripMs", number>>
+  /** The one request that is outstanding. `baseTimeoutMs` is the timeout of its first attempt, before any bounds. */
+  readonly request: Readonly<Record<"id" | "sentMs" | "retries" | "baseTimeoutMs", number>>
   /** When the request times out. Once all pages have arrived: when the next batch of removals is merged. */
   readonly dueMs: number
-}
-
-/** The state of repair by pull. */
-export interface Pulls {
-  readonly active: Pull | undefined
-  readonly queue: ReadonlyArray<PullTarget>
-  readonly lastRequestId: number
-  /** How many requests have timed out since this node last got a page from an up-to-date peer, or last connected. */
-  readonly timeouts: number
-  /** A node that is out of memory does not try to pull again before this time, in ms of `Env.now`. See Room.ts. */
-  readonly pausedUntilMs: number
-}
-
-/** The progress of a node that has joined or reconnected, and has not caught up yet. */
-export interface CatchUp {
-  /** The peers from which the node has pulled everything, but which were not up to date themselves. */
-  readonly pulled: ReadonlyArray<NodeId>
-  /** How often each peer has restarted during this catch-up. */
-  readonly restarts: ReadonlyMap<NodeId, number>
-  /**
-   * The peers whose pulls have timed out, the most recent last. The list is cleared when a page arrives from a peer
-   * that is not in `pulled`.
-   */
-  readonly failed: ReadonlyArray<NodeId>
-  /** How often the timeout of a request has been doubled since the last page, in case this node's own link is slow. */
-  readonly backoffExponent: number
-  /** Whether the initial sync has no peer left to pull from, and waits for a source (a node with data) to return. */
-  readonly hasLostSources: boolean
-  /** The catch-up begins no pull before this time, in ms of `Env.now`. */
-  readonly notBeforeMs: number
-}
-
-/** The evidence that a peer is ahead, that is, has items that this node lacks. Times are in ms of `Env.now`. */
-export interface Lag {
-  /** By when repair should have brought the missing items. */
-  readonly overdueMs: number
-  /** When the peer last showed that it is ahead. */
-  readonly shownMs: number
-  /** The labels of the peer's items that are too large for any message to this node. */
-  readonly tooLarge: ReadonlyArray<string>
-}
-
-/** The evidence from which Freshness.ts decides whether a node is up to date. Times are in ms of `Env.now`. */
-export interface Lease {
-  /** The node has everything that some peer had at this time, as a pull or an equal digest has shown. */
-  readonly verifiedMs: number
-  /** When the node last asked a peer for its digest, in order to renew the lease. */
-  readonly askedMs: number
-  readonly lags: ReadonlyMap<NodeId, Lag>
-  /**
-   * The peers that had more new items than fit into a page, of which this node has fetched only a part. For each peer,
-   * it holds the digest in that page.
-   */
-  readonly backlogs: ReadonlyMap<NodeId, Digest.Digest>
 }
 
 /** The state of this node's replica from which it serves all pages of one peer's pull. */
@@ -242,46 +189,6 @@ export interface Snapshot {
   readonly store: Replica
   /** In ms of `Env.now`. */
   readonly expiresMs: number
-}
-
-/** A graceful shutdown in progress. */
-export interface Drain {
-  /** Whether the items are on disk, so that leaving loses nothing. */
-  readonly isDurable: boolean
-  /** Whether the node had caught up when the shutdown began, and none of its peers was ready. */
-  readonly isOnlyCopy?: boolean
-  /** The id of the last request for an acknowledgement that the node has made before the drain. */
-  readonly lastRequestId: number
-  /** When the node stops waiting for its peers, in ms of `Env.now`. Undefined once the drain is over. */
-  readonly deadlineMs: number | undefined
-}
-
-/** How far this node's writes have reached its peers. Only a node with a link keeps track. */
-export interface Delivery {
-  readonly unacknowledged: Unacknowledged.Unacknowledged
-  /** When the node next retransmits, in ms of `Env.now`; undefined while no retransmission is scheduled. */
-  readonly retryMs: number | undefined
-  /** How many retransmissions in a row went unanswered. */
-  readonly retries: number
-  /**
-   * For each peer without a disk, how many writes this node shares only with that peer. When the peer's process ends,
-   * these writes count as unacknowledged again. See VolatileCopies.ts.
-   */
-  readonly volatileCopies: HashMap.HashMap<NodeId, number>
-  /**
-   * The id of the offer that asks a peer to acknowledge the items replayed from the journal. Undefined if there were no
-   * such items.
-   */
-  readonly replayOfferId: number | undefined
-  readonly hasHadPeers: boolean
-  /** Whether a client's write has removed an item that this node never had, and that another node may have. */
-  readonly hasRemovedUnknown: boolean
-  /**
-   * Since when the node has had to assume that other nodes exist, in ms of `Env.now`. Undefined while it has never had
-   * a peer and is sure that it is alone.
-   */
-  readonly expectsPeersSinceMs: number | undefined
-  readonly drain: Drain | undefined
 }
 
 /**
@@ -306,31 +213,6 @@ export interface Decided extends Pick<Unforwarded, "sender" | "untilMs" | "heade
   readonly peers: number | ReadonlyArray<NodeId>
 }
 
-/** The state of publishing. Times are in ms of `Env.now`. */
-export interface Publishing {
-  /** The items of the next batch. */
-  readonly items: Chunk.Chunk<Item>
-  readonly bytes: number
-  /** When the last batch was sent, and how many items it had. */
-  readonly sentMs: number
-  readonly sentCount: number
-  /**
-   * The share by which this node lengthens its interval between comparisons. It is 0 at the first node of the
-   * membership, so that node publishes its digest first, and the other nodes need not publish theirs.
-   */
-  readonly jitter: number
-}
-
-/** A client's long poll. */
-export interface Reader {
-  readonly request: Header
-  readonly after: number
-  readonly limit: number | undefined
-  /** Both times are in ms of `Env.now`. LongPolls.ts explains them. */
-  readonly deadlineMs: number
-  readonly notBeforeMs: number
-}
-
 /** What a node knows, and how it spreads it. */
 export interface State {
   readonly store: Replica
@@ -341,40 +223,25 @@ export interface State {
   readonly isFull: boolean
   readonly settings: SettingsShape
   readonly options: Options
+  readonly controls: Controls
   readonly statistics: Statistics
   /** Chooses the peers to which the node sends next. */
   readonly selection: Selection
-  /** The transport's latest report on its connection; undefined under Maelstrom. */
-  readonly link: Link | undefined
-  /** When this process got its first link, by the meeting clock. Clients detect a restart by it. */
-  readonly startedMs: number | undefined
   readonly clock: MeetingClock.MeetingClock
   readonly unforwarded: ReadonlyArray<Unforwarded>
   readonly decided: Chunk.Chunk<Decided>
-  readonly publishing: Publishing
+  /** Clients' items that the caller has yet to send. See `Controls.withholdsWrites`. */
+  readonly withheld: Chunk.Chunk<Item>
   readonly unlisted: Unlisted.Unlisted
   readonly meetings: Meetings
   readonly repair: Repair
-  readonly pulls: Pulls
-  /** Undefined once the node has caught up, and always without a link. */
-  readonly catchUp: CatchUp | undefined
-  /** The progress of the initial sync (see CatchUp.ts). A node without a link needs none, so it counts as done. */
-  readonly initialSync: InitialSync.InitialSync
-  readonly lease: Lease
+  /** The pull that is under way. */
+  readonly pull: Pull | undefined
+  /** The id of the last `gossip_pull` that this node has sent. */
+  readonly lastPullId: number
   /** The snapshots that peers are pulling from, the least recently used first. */
   readonly snapshots: ReadonlyArray<Snapshot>
-  readonly delivery: Delivery
-  readonly readers: ReadonlyArray<Reader>
 }
-
-/** The next state, and what is to be sent. */
-export type Step = Component.Step<State, Sent>
-
-/** What a node does with a message. */
-export type Transition = (state: State, received: Component.Received<unknown>, env: Component.Env) => Step
-
-/** `Steps.andThen` for the steps of the gossip protocol. */
-export const andThen = Steps.andThen<State, Sent>
 
 /** The `Meetings` of a node before its first meeting. */
 export const noMeetings: Meetings = {
@@ -388,9 +255,6 @@ export const noMeetings: Meetings = {
 
 /** The `Repair` of a node before its first comparison. */
 export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, host: undefined, groups: [], prepared: 0 }
-
-/** The retransmission timeout before a round trip was measured. */
-export const initialTimeoutMs = 1000
 
 /**
  * The state of a node that starts with this replica. All its items count as listed, so it brings none to a meeting. If
@@ -406,34 +270,19 @@ export const initial = (
   isFull: false,
   settings,
   options,
+  controls: defaultControls,
   statistics: { broadcasts: 0, gossipSent: 0 },
   selection,
-  link: undefined,
-  startedMs: undefined,
   clock: MeetingClock.unread,
   unforwarded: [],
   decided: Chunk.empty(),
-  publishing: { items: Chunk.empty(), bytes: 0, sentMs: -Infinity, sentCount: 0, jitter: 0 },
+  withheld: Chunk.empty(),
   unlisted: Unlisted.none,
   meetings: noMeetings,
   repair: noRepair,
-  pulls: { active: undefined, queue: [], lastRequestId: 0, timeouts: 0, pausedUntilMs: 0 },
-  catchUp: undefined,
-  initialSync: InitialSync.done,
-  lease: { verifiedMs: -Infinity, askedMs: -Infinity, lags: new Map(), backlogs: new Map() },
-  snapshots: [],
-  delivery: {
-    unacknowledged: Unacknowledged.none,
-    retryMs: undefined,
-    retries: 0,
-    volatileCopies: HashMap.empty(),
-    replayOfferId: undefined,
-    hasHadPeers: false,
-    hasRemovedUnknown: false,
-    expectsPeersSinceMs: undefined,
-    drain: undefined
-  },
-  readers: []
+  pull: undefined,
+  lastPullId: 0,
+  snapshots: []
 })
 
 /** The state with some fields replaced. */
@@ -446,18 +295,6 @@ export const updateMeetings = (state: State, changes: Partial<Meetings>): State 
 /** The state with fields of its repair replaced. */
 export const updateRepair = (state: State, changes: Partial<Repair>): State =>
   update(state, { repair: { ...state.repair, ...changes } })
-
-/** The state with fields of its pulls replaced. */
-export const updatePulls = (state: State, changes: Partial<Pulls>): State =>
-  update(state, { pulls: { ...state.pulls, ...changes } })
-
-/** The state with fields of its lease replaced. */
-export const updateLease = (state: State, changes: Partial<Lease>): State =>
-  update(state, { lease: { ...state.lease, ...changes } })
-
-/** The state with fields of its delivery replaced. */
-export const updateDelivery = (state: State, changes: Partial<Delivery>): State =>
-  update(state, { delivery: { ...state.delivery, ...changes } })
 
 /** Counts messages that were sent to spread values. */
 export const countSent = (state: State, messages: number): State => {
@@ -473,11 +310,12 @@ export const countWrite = (state: State): State => {
 }
 
 /** The largest message that the transport carries at present. */
-export const maxMessageBytes = ({ link, options }: State): number => link?.maxBytes ?? options.maxMessageBytes
+export const maxMessageBytes = ({ controls, options }: State): number =>
+  controls.maxMessageBytes ?? options.maxMessageBytes
 
 /** The size limit of a message that has to reach every node. */
 export const maxSharedBytes = (state: State): number =>
-  Math.min(maxMessageBytes(state), state.link?.sharedMaxBytes ?? Infinity)
+  Math.min(maxMessageBytes(state), state.controls.maxPeerMessageBytes)
 
 /** How large this node's messages may be. */
 export const boundsOf = (state: State): Bounds => {
@@ -485,14 +323,10 @@ export const boundsOf = (state: State): Bounds => {
   return { message_values, message_bytes: Math.min(message_bytes, maxSharedBytes(state)) }
 }
 
-/** The address to which new items are published; undefined if they go to K random peers. */
-export const publishAddress = ({ link, options }: State): NodeId | undefined =>
-  options.publishes ? link?.all : undefined
-
 /** The items that this node has, but that have not been sent to all nodes yet. Comparisons exclude them. */
-export const inFlight = ({ publishing, unlisted }: State): ReadonlyArray<Item> => [
+export const inFlight = ({ unlisted, withheld }: State): ReadonlyArray<Item> => [
   ...Unlisted.items(unlisted),
-  ...publishing.items
+  ...withheld
 ]
 
 /**
@@ -505,13 +339,15 @@ export const digestAsOf = (state: State, up_to: number): Digest.AsOf | undefined
   return digest === undefined ? undefined : { up_to, count: digest.count, sum: digest.sum }
 }
 
+/** Whether a peer's digest equals this node's digest as of the same time. */
+export const hasDigest = (state: State, theirs: Digest.AsOf): boolean => {
+  const ours = digestAsOf(state, theirs.up_to)
+  return ours !== undefined && Digest.equals(ours, theirs)
+}
+
 /** The state after a `topology` message. */
 export const withTopology = (state: State, topology: Topology, env: Component.Env): State =>
   update(state, { selection: state.selection.withTopology(topology, env) })
-
-/** The state after a crash: only the replica, the settings and the options survive. */
-export const recover = ({ options, settings, store }: State, selection: Selection): State =>
-  initial(store, settings, selection, options)
 
 /**
  * Checks two invariants of docs/gossip/ALGORITHM.md after a step, and returns one sentence for each violation:

@@ -52,7 +52,7 @@ export const make = Effect.gen(function* () {
   const someWait = Latch.makeUnsafe()
   const check = (): void => {
     if (all.size === 0) return void someWait.closeUnsafe()
-    const map = mapIn(Ref.getUnsafe(node))
+    const map = mapIn(Ref.getUnsafe(node))?.gossip
     if (map === undefined) return
     const roomBytes = Math.max(limits.minOldValueBytes, maxPeerHeapBytes(map) - map.store.heapBytes)
     for (const { disconnect } of findExcess(all, garbageBytesOf(asTable(map.store)), roomBytes)) disconnect()

@@ -1,7 +1,7 @@
 /**
  * The replicated map as a component: one pure step on one state.
  *
- * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. That protocol provides
+ * Its deltas travel like the values of the set, in messages of the type `gossip_map`. Gossip and replication provide
  * forwarding or publishing, gossip rounds, repair and acknowledgements. The map defines only what its deltas mean.
  */
 import * as Admission from "../../node/gossip/Admission.ts"
@@ -9,8 +9,10 @@ import type { Configure } from "../../node/gossip/Messages.ts"
 import { mapName } from "../../node/api/Replicas.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
 import type { SettingsShape } from "../../node/gossip/Settings.ts"
-import * as Gossip from "../../node/gossip/State.ts"
-import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
+import { violations, withTopology } from "../../node/gossip/State.ts"
+import { configureRefusal } from "../../node/gossip/transitions/Protocol.ts"
+import * as Replication from "../../node/replication/State.ts"
+import * as Protocol from "../../node/replication/Protocol.ts"
 import { withParticipants } from "../../node/runtime/parts/Participants.ts"
 import type * as Component from "../../node/runtime/parts/Component.ts"
 import type { Health } from "../../node/runtime/cluster/Link.ts"
@@ -21,7 +23,7 @@ import { type PutAll, reply, Request, Sent } from "./Messages.ts"
 import { readinessOf } from "./Readiness.ts"
 import * as Reads from "./Reads.ts"
 import * as Records from "./Records.ts"
-import { andThen, initial, lift, type State, type Step, tableOf, timeOf, update } from "./State.ts"
+import { andThen, initial, lift, type State, type Step, tableOf, timeOf, update, withTable } from "./State.ts"
 import * as Upkeep from "./Upkeep.ts"
 import * as Writer from "./Writer.ts"
 import * as Writes from "./Writes.ts"
@@ -36,13 +38,11 @@ const bound = (settings: SettingsShape): SettingsShape => ({
 
 /** Handles `configure`. If the node also runs the set, the client gets the set's reply, and this reply is dropped. */
 const onConfigure = (state: State, message: typeof Configure.Type, env: Env): Step => {
-  if (!state.gossip.options.isConfigurable)
-    return [state, [reply({ type: "error", ...Protocol.configureRefusal, kind: "invalid" })]]
-  const gossip = Protocol.reconfigure(state.gossip, message, env)
-  return [
-    update(state, { gossip: Gossip.update(gossip, { settings: bound(gossip.settings) }) }),
-    [reply({ type: "configure_ok" })]
-  ]
+  if (!state.replication.options.isConfigurable)
+    return [state, [reply({ type: "error", ...configureRefusal, kind: "invalid" })]]
+  const configured = Protocol.reconfigure(state.replication, message, env)
+  const replication = Replication.updateGossip(configured, { settings: bound(configured.gossip.settings) })
+  return [update(state, { replication }), [reply({ type: "configure_ok" })]]
 }
 
 const onRequest = (state: State, request: Request, received: Component.Received<unknown>, env: Env): Step =>
@@ -56,14 +56,17 @@ const onRequest = (state: State, request: Request, received: Component.Received<
     map_list: (list) => Reads.onList(state, list),
     map_watch: (watch) => Reads.onWatch(state, watch, received, env),
     configure: (configure) => onConfigure(state, configure, env),
-    topology: ({ topology }): Step => [
-      update(state, { gossip: Gossip.withTopology(state.gossip, topology, env) }),
-      [reply({ type: "topology_ok" })]
-    ],
+    topology: ({ topology }): Step => {
+      const replication = Replication.withGossip(
+        state.replication,
+        withTopology(state.replication.gossip, topology, env)
+      )
+      return [update(state, { replication }), [reply({ type: "topology_ok" })]]
+    },
     gossip_announced: (announced) => OfPeers.onAnnounced(state, announced, received.from, env),
     gossip_announced_ask: () => Own.onAsk(state, received.from),
     gossip_map: ({ message }) => {
-      const merged = lift(state, Protocol.onMessage(state.gossip, message, received.from, env))
+      const merged = lift(state, Protocol.onMessage(state.replication, message, received.from, env))
       // Apply a pull's removals right after its last page, so that a small repair need not wait for a tick.
       return message.type === "gossip_page"
         ? andThen(merged, (next) => [Upkeep.applyPendingRemovals(next), []])
@@ -74,7 +77,7 @@ const onRequest = (state: State, request: Request, received: Component.Received<
 const onTick = (state: State, env: Env): Step =>
   [Upkeep.onTick, Own.onTick, OfPeers.onTick].reduce<Step>(
     (step, tick) => andThen(step, (next) => tick(next, env)),
-    lift(state, Protocol.onTick(state.gossip, env))
+    lift(state, Protocol.onTick(state.replication, env))
   )
 
 /** What a process does last, whether it is shut down or its input ends. A key that has just expired is no loss. */
@@ -90,7 +93,7 @@ const handle = (state: State, input: Component.Input<Request | PutAll>, env: Env
       return onTick(state, env)
     case "Ended":
       return andThen(
-        andThen(leave(state, env), (next) => lift(next, Protocol.onEnd(next.gossip, env))),
+        andThen(leave(state, env), (next) => lift(next, Protocol.onEnd(next.replication, env))),
         (next) => Reads.answerDue(next, Infinity)
       )
   }
@@ -107,9 +110,8 @@ const start = (state: State, env: Env): State =>
 const advanceClocks = (before: State, env: Env): State => {
   const state = Writer.checkForGap(before.process === undefined ? start(before, env) : before, env)
   const store = tableOf(state).at(Math.floor(env.now) - timeOf(state, 0))
-  const gossip = Protocol.advanceClock(state.gossip, env)
-  if (store === gossip.store && gossip === state.gossip) return state
-  return update(state, { gossip: Gossip.update(gossip, { store }) })
+  const replication = Protocol.advanceClock(state.replication, env)
+  return withTable(replication === state.replication ? state : update(state, { replication }), store)
 }
 
 /**
@@ -119,8 +121,8 @@ const advanceClocks = (before: State, env: Env): State => {
 const runStep = (before: State, cluster: Env, transition: (state: State, env: Env) => Step, isTick = false): Step =>
   withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) => {
-      const step = lift(state, Protocol.flush(state.gossip, env))
-      const note = Admission.noteIfMemoryFreed(before.gossip, state.gossip)
+      const step = lift(state, Protocol.flush(state.replication, env))
+      const note = Admission.noteIfMemoryFreed(before.replication.gossip, state.replication.gossip)
       return note === undefined ? step : [step[0], [...step[1], note]]
     })
     return env.more === true ? flushed : andThen(flushed, (state) => Reads.answerDue(state, env.now, isTick))
@@ -131,7 +133,7 @@ const due = (state: State, awakeMs: number): number | undefined => {
   // Tick at once, because the TTL timers that were restored from the journal only resume with the first step.
   if (state.process === undefined) return awakeMs
   const dueMs = Math.min(
-    Protocol.dueMs(state.gossip, awakeMs),
+    Protocol.dueMs(state.replication, awakeMs),
     Upkeep.dueMs(state),
     Own.dueMs(state),
     OfPeers.dueMs(state),
@@ -143,27 +145,27 @@ const due = (state: State, awakeMs: number): number | undefined => {
 
 const members = (before: State, cluster: Env): Step =>
   runStep(before, cluster, (state, env) =>
-    andThen(OfPeers.onMembers(Own.onMembers(state, env), state.gossip.link, env), (next) =>
-      lift(next, Protocol.onMembers(next.gossip, env))
+    andThen(OfPeers.onMembers(Own.onMembers(state, env), state.replication.link, env), (next) =>
+      lift(next, Protocol.onMembers(next.replication, env))
     )
   )
 
 const drain = (before: State, cluster: Env, isDurable: boolean): Step =>
   runStep(before, cluster, (state, env) =>
-    andThen(leave(state, env), (next) => lift(next, Protocol.onDrain(next.gossip, env, isDurable)))
+    andThen(leave(state, env), (next) => lift(next, Protocol.onDrain(next.replication, env, isDurable)))
   )
 
 const health = (state: State): Health =>
-  Protocol.health(state.gossip, readinessOf(state), state.announcements.revisions)
+  Protocol.health(state.replication, readinessOf(state), state.announcements.revisions)
 
 /** The map with these settings of the protocol, among the peers that this selection chooses. */
 export const component = (
   settings: SettingsShape,
   selection: Selection,
-  options: Gossip.Options = Gossip.defaultOptions
+  options: Replication.Options = Replication.defaultOptions
 ): Component.Component<State, Request, Sent, never, PutAll> => {
   const holding = (table: Table, from = bound(settings)): State =>
-    initial(Gossip.initial(table, from, selection, options))
+    initial(Replication.initial(table, from, selection, options))
   return {
     name: mapName,
     requests: Request,
@@ -179,8 +181,8 @@ export const component = (
     members,
     drain,
     health,
-    recover: (state) => holding(tableOf(OfPeers.forgetAll(state)), state.gossip.settings),
+    recover: (state) => holding(tableOf(OfPeers.forgetAll(state)), state.replication.gossip.settings),
     persistence: Records.persistence(() => holding(emptyTable)),
-    violations: (before, after) => Gossip.violations(before.gossip, after.gossip)
+    violations: (before, after) => violations(before.replication.gossip, after.replication.gossip)
   }
 }

@@ -5,6 +5,7 @@
 import * as Schema from "effect/Schema"
 import { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Gossip from "../../node/gossip/Messages.ts"
+import * as Replication from "../../node/replication/Messages.ts"
 import * as Output from "../../node/runtime/contract/Output.ts"
 import { Topology, TopologyOk } from "../../node/protocol/Broadcast.ts"
 import { nestsWithin } from "../../node/protocol/Depth.ts"
@@ -237,7 +238,7 @@ export const Request = Message.union(
   Topology,
   Announced,
   AskAnnounced,
-  Message.body("gossip_map", { message: Gossip.PeerMessage })
+  Message.body("gossip_map", { message: Replication.PeerMessage })
 )
 /** A message that the map handles. */
 export type Request = typeof Request.Type
@@ -261,7 +262,7 @@ export const Sent = Message.union(
   Schema.Struct({ ...Refused.fields, kind: Schema.optionalKey(RefusalKind) }),
   Announced,
   AskAnnounced,
-  Message.body("gossip_map", { message: Gossip.Sent })
+  Message.body("gossip_map", { message: Replication.Sent })
 )
 /** A body that the map sends. */
 export type Sent = typeof Sent.Type

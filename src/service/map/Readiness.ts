@@ -1,7 +1,7 @@
 /**
  * Whether the map has caught up: it has its peers' deltas and announcements, and shows no key that was removed.
  */
-import { assess } from "../../node/gossip/replication/Assessment.ts"
+import { assess } from "../../node/replication/Assessment.ts"
 import * as Readiness from "../../node/runtime/cluster/Readiness.ts"
 import * as OfPeers from "./announcements/OfPeers.ts"
 import { type State, tableOf } from "./State.ts"
@@ -13,7 +13,7 @@ const applyingRemovals = Readiness.catchingUp("applying removals")
  * Availability.ts may keep the node ready although it is behind.
  */
 export const readinessOf = (state: State): Readiness.Readiness => {
-  const own = Readiness.worse(assess(state.gossip), OfPeers.assess(state))
+  const own = Readiness.worse(assess(state.replication), OfPeers.assess(state))
   return tableOf(state).showsRemovedItems ? Readiness.worse(own, applyingRemovals) : own
 }
 

@@ -3,10 +3,10 @@
  */
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
-import * as LongPolls from "../../node/gossip/LongPolls.ts"
+import * as LongPolls from "../../node/replication/LongPolls.ts"
 import { boundsOf, maxMessageBytes } from "../../node/gossip/State.ts"
-import { refuseDuringInitialSync } from "../../node/gossip/replication/Assessment.ts"
-import { tooLargeLabels } from "../../node/gossip/replication/Freshness.ts"
+import { refuseDuringInitialSync } from "../../node/replication/Assessment.ts"
+import { tooLargeLabels } from "../../node/replication/Freshness.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { byteLength, print, printCompact, Printed } from "../../node/protocol/JsonText.ts"
 import type { Header } from "../../node/protocol/Wire.ts"
@@ -31,15 +31,19 @@ class Page<A extends { readonly key: string }> {
 
   constructor(state: State, reservedBytes = 0) {
     this.#state = state
-    this.#leftBytes = Batches.roomBytes(boundsOf(state.gossip)) - reservedBytes
-    this.#maxElementBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state.gossip) }) - reservedBytes
+    this.#leftBytes = Batches.roomBytes(boundsOf(state.replication.gossip)) - reservedBytes
+    this.#maxElementBytes =
+      Batches.roomBytes({ message_bytes: maxMessageBytes(state.replication.gossip) }) - reservedBytes
   }
 
   /**
    * Adds an element, or only its key if no message can carry it. Returns false if the page is full; the first element
    * is always accepted.
    */
-  add(element: A, elementBytes = Admission.wireBytesOf(this.#state.gossip, printCompact(element))): boolean {
+  add(
+    element: A,
+    elementBytes = Admission.wireBytesOf(this.#state.replication.gossip, printCompact(element))
+  ): boolean {
     // Count the key a second time, because the reply may repeat it as `next`.
     const keyBytes = byteLength(JSON.stringify(element.key))
     const bytes = elementBytes + keyBytes + 2
@@ -57,7 +61,7 @@ class Page<A extends { readonly key: string }> {
    */
   addUnreachable(matches: (key: string) => boolean): void {
     const table = tableOf(this.#state)
-    for (const key of tooLargeLabels(this.#state.gossip)) {
+    for (const key of tooLargeLabels(this.#state.replication)) {
       if (!matches(key) || Views.visibleVersions(table, key).length > 0) continue
       this.#leftBytes -= byteLength(JSON.stringify(key)) + 2
       if (this.#leftBytes >= 0) this.#tooLarge.push(key)
@@ -79,7 +83,8 @@ export const parseCursor = (cursor: string): { readonly process: string; readonl
 }
 
 /** Whether a reply may report a key as not found. During the initial sync, it may only with `partial`. */
-const mayAnswerNotFound = ({ gossip }: State, partial = false): boolean => gossip.initialSync.isDone || partial
+const mayAnswerNotFound = ({ replication }: State, partial = false): boolean =>
+  replication.initialSync.isDone || partial
 
 /** `map_get`. */
 export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => {
@@ -88,7 +93,7 @@ export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => 
   const page = new Page<Views.Entry>(state, print(versions).length)
   const [shown, ...others] = Views.visibleVersions(table, key)
   if (shown !== undefined) page.add(Views.entryOf(shown, table.uptimeMs))
-  else if (!mayAnswerNotFound(state, partial)) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
+  else if (!mayAnswerNotFound(state, partial)) return [state, [reply(refuseDuringInitialSync(state.replication))]]
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
@@ -107,7 +112,7 @@ export const onGet = (state: State, { key, partial }: typeof Get.Type): Step => 
 /** `map_list`. */
 export const onList = (state: State, list: typeof List.Type): Step => {
   const { after, limit = limits.pageSize, partial, prefix = "" } = list
-  if (!mayAnswerNotFound(state, partial)) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
+  if (!mayAnswerNotFound(state, partial)) return [state, [reply(refuseDuringInitialSync(state.replication))]]
   const table = tableOf(state)
   const page = new Page<Views.Entry>(state)
   const body = {
@@ -194,7 +199,7 @@ export const onWatch = (
  * differs from the `current` that the client last saw.
  */
 const endsAll = (state: State, current: boolean): boolean =>
-  current !== isCurrent(state) || state.gossip.delivery.drain !== undefined
+  current !== isCurrent(state) || state.replication.delivery.drain !== undefined
 
 /** Whether a poll at position `next` has nothing to report: it is at the end of the log, and need not end early. */
 const isChecked = (state: State, next: number, current: boolean): boolean =>

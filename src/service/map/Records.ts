@@ -19,7 +19,7 @@ const recordBytes = 64 * 1024
 
 const recordOf = (state: State, deltas: ReadonlyArray<Value>): JournalRecord => ({
   kind: "merge",
-  at: Math.max(0, state.gossip.clock.timeMs),
+  at: Math.max(0, state.replication.gossip.clock.timeMs),
   uptime: tableOf(state).uptimeMs,
   facts: deltas
 })

@@ -1,9 +1,9 @@
 /**
- * The state of the map at one node: the state of the gossip protocol, whose replica is a Table, plus the fields that
+ * The state of the map at one node: the state of replication, whose replica is a Table, plus the fields that
  * only the map needs. Times are in ms of `Env.now`.
  */
 import type { MapState } from "../../node/api/Replicas.ts"
-import * as Gossip from "../../node/gossip/State.ts"
+import * as Replication from "../../node/replication/State.ts"
 import type * as Component from "../../node/runtime/parts/Component.ts"
 import * as Steps from "../../node/runtime/parts/Steps.ts"
 import type { Output } from "../../node/runtime/contract/Output.ts"
@@ -88,9 +88,9 @@ export interface State extends MapState {
 /** The next state, and what is to be sent. */
 export type Step = Component.Step<State, Sent>
 
-/** The initial state of the map, given the initial state of the gossip protocol. */
-export const initial = (gossip: Gossip.State): State => ({
-  gossip,
+/** The initial state of the map, given the initial state of replication. */
+export const initial = (replication: Replication.State): State => ({
+  replication,
   process: undefined,
   nodes: [],
   nextDot: undefined,
@@ -120,11 +120,13 @@ export const initial = (gossip: Gossip.State): State => ({
 export const update = (state: State, changes: Partial<State>): State => ({ ...state, ...changes })
 
 /** The replica. */
-export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)
+export const tableOf = ({ replication }: State): Table => asTable(replication.gossip.store)
 
 /** Replaces the table after a local change that is not gossiped, such as the hiding of expired keys. */
 export const withTable = (state: State, table: Table): State =>
-  table === state.gossip.store ? state : update(state, { gossip: Gossip.update(state.gossip, { store: table }) })
+  table === state.replication.gossip.store
+    ? state
+    : update(state, { replication: Replication.updateGossip(state.replication, { store: table }) })
 
 /** The state with fields of its announcements replaced. */
 export const updateAnnouncements = (state: State, changes: Partial<Announcements>): State =>
@@ -134,11 +136,11 @@ export const updateAnnouncements = (state: State, changes: Partial<Announcements
 export const timeOf = ({ process }: State, uptimeMs: number): number => (process?.originMs ?? 0) + uptimeMs
 
 /** `Steps.andThen` for the steps of the map. */
-export const andThen = Steps.andThen<State, Sent>
+export const andThen = Steps.andThen<State, Output<Sent>>
 
-/** Turns a step of the gossip protocol into a step of the map, by wrapping its messages in `gossip_map`. */
-export const lift = (state: State, [gossip, outputs]: Gossip.Step): Step => {
-  const next = gossip === state.gossip ? state : update(state, { gossip })
+/** Turns a step of replication into a step of the map, by wrapping its messages in `gossip_map`. */
+export const lift = (state: State, [replication, outputs]: Replication.Step): Step => {
+  const next = replication === state.replication ? state : update(state, { replication })
   if (outputs.length === 0) return [next, []]
   // A body that goes to many nodes stays one object, so that it is encoded and printed once.
   let body: Extract<Sent, { type: "gossip_map" }> | undefined

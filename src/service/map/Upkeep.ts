@@ -4,8 +4,8 @@
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Hosts from "../../node/gossip/Hosts.ts"
 import { boundsOf } from "../../node/gossip/State.ts"
-import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
-import * as Pull from "../../node/gossip/replication/Pull.ts"
+import * as Protocol from "../../node/replication/Protocol.ts"
+import * as Pull from "../../node/gossip/transitions/Pull.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
 import { isExpired } from "./data/Keys.ts"
@@ -46,7 +46,7 @@ const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => bo
 }
 
 const removalsDueMs = (state: State): number =>
-  tableOf(state).hasPendingRemovals && !Pull.isMergingRemovals(state.gossip) ? -Infinity : Infinity
+  tableOf(state).hasPendingRemovals && !Pull.isMergingRemovals(state.replication.gossip) ? -Infinity : Infinity
 
 /** Applies a batch of the pending removals, unless a pull is still merging further removals. */
 export const applyPendingRemovals = (state: State): State =>
@@ -56,17 +56,17 @@ const reapDueMs = (state: State): number =>
   Math.max(state.nextReapMs, timeOf(state, tableOf(state).keys.countdowns.minKey()?.deadlineMs ?? Infinity))
 
 const reap = (state: State, env: Env): Step => {
-  const { gossip } = state
+  const { delivery, gossip, link } = state.replication
   const table = tableOf(state)
   const spanMs = Math.floor(gossip.clock.timeMs / reapIntervalMs) * reapIntervalMs
   const waiting = update(state, { nextReapMs: env.now + spanMs + reapIntervalMs - gossip.clock.timeMs })
   // A disconnected node cannot receive a coordinator's removals, so it always acts as the coordinator itself.
-  const isHost = gossip.link?.isConnected === false || Hosts.of(env.nodes, spanMs, 1)[0] === env.self
-  if (!isHost || gossip.delivery.drain !== undefined) return [waiting, []]
+  const isHost = link?.isConnected === false || Hosts.of(env.nodes, spanMs, 1)[0] === env.self
+  if (!isHost || delivery.drain !== undefined) return [waiting, []]
   const limit = Math.min(batchSize, Math.floor(Batches.roomBytes(boundsOf(gossip)) / rangeBytes))
   const expired = takeWhile(table.keys.countdowns.keys(), limit, (version) => isExpired(version, table.uptimeMs))
   const delta: Deltas.Delta = { expired: Version.coalesce(expired).map(Deltas.encodeRange) }
-  return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [delta], env))
+  return lift(expired.length === limit ? state : waiting, Protocol.derive(state.replication, [delta], env))
 }
 
 const masksDueMs = (state: State): number =>

@@ -20,13 +20,13 @@ const maxGapMs = 1000
  * tests, keeps its id.
  */
 export const checkForGap = (state: State, { link, now, wall = now }: Env): State => {
-  const { gossip, lastStep } = state
+  const { replication, lastStep } = state
   if (link === undefined) return state
   const hasGap =
     now - lastStep.nowMs > maxGapMs ||
     Math.abs(wall - now - lastStep.wallLeadMs) > maxGapMs ||
-    link.isConnected !== gossip.link?.isConnected ||
-    link.connects !== gossip.link.connects
+    link.isConnected !== replication.link?.isConnected ||
+    link.connects !== replication.link.connects
   if (!hasGap && now === lastStep.nowMs) return state
   return update(state, {
     lastStep: { nowMs: now, wallLeadMs: wall - now },
@@ -35,8 +35,8 @@ export const checkForGap = (state: State, { link, now, wall = now }: Env): State
 }
 
 /** When the next tick is due, in ms of `Env.now`. */
-export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
-  nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
+export const dueMs = ({ replication, lastStep, nextDot }: State): number =>
+  nextDot === undefined || replication.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
 
 /** Chooses an id for a writer or a process. */
 export const drawId = ({ random, entropy = random }: Env): string => drawWriter(entropy)

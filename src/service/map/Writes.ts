@@ -8,10 +8,12 @@ import * as Result from "effect/Result"
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
-import { boundsOf, maxSharedBytes, updateDelivery } from "../../node/gossip/State.ts"
+import { boundsOf, maxSharedBytes } from "../../node/gossip/State.ts"
+import { refusalOf } from "../../node/replication/Admission.ts"
+import { updateDelivery } from "../../node/replication/State.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
-import { refuseDuringInitialSync } from "../../node/gossip/replication/Assessment.ts"
-import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
+import { refuseDuringInitialSync } from "../../node/replication/Assessment.ts"
+import * as Protocol from "../../node/replication/Protocol.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
 import { contentsOf, heapBytesOf, isExpired, visible } from "./data/Keys.ts"
@@ -35,7 +37,7 @@ export const refuse = (state: State, refusal: Admission.Refusal): Step => [
  */
 export const nextStamp = (state: State, key: string): number => {
   const { mask, versions } = contentsOf(tableOf(state).keys.slots.get(key))
-  return Math.max(state.gossip.clock.timeMs, (versions[0]?.at ?? 0) + 1, (mask?.at ?? 0) + 1)
+  return Math.max(state.replication.gossip.clock.timeMs, (versions[0]?.at ?? 0) + 1, (mask?.at ?? 0) + 1)
 }
 
 /** What a write of a key removes. */
@@ -75,8 +77,8 @@ const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone">
 /** Stores and spreads deltas that have been admitted. */
 const commit = (state: State, deltas: ReadonlyArray<Deltas.Delta>, hasRemovedUnknown: boolean, env: Env): Step => {
   if (deltas.length === 0) return [state, []]
-  const gossip = hasRemovedUnknown ? updateDelivery(state.gossip, { hasRemovedUnknown }) : state.gossip
-  return lift(state, Protocol.write(gossip, deltas, env))
+  const replication = hasRemovedUnknown ? updateDelivery(state.replication, { hasRemovedUnknown }) : state.replication
+  return lift(state, Protocol.write(replication, deltas, env))
 }
 
 const withOutputs = (step: Step, outputs: Step[1]): Step => andThen(step, (state) => [state, outputs])
@@ -88,7 +90,11 @@ const reservedBytes = 1024
  * Refuses a value that is too large. The key counts twice, because a page of a list may repeat it as `next`. An
  * accepted value fits into a delta, and into the replies to `map_get`, `map_list` and `map_watch`.
  */
-export const checkValueSize = ({ gossip }: State, key: string, packed: Packed.Packed): Admission.Refusal | undefined =>
+export const checkValueSize = (
+  { replication: { gossip } }: State,
+  key: string,
+  packed: Packed.Packed
+): Admission.Refusal | undefined =>
   Admission.checkSize(gossip, packed, maxSharedBytes(gossip) - reservedBytes - 2 * byteLength(JSON.stringify(key)))
 
 /**
@@ -120,7 +126,7 @@ const putAll = (
       ...removalOf(replaced.dots)
     }
     const addedBytes = heapBytesOf({ key, packed }) + replaced.addedBytes
-    const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), addedBytes, admittedBytes)
+    const refusal = refusalOf(state.replication, Packed.pack(delta), addedBytes, admittedBytes)
     if (refusal !== undefined) return Result.fail(refusal)
     deltas.push(delta)
     nextDot = { writer: dot.writer, seq: dot.seq + 1 }
@@ -163,10 +169,10 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
   const found = findReplaced(table, key, replaces)
   if (Result.isFailure(found)) return refuse(state, found.failure)
   const replaced = found.success
-  if (replaced.dots.length === 0 && !state.gossip.initialSync.isDone)
-    return [state, [reply(refuseDuringInitialSync(state.gossip))]]
+  if (replaced.dots.length === 0 && !state.replication.initialSync.isDone)
+    return [state, [reply(refuseDuringInitialSync(state.replication))]]
   const delta = removalOf(replaced.dots)
-  const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), replaced.addedBytes)
+  const refusal = refusalOf(state.replication, Packed.pack(delta), replaced.addedBytes)
   if (refusal !== undefined) return refuse(state, refusal)
   // A masked version counts: other nodes may show it, and this node would show it again.
   const removed = heldVersions(table, key).some((version) => !isExpired(version, table.uptimeMs))
@@ -176,12 +182,12 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
 
 /** Handles `map_remove_prefix`. A page ends after `limits.pageSize` keys, or when the reply is full. */
 export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePrefix.Type, env: Env): Step => {
-  if (!state.gossip.initialSync.isDone) return [state, [reply(refuseDuringInitialSync(state.gossip))]]
+  if (!state.replication.initialSync.isDone) return [state, [reply(refuseDuringInitialSync(state.replication))]]
   const table = tableOf(state)
   const keys: Array<string> = []
   const deltas: Array<Deltas.Delta> = []
   let scanned = 0
-  let leftBytes = Batches.roomBytes(boundsOf(state.gossip))
+  let leftBytes = Batches.roomBytes(boundsOf(state.replication.gossip))
   let last: string | undefined
   let next: string | undefined
   for (const slot of slotsWith(table, prefix, after)) {
@@ -196,7 +202,7 @@ export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePre
     last = slot.key
     if (visible(slot, table.uptimeMs).every(({ owner }) => owner !== undefined)) continue
     const delta = removalOf(heldVersions(table, slot.key))
-    const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), 0)
+    const refusal = refusalOf(state.replication, Packed.pack(delta), 0)
     if (refusal !== undefined) return refuse(state, refusal)
     keys.push(slot.key)
     deltas.push(delta)

@@ -14,7 +14,8 @@ import * as Ref from "effect/Ref"
 import type { Observer } from "../../node/runtime/step/Observer.ts"
 import { Self } from "../../node/runtime/loop/Self.ts"
 import { NodeState, readiness, type State as Node } from "../../node/runtime/step/State.ts"
-import { neverHosted, type State } from "../../node/gossip/State.ts"
+import { neverHosted } from "../../node/gossip/State.ts"
+import type { State } from "../../node/replication/State.ts"
 import { lagMs, mapIn, setIn, unconfirmedCount } from "../../node/api/Replicas.ts"
 import { isCurrent } from "../../node/runtime/cluster/Readiness.ts"
 import { asTable, type Table } from "../map/data/Table.ts"
@@ -27,7 +28,7 @@ type Read = (state: State, node: Node, nowMs: number, wallMs: number) => number
 type Reading = readonly [name: string, description: string, read: Read]
 
 const gauges: ReadonlyArray<Reading> = [
-  ["gossip_values", "Values that the node knows", ({ store }) => store.size],
+  ["gossip_values", "Values that the node knows", ({ gossip }) => gossip.store.size],
   ["gossip_unconfirmed_values", "Writes that may not have reached another node", (_, node) => unconfirmedCount(node)],
   [
     "gossip_lag_seconds",
@@ -41,13 +42,13 @@ const gauges: ReadonlyArray<Reading> = [
     "1 if the node has caught up with its cluster and hears its peers",
     (_, node, nowMs, wallMs) => Number(isCurrent(readiness(node, nowMs, wallMs)))
   ],
-  ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
+  ["gossip_memory_bytes", "Heap that the values take", ({ gossip }) => gossip.store.heapBytes],
   ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
 ]
 
 const counters: ReadonlyArray<Reading> = [
-  ["broadcasts_received", "Values from clients, duplicates included", ({ statistics }) => statistics.broadcasts],
-  ["gossip_messages_sent", "Messages sent to spread values", ({ statistics }) => statistics.gossipSent]
+  ["broadcasts_received", "Values from clients, duplicates included", ({ gossip }) => gossip.statistics.broadcasts],
+  ["gossip_messages_sent", "Messages sent to spread values", ({ gossip }) => gossip.statistics.gossipSent]
 ]
 
 /** The gossip rounds (meetings) that this node has coordinated. */
@@ -62,7 +63,7 @@ export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
   boundaries: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
 })
 
-const lastHosted = (node: Node) => setIn(node)?.meetings.hosted ?? neverHosted
+const lastHosted = (node: Node) => setIn(node)?.gossip.meetings.hosted ?? neverHosted
 
 /** Makes the observer that counts what steps have done, in the metrics of this context. */
 export const observe =
@@ -114,7 +115,7 @@ const registerReadings = Effect.fnUntraced(function* (
 const ofTable = (
   ...all: ReadonlyArray<readonly [name: string, description: string, read: (table: Table) => number]>
 ): ReadonlyArray<Reading> =>
-  all.map(([name, description, read]) => [name, description, ({ store }) => read(asTable(store))])
+  all.map(([name, description, read]) => [name, description, ({ gossip }) => read(asTable(gossip.store))])
 
 const registerMap = registerReadings(mapIn, {
   gauges: ofTable(

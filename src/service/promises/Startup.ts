@@ -36,7 +36,7 @@ const timeoutMsOf = ({ assessed }: Availability, hasCopy: boolean): number => {
 
 /** Only pull responses count as progress. The replica also changes when keys expire or peers publish writes. */
 const progressOf = (node: State): string => {
-  const pages = [setIn(node), mapIn(node)].map((state) => state?.pulls.active?.transfer.pages ?? 0)
+  const pages = [setIn(node), mapIn(node)].map((state) => state?.gossip.pull?.transfer.pages ?? 0)
   const { assessed, isInitialSyncDone } = availability(node)
   return [assessed.state, isInitialSyncDone, ...pages].join()
 }

@@ -14,7 +14,7 @@ import { simulate } from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { gCounter } from "../../../src/harness/workload/Counter.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Forwarding } from "../../../src/node/gossip/Forwarding.ts"
-import { Settings } from "../../../src/node/gossip/Settings.ts"
+import { Settings } from "../../../src/node/api/Settings.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const scenario = { ...Scenario.defaults, node_count: 8, latency: 20, rate: 20, time_limit: 1000, quiet: 3000 }

@@ -16,7 +16,7 @@ import { resolve } from "../../../src/harness/epidemic/Validation.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Forwarding, type Policy } from "../../../src/node/gossip/Forwarding.ts"
 import { Peers, type Selection, type Topology } from "../../../src/node/gossip/Peers.ts"
-import { Settings } from "../../../src/node/gossip/Settings.ts"
+import { Settings } from "../../../src/node/api/Settings.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const meanOf = (key: string, options: Options) =>

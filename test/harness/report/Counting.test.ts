@@ -15,7 +15,7 @@ import { pageData } from "../../../src/harness/report/page/PageData.ts"
 import * as RunTable from "../../../src/harness/report/RunTable.ts"
 import { countsFor, measures, runOf, summarise } from "../../../src/harness/report/Summary.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
-import { Settings } from "../../../src/node/gossip/Settings.ts"
+import { Settings } from "../../../src/node/api/Settings.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const scenario = { ...Scenario.defaults, node_count: 8, latency: 50, rate: 40, time_limit: 1000, quiet: 2000 }

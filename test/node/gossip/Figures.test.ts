@@ -5,7 +5,7 @@ import * as Layer from "effect/Layer"
 import * as TestClock from "effect/testing/TestClock"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
-import { Settings } from "../../../src/node/gossip/Settings.ts"
+import { Settings } from "../../../src/node/api/Settings.ts"
 import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
 
 it.effect.each([

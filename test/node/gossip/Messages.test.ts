@@ -4,7 +4,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
-import { Gossip, Request, Sent } from "../../../src/node/gossip/Messages.ts"
+import { Gossip, Request, Sent } from "../../../src/node/replication/Messages.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import type { Tagged } from "../../../src/node/protocol/Message.ts"
 import { Value, Values } from "../../../src/node/protocol/Value.ts"

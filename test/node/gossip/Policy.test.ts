@@ -11,7 +11,7 @@ import { layerRandom, TestNode } from "../../../src/harness/drivers/testing/Test
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { type Decision, Forwarding, type Policy, type Rumor } from "../../../src/node/gossip/Forwarding.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
-import { type Changes, Settings } from "../../../src/node/gossip/Settings.ts"
+import { type Changes, Settings } from "../../../src/node/api/Settings.ts"
 import type { Envelope, Outgoing, RawBody } from "../../../src/node/protocol/Wire.ts"
 import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import { NodeState } from "../../../src/node/runtime/step/State.ts"

@@ -29,7 +29,7 @@ export const isCurrent = (cluster: StepCluster, name: string): boolean => cluste
 
 /** Whether all these nodes have the same values. */
 export const hasConverged = (cluster: StepCluster, names: ReadonlyArray<string> = cluster.names): boolean =>
-  new Set(names.map((name) => JSON.stringify(cluster.state(name).store.digest))).size === 1
+  new Set(names.map((name) => JSON.stringify(cluster.state(name).gossip.store.digest))).size === 1
 
 /** Advances time until `isDone` holds; returns how many ms that took. */
 export const advanceUntil = (cluster: StepCluster, isDone: () => boolean, maxMs = 120_000): number => {

@@ -14,7 +14,7 @@ import {
   profileNames,
   profiles,
   Settings
-} from "../../../src/node/gossip/Settings.ts"
+} from "../../../src/node/api/Settings.ts"
 
 /** The settings that result from these environment variables. */
 const from = (env: Record<string, string>) =>

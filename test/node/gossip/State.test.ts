@@ -2,19 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Listed from "../../../src/node/gossip/data/Listed.ts"
-import * as Gossip from "../../../src/node/api/Gossip.ts"
-import * as Settings from "../../../src/node/gossip/Settings.ts"
+import { violations } from "../../../src/node/gossip/Component.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
-import { countSent, recover, type State, update } from "../../../src/node/gossip/State.ts"
+import { countSent, type State, update } from "../../../src/node/gossip/State.ts"
+import { recover, withGossip } from "../../../src/node/replication/State.ts"
 import { asGSet, GSet } from "../../../src/node/gossip/data/GSet.ts"
 import * as Unlisted from "../../../src/node/gossip/data/Unlisted.ts"
 import { initialState, snapshotState } from "./Steps.ts"
 import * as Sets from "./Sets.ts"
-
-const { violations = () => [] } = Gossip.component(
-  Settings.defaults,
-  Effect.runSync(Effect.provide(Peers, Peers.layer))
-)
 
 const values = (count: number) => Array.from({ length: count }, (_, index) => index)
 
@@ -41,7 +36,7 @@ const listing = (state: State, begin: number, fresh: ReadonlyArray<number>): Sta
 }
 
 /** A state of ten values, some of them unlisted. */
-const stateOf = (ranges: Ranges) => Effect.map(initialState(), (state) => withStore(state, storeOf(10), ranges))
+const stateOf = (ranges: Ranges) => Effect.map(initialState(), ({ gossip }) => withStore(gossip, storeOf(10), ranges))
 
 const range = (from: number, to: number) => ({ from, to })
 
@@ -143,13 +138,13 @@ describe("recover", () => {
     Effect.gen(function* () {
       const selection = yield* Peers
       const start = yield* initialState({ rounds: 4 })
-      const state = countSent(withStore(start, storeOf(10), [range(8, 10)]), 7)
-      const after = recover(state, selection)
+      const state = countSent(withStore(start.gossip, storeOf(10), [range(8, 10)]), 7)
+      const after = recover(withGossip(start, state), selection)
       assert.deepStrictEqual(
         snapshotState(after),
-        snapshotState(update(withStore(start, storeOf(10), []), { settings: state.settings, selection }))
+        snapshotState(withGossip(start, update(withStore(start.gossip, storeOf(10), []), { selection })))
       )
-      assert.deepStrictEqual(violations(state, after), [])
+      assert.deepStrictEqual(violations(state, after.gossip), [])
     }).pipe(Effect.provide(Peers.layer))
   )
 })

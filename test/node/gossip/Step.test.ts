@@ -6,8 +6,9 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
-import type { Request, Sent } from "../../../src/node/gossip/Messages.ts"
-import { update, violations } from "../../../src/node/gossip/State.ts"
+import type { Request, Sent } from "../../../src/node/replication/Messages.ts"
+import { violations } from "../../../src/node/gossip/State.ts"
+import { updateGossip } from "../../../src/node/replication/State.ts"
 import type { Input } from "../../../src/node/runtime/parts/Component.ts"
 import { names } from "../runtime/Cluster.ts"
 import { assertRepeatable, initialState, snapshotState, takeStep, walk } from "./Steps.ts"
@@ -57,10 +58,10 @@ describe("the step of gossip", () => {
 
   it.effect("gossip_stats reports no messages per operation when there were no operations", () =>
     Effect.gen(function* () {
-      const state = update(yield* initialState(), { statistics: { broadcasts: 0, gossipSent: 4 } })
+      const state = updateGossip(yield* initialState(), { statistics: { broadcasts: 0, gossipSent: 4 } })
       const { after, outputs } = takeStep(state, received({ type: "gossip_stats" }), env, "seed")
-      assert.strictEqual(after.store, state.store)
-      assert.deepStrictEqual(after.statistics, state.statistics)
+      assert.strictEqual(after.gossip.store, state.gossip.store)
+      assert.deepStrictEqual(after.gossip.statistics, state.gossip.statistics)
       assert.deepStrictEqual(outputs, [
         {
           _tag: "Reply",
@@ -78,7 +79,7 @@ describe("the step of gossip", () => {
 
   it.effect("gossip_stats divides messages by operations", () =>
     Effect.gen(function* () {
-      const state = update(yield* initialState(), { statistics: { broadcasts: 4, gossipSent: 6 } })
+      const state = updateGossip(yield* initialState(), { statistics: { broadcasts: 4, gossipSent: 6 } })
       const { outputs } = takeStep(state, received({ type: "gossip_stats" }), env, "seed")
       const [answer] = outputs
       assert.include(answer?._tag === "Reply" ? answer.body : {}, { type: "gossip_stats_ok", messages_per_op: 1.5 })
@@ -102,7 +103,9 @@ describe("in random runs of the step of gossip", () => {
     Effect.gen(function* () {
       const broken = (yield* walks)
         .flat()
-        .flatMap(({ after, before, seed }) => violations(before, after).map((violation) => `${seed}: ${violation}`))
+        .flatMap(({ after, before, seed }) =>
+          violations(before.gossip, after.gossip).map((violation) => `${seed}: ${violation}`)
+        )
       assert.deepStrictEqual(broken, [])
     })
   )

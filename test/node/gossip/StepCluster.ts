@@ -10,7 +10,7 @@ import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
 import * as Hosts from "../../../src/node/gossip/Hosts.ts"
-import { Request, Sent } from "../../../src/node/gossip/Messages.ts"
+import { Request, Sent } from "../../../src/node/replication/Messages.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import {
@@ -20,10 +20,10 @@ import {
   recover,
   type State,
   type Step,
-  update
-} from "../../../src/node/gossip/State.ts"
+  updateGossip
+} from "../../../src/node/replication/State.ts"
 import { asGSet, GSet } from "../../../src/node/gossip/data/GSet.ts"
-import * as Protocol from "../../../src/node/gossip/transitions/Protocol.ts"
+import * as Protocol from "../../../src/node/replication/Protocol.ts"
 import type { Env, Input } from "../../../src/node/runtime/parts/Component.ts"
 import type { Link } from "../../../src/node/runtime/cluster/Link.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
@@ -280,7 +280,7 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
     /** Loads values into a node, as a journal replay would. */
     load: (name: string, values: ReadonlyArray<Value>): void => {
       const node = nodeOf(name)
-      node.state = update(node.state, { store: node.state.store.merge(values, Infinity).replica })
+      node.state = updateGossip(node.state, { store: node.state.gossip.store.merge(values, Infinity).replica })
     },
     /** Gives a node a membership update from its transport, with changes to its link. */
     announce: (name: string, members: ReadonlyArray<string> = allNodes, changes: Partial<Link> = {}): void => {
@@ -325,7 +325,9 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
     known: (name: string): ReadonlyArray<string> => {
       const thirdPartyPeer = thirdPartyPeers.get(name)
       return (
-        thirdPartyPeer === undefined ? asGSet(nodeOf(name).state.store).slice().map(key) : [...thirdPartyPeer.keys()]
+        thirdPartyPeer === undefined
+          ? asGSet(nodeOf(name).state.gossip.store).slice().map(key)
+          : [...thirdPartyPeer.keys()]
       ).toSorted()
     },
     /** The messages that were sent at or after a time, in ms of the test's time. */

@@ -7,11 +7,12 @@ import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Digest from "../../../src/node/gossip/data/Digest.ts"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
-import type { Request, Sent } from "../../../src/node/gossip/Messages.ts"
+import type { Request, Sent } from "../../../src/node/replication/Messages.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Reconciliation from "../../../src/node/gossip/data/Reconciliation.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
-import { digestAsOf, initial, type State } from "../../../src/node/gossip/State.ts"
+import { digestAsOf } from "../../../src/node/gossip/State.ts"
+import { initial, type State } from "../../../src/node/replication/State.ts"
 import * as Iblt from "../../../src/node/gossip/data/Iblt.ts"
 import { asGSet, GSet } from "../../../src/node/gossip/data/GSet.ts"
 import type { Env, Input } from "../../../src/node/runtime/parts/Component.ts"
@@ -53,18 +54,20 @@ export const takeStep = (before: State, input: Input<Request>, env: Omit<Env, "r
 }
 
 /** A snapshot of a state, as data that compares by content. */
-export const snapshotState = (state: State) => ({
+export const snapshotState = ({ gossip, ...state }: State) => ({
   ...state,
+  ...gossip,
+  options: state.options,
   // A Chunk caches its array, so equal ones may differ inside.
-  unlisted: JSON.stringify(state.unlisted),
-  unforwarded: JSON.stringify(state.unforwarded),
-  decided: JSON.stringify(state.decided),
-  publishing: JSON.stringify(state.publishing),
-  meetings: JSON.stringify(state.meetings),
+  unlisted: JSON.stringify(gossip.unlisted),
+  unforwarded: JSON.stringify(gossip.unforwarded),
+  decided: JSON.stringify(gossip.decided),
+  withheld: JSON.stringify(gossip.withheld),
+  meetings: JSON.stringify(gossip.meetings),
   store: {
-    values: asGSet(state.store).slice(),
-    printed: asGSet(state.store).printed().print(),
-    digest: state.store.digest
+    values: asGSet(gossip.store).slice(),
+    printed: asGSet(gossip.store).printed().print(),
+    digest: gossip.store.digest
   }
 })
 
@@ -124,7 +127,7 @@ type Generators = ReturnType<typeof generators>
 const asOf = (state: State, now: number, { below, pick, values }: Generators): Digest.AsOf => {
   const up_to = now - below(400) + pick([0, 0, 100_000_000, -1000])
   const { count, sum } = pick([
-    digestAsOf(state, up_to) ?? Sets.digestOf([]),
+    digestAsOf(state.gossip, up_to) ?? Sets.digestOf([]),
     Sets.setOf(values()).digest,
     { count: below(50) - 5, sum: below(2 ** 52) }
   ])
@@ -169,7 +172,7 @@ const draw = (
     case "compare":
       return { type: "gossip", kind, confirmed: asOf(state, now, random) }
     case "gossip_sketch": {
-      const theirs = Sets.addTo(pick([GSet.empty, asGSet(state.store)]), values()).slice()
+      const theirs = Sets.addTo(pick([GSet.empty, asGSet(state.gossip.store)]), values()).slice()
       // An IBLT of three cells seldom decodes.
       const cells = Iblt.make(theirs.map(Digest.hash), 3)
       const summary = pick([
@@ -177,14 +180,14 @@ const draw = (
         { type: kind, kind: "sketch" as const, part: 0, parts: 1, cells }
       ])
       // Sometimes several peers report the same difference.
-      const known = state.repair.groups.map(({ confirmed }) => confirmed)
+      const known = state.gossip.repair.groups.map(({ confirmed }) => confirmed)
       return { ...summary, confirmed: pick([undefined, asOf(state, now, random), ...known]) }
     }
     case "gossip_repair":
       return {
         type: kind,
         messages: values(),
-        want: [...asGSet(state.store).slice(below(20)), ...values()].map(Digest.hash)
+        want: [...asGSet(state.gossip.store).slice(below(20)), ...values()].map(Digest.hash)
       }
     case "configure":
       return pick<Request>([

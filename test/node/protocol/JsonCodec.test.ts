@@ -15,7 +15,7 @@ import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.
 import * as Script from "../../../src/harness/search/Script.ts"
 import { toSimulated } from "../../../src/harness/search/Validation.ts"
 import * as Workload from "../../../src/harness/workload/Workload.ts"
-import * as GossipMessages from "../../../src/node/gossip/Messages.ts"
+import * as GossipMessages from "../../../src/node/replication/Messages.ts"
 import * as KeyValue from "../../../src/node/kv/KeyValue.ts"
 import * as Library from "../../../src/index.ts"
 import * as Status from "../../../src/node/api/Status.ts"

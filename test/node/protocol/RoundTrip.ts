@@ -1,7 +1,8 @@
 /** The round trip of a message: encoded, printed, parsed and decoded. */
 import { assert } from "@effect/vitest"
 import * as Schema from "effect/Schema"
-import * as Gossip from "../../../src/node/gossip/Messages.ts"
+import * as Base from "../../../src/node/gossip/Messages.ts"
+import * as Gossip from "../../../src/node/replication/Messages.ts"
 import * as Broadcast from "../../../src/node/protocol/Broadcast.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Wire from "../../../src/node/protocol/Wire.ts"
@@ -19,12 +20,12 @@ export const members = [
   Broadcast.Read,
   Broadcast.ReadOk,
   Gossip.Gossip,
-  Gossip.GossipSketch,
-  Gossip.GossipRepair,
-  Gossip.GossipStats,
-  Gossip.GossipStatsOk,
-  Gossip.Configure,
-  Gossip.ConfigureOk
+  Base.GossipSketch,
+  Base.GossipRepair,
+  Base.GossipStats,
+  Base.GossipStatsOk,
+  Base.Configure,
+  Base.ConfigureOk
 ] as const
 export const Body = Message.union(...members)
 export type Body = typeof Body.Type

@@ -69,15 +69,15 @@ export const nodeOf = Effect.fnUntraced(function* ({ heedsTopology, profile }: t
     return {
       ...rest,
       suspendedUntilMs: [...state.suspendedUntilMs],
-      read: print(asGSet(known.store).printed()),
-      digest: known.store.digest,
+      read: print(asGSet(known.gossip.store).printed()),
+      digest: known.gossip.store.digest,
       // A Chunk caches its array, so equal ones may differ inside.
-      unlisted: JSON.stringify(known.unlisted),
-      settings: known.settings,
-      statistics: known.statistics,
-      meetings: JSON.stringify(known.meetings),
-      repair: known.repair,
-      peers: [1, 2, 3].map((count) => known.selection.take(count, undefined, env)[0]),
+      unlisted: JSON.stringify(known.gossip.unlisted),
+      settings: known.gossip.settings,
+      statistics: known.gossip.statistics,
+      meetings: JSON.stringify(known.gossip.meetings),
+      repair: known.gossip.repair,
+      peers: [1, 2, 3].map((count) => known.gossip.selection.take(count, undefined, env)[0]),
       dice: Slices.get(slices, dice)
     }
   }

@@ -25,7 +25,7 @@ it.each<readonly [string, Request, string | number]>([
   (sender, request, expected) => {
     const map = new ScriptedMap()
     map.put("held", 1)
-    map.state = { ...map.state, gossip: { ...map.state.gossip, initialSync: begun } }
+    map.state = { ...map.state, replication: { ...map.state.replication, initialSync: begun } }
     const reply = map.receive(atInbox(sender, "_INBOX.1"), request).find(({ to }) => to === "client")
     assert.strictEqual(reply?.["code"] ?? reply?.["type"], expected)
   }

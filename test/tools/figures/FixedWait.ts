@@ -6,8 +6,9 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
-import { Settings } from "../../../src/node/gossip/Settings.ts"
-import type { State } from "../../../src/node/gossip/State.ts"
+import { Settings } from "../../../src/node/api/Settings.ts"
+import { updateMeetings } from "../../../src/node/gossip/State.ts"
+import { type State, withGossip } from "../../../src/node/replication/State.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Markdown from "../tables/Markdown.ts"
 import * as Rows from "./Rows.ts"
@@ -18,7 +19,7 @@ const withFixedWait = (waitMs: number) =>
   Layer.unwrap(
     Effect.gen(function* () {
       const gossip = Gossip.component(yield* Settings, yield* Peers)
-      const fixed = (state: State): State => ({ ...state, meetings: { ...state.meetings, waitMs } })
+      const fixed = (state: State): State => withGossip(state, updateMeetings(state.gossip, { waitMs }))
       return Component.layer({
         ...gossip,
         initial: fixed(gossip.initial),

@@ -4,7 +4,7 @@
 import { connect, type Socket } from "node:net"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
-import { maxWaiting } from "../../../src/node/gossip/LongPolls.ts"
+import { maxWaiting } from "../../../src/node/replication/LongPolls.ts"
 import { connectNats, subjectOf } from "../service/Nodes.ts"
 import { indices, loopback } from "../service/Processes.ts"
 

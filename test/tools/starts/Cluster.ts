@@ -49,7 +49,7 @@ export class Machine {
   }
 
   get keyCount(): number {
-    return mapIn(this.state)?.store.size ?? 0
+    return mapIn(this.state)?.gossip.store.size ?? 0
   }
 }
 

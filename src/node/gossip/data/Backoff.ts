@@ -62,16 +62,6 @@ export const increase = (backoff: Backoff, nowMs: number, baseMs: number): Backo
   return { factor, dueMs: factor > backoff.factor ? dueMs : Math.min(backoff.dueMs, dueMs), peerSeenMs: nowMs }
 }
 
-/**
- * This node's digest, or an equal digest, has been published to all nodes. The interval is then twice the base and
- * grows no further, because nodes need frequent digests to renew their leases.
- */
-export const afterPublish = (nowMs: number, baseMs: number): Backoff => ({
-  factor: 2,
-  dueMs: nowMs + 2 * baseMs,
-  peerSeenMs: nowMs
-})
-
 /** Records that a message from some peer has arrived. */
 export const markPeerSeen = ({ dueMs, factor }: Backoff, nowMs: number): Backoff => ({
   factor,

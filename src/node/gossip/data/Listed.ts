@@ -4,7 +4,7 @@
  * The present digests of two busy nodes always differ, because of the items in flight. So nodes compare only the items
  * that were listed up to some past time, which is so long ago that all those lists have arrived. A difference then
  * means that a message was lost. If several meetings list the same item, the earliest meeting counts, in whatever order
- * the lists arrive. A publish counts as a meeting.
+ * the lists arrive.
  *
  * The digest as of a time is the digest of all listed items, minus the items of the meetings after that time. So only
  * recent meetings need to be kept.

@@ -30,7 +30,7 @@ export interface Page {
   readonly omitted: ReadonlyArray<string>
 }
 
-/** A page takes some tens of ms to process, and a tenth of a second on a link of 10 Mbit/s. */
+/** A page takes some tens of ms to process, and a tenth of a second at 10 Mbit/s. */
 const maxPageBytes = 128 * 1024
 const maxPageValues = 4096
 

@@ -2,8 +2,8 @@
  * What gossip replicates: a CRDT whose state is made of items. An item is a JSON value that can be merged on its own,
  * whichever other items have arrived. So items may be lost, duplicated and reordered.
  *
- * Forwarding, publishing, meetings and repair know a replica by this interface alone. They do not know what its items
- * mean, nor whether one item makes another obsolete.
+ * Forwarding, meetings and repair know a replica by this interface alone. They do not know what its items mean,
+ * nor whether one item makes another obsolete.
  */
 import type { Value } from "../../protocol/Value.ts"
 import type { Digest } from "./Digest.ts"

@@ -40,10 +40,6 @@ export interface Transfer {
   readonly omitted: ReadonlyArray<string> | undefined
   /** Whether this node has dropped items for lack of memory. */
   readonly hasDropped: boolean
-  /** Whether the peer was up to date at every page. */
-  readonly isPeerCurrent: boolean
-  /** Whether the peer had finished its initial sync at every page. */
-  readonly isPeerSynced: boolean
 }
 
 /** A step merges this many removals. */
@@ -59,16 +55,14 @@ export const begin = (baseline: Replica): Transfer => ({
   baseline,
   missing: Chunk.empty(),
   omitted: undefined,
-  hasDropped: false,
-  isPeerCurrent: true,
-  isPeerSynced: true
+  hasDropped: false
 })
 
 /** Whether an item of a page is a removal, and so must be held back. */
 export const isRemoval = ({ baseline }: Transfer, item: Value): boolean => baseline.removals?.isRemoval(item) === true
 
 /** Records a page, and holds back its removals. The caller has already merged the page's other items. */
-export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged, isSynced: boolean): Transfer => {
+export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged): Transfer => {
   const { covered, digest, messages, omitted = 0, omitted_labels = [], splits } = page
   const labels = [...omitted_labels, ...dropped.map((item) => replica.labelOf(item))]
   const missing = labels.filter((label) => transfer.baseline.removals?.holds(label) === true)
@@ -77,15 +71,12 @@ export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Me
     buckets: [...splits.flatMap((split) => Pages.differing(replica, split)), ...transfer.buckets.slice(covered || 1)],
     pages: transfer.pages + 1,
     snapshot: digest,
-    // If the peer finishes its initial sync during the transfer, it has more items than its earlier pages showed.
-    isTorn: transfer.isTorn || page.torn === true || (isSynced && !transfer.isPeerSynced),
+    isTorn: transfer.isTorn || page.torn === true,
     removals: Chunk.appendAll(transfer.removals, Chunk.fromIterable(removals)),
     baseline: transfer.baseline,
     missing: Chunk.appendAll(transfer.missing, Chunk.fromIterable(missing)),
     omitted: omitted === 0 ? transfer.omitted : (transfer.omitted ?? []).concat(omitted_labels),
-    hasDropped: transfer.hasDropped || dropped.length > 0,
-    isPeerCurrent: transfer.isPeerCurrent && page.current,
-    isPeerSynced: transfer.isPeerSynced && isSynced
+    hasDropped: transfer.hasDropped || dropped.length > 0
   }
 }
 

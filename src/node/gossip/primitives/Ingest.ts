@@ -1,10 +1,11 @@
 /**
  * Merges items into the replica, and records how far they have spread.
  *
- * An item is *listed* once it has been sent to all nodes, in a host's list or in a publish. Until then it is
- * *unlisted*, and the node brings it to meetings. A node that takes no part in meetings tracks no item as unlisted,
- * because it relies on forwarding and anti-entropy alone.
+ * An item is *listed* once it has been sent to all nodes, in a host's list. Until then it is *unlisted*, and the node
+ * brings it to meetings. A node that takes no part in meetings tracks no item as unlisted, because it relies on
+ * forwarding and anti-entropy alone.
  */
+import * as Chunk from "effect/Chunk"
 import * as Metric from "effect/Metric"
 import type { Env } from "../../runtime/parts/Component.ts"
 import * as Output from "../../runtime/contract/Output.ts"
@@ -15,6 +16,7 @@ import * as Listed from "../data/Listed.ts"
 import { type Item, type Merged, toRetained } from "../data/Replica.ts"
 import * as Unlisted from "../data/Unlisted.ts"
 import { type State, update, updateMeetings, updateRepair } from "../State.ts"
+import type { Step } from "../Step.ts"
 import * as Schedule from "./Schedule.ts"
 
 /** The state after a merge, and what the merge has found. */
@@ -49,9 +51,23 @@ export const maxHeapBytesFor = (state: State, sender: "client" | "peer"): number
   sender === "peer" ? maxPeerHeapBytes(state) : Infinity
 
 /** Merges items, without marking them as listed or unlisted. */
-export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
+const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
   const merged = before.store.merge(values, maxHeapBytesFor(before, sender))
   return [accept(before, merged), merged]
+}
+
+/** Stores a client's values, and leaves it to the caller to send the new ones. See `Controls.withholdsWrites`. */
+export const storeWithheld = (before: State, values: ReadonlyArray<Value>): Step => {
+  const [state, { fresh }] = merge(before, values, "client")
+  if (fresh.length === 0) return [state, []]
+  const withheld = Chunk.appendAll(state.withheld, Chunk.fromIterable(fresh))
+  return [update(state, { withheld }), [{ _tag: "WriteStored", items: fresh }]]
+}
+
+/** Records that the caller has sent the withheld items to all nodes, as the list of a meeting that began at `beginMs`. */
+export const listWithheld = (state: State, beginMs: number): State => {
+  const listed = Listed.add(state.meetings.listed, beginMs, Chunk.toReadonlyArray(state.withheld), new Set())
+  return updateMeetings(update(state, { withheld: Chunk.empty() }), { listed })
 }
 
 /** Marks new items as unlisted, and schedules them for the next meeting that does not begin before `notBeforeMs`. */

@@ -31,5 +31,5 @@ export const meetingsPerComparison = 1.25
 export const repairs = ({ settings }: State): boolean => settings.repair_interval_ms > 0
 
 /** The interval between digest comparisons, before any backoff. */
-export const comparisonIntervalMs = ({ publishing, settings }: State): number =>
-  Math.max(settings.repair_interval_ms, meetingsPerComparison * settings.meeting_ms) * (1 + publishing.jitter)
+export const comparisonIntervalMs = ({ controls, settings }: State): number =>
+  Math.max(settings.repair_interval_ms, meetingsPerComparison * settings.meeting_ms) * (1 + controls.jitter)

@@ -3,10 +3,9 @@
  * Pull.ts then repair the difference.
  *
  * Two nodes compare digests of the items that were listed up to the same past time. Items in flight do not count, so a
- * difference means that a message was lost. A digest reaches a peer in one of three ways:
+ * difference means that a message was lost. A digest reaches a peer in one of two ways:
  * - Every list has its host's digest. So while values spread by meetings, comparing costs no extra message.
  * - Otherwise a node sends its digest to a random peer from time to time.
- * - A node that publishes sends its digest to all nodes, unless it has recently received an equal digest.
  *
  * A node does not answer a digest that equals its own.
  */
@@ -17,11 +16,9 @@ import * as Backoff from "../data/Backoff.ts"
 import * as Digest from "../data/Digest.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipOffer, send } from "../Messages.ts"
-import { andThen, digestAsOf, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
-import * as Freshness from "../replication/Freshness.ts"
-import * as Delivery from "../replication/Delivery.ts"
-import * as Outbound from "../primitives/Outbound.ts"
-import * as Pull from "../replication/Pull.ts"
+import { digestAsOf, type PullTarget, type State, update, updateRepair } from "../State.ts"
+import { type Fact, type Step } from "../Step.ts"
+import * as Pull from "./Pull.ts"
 import * as Schedule from "../primitives/Schedule.ts"
 import * as Sketches from "./Sketches.ts"
 
@@ -31,7 +28,7 @@ const waitsUntilSettled = 2.2
 /** Records that a message from some peer has arrived. */
 export const markPeerSeen = (state: State): State => {
   const { backoff } = state.repair
-  return backoff === undefined
+  return backoff === undefined || backoff.peerSeenMs === state.clock.timeMs
     ? state
     : updateRepair(state, { backoff: Backoff.markPeerSeen(backoff, state.clock.timeMs) })
 }
@@ -45,9 +42,9 @@ export const markPeerSeen = (state: State): State => {
  */
 export const settledDigest = (state: State, nowMs: number, waitedMs = 0): Digest.AsOf | undefined => {
   if (!Schedule.repairs(state) || Pull.isTransferring(state)) return undefined
-  const { meetings, settings } = state
-  // A node that publishes holds no meetings in which it could measure the latency.
-  const measuredMs = publishAddress(state) === undefined ? meetings.waitMs : undefined
+  const { controls, meetings, settings } = state
+  // Withheld items go to no meeting in which the node could measure the latency.
+  const measuredMs = controls.withholdsWrites ? undefined : meetings.waitMs
   // With attendance below 1 hosts wait for a shorter time, but their lists take as long as ever.
   const lagMs = (waitsUntilSettled * Math.max(waitedMs, measuredMs ?? Wait.initialWaitMs)) / settings.attendance ** 2
   return digestAsOf(state, Math.floor(nowMs - lagMs))
@@ -72,120 +69,101 @@ export const onListCompared = (state: State): State => {
 const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | undefined =>
   up_to > state.clock.timeMs ? undefined : digestAsOf(state, up_to)
 
-/** Records that a peer's digest equals this node's, so each node has all that the other had listed. */
-const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): State =>
-  Delivery.onEqualDigest(Freshness.markEqual(state, peer, ours), peer, env)
+/** Sends an IBLT, if the replica has one. Otherwise the node with fewer items pulls. */
+const beginRepair = (state: State, ours: Digest.AsOf, theirs: Digest.AsOf, peer: NodeId, isHost: boolean): Step => {
+  if (state.store.iblt !== undefined && !state.controls.prefersPull) {
+    // A node that has switched from IBLTs to a pull repairs with no other peer until that pull ends.
+    if (state.pull !== undefined && state.pull.peer !== peer) return [state, []]
+    return isHost
+      ? Sketches.begin(state, peer, 0, ours)
+      : Sketches.begin(state, peer, Math.abs(ours.count - theirs.count))
+  }
+  if (ours.count > theirs.count) return [state, [send(peer, { type: "gossip_offer", up_to: ours.up_to })]]
+  return [state, [{ _tag: "StartPull", target: { peer, upToMs: ours.up_to, mayOffer: true } }]]
+}
 
-/**
- * Starts a repair because two digests differ. With a link, the node with fewer items pulls. A set without a link sends
- * an IBLT instead, which takes fewer round trips.
- */
-const startRepair = (
-  before: State,
-  ours: Digest.AsOf,
-  theirs: Digest.AsOf,
-  peer: NodeId,
-  isHost: boolean,
-  env: Env
-): Step => {
-  const state = ours.count > theirs.count ? before : Freshness.markBehind(before, peer, theirs.up_to)
-  const { clock, link, repair, store } = state
-  if (!Schedule.repairs(state) || Pull.isTransferring(state) || clock.timeMs < repair.busyUntilMs) return [state, []]
+/** Two digests differ. The node begins a repair, unless one is under way. */
+const onDifference = (state: State, ours: Digest.AsOf, theirs: Digest.AsOf, peer: NodeId, isHost: boolean): Step => {
+  const facts: ReadonlyArray<Fact> = ours.count > theirs.count ? [] : [{ _tag: "PeerAhead", peer, upToMs: ours.up_to }]
+  const isBusy = Pull.isTransferring(state) || state.clock.timeMs < state.repair.busyUntilMs
+  if (!Schedule.repairs(state) || isBusy) return [state, facts]
+  const [next, outputs] = beginRepair(state, ours, theirs, peer, isHost)
   const note = Output.note(
     `differs from ${isHost ? "host " : ""}${peer}: ${ours.count} values here, ${theirs.count} there`
   )
-  const started = (): Step => {
-    if (store.iblt !== undefined && link === undefined) {
-      // A node that has switched from IBLTs to a pull repairs with no other peer until that pull ends.
-      if (state.pulls.active !== undefined && state.pulls.active.peer !== peer) return [state, []]
-      return isHost
-        ? Sketches.begin(state, peer, 0, ours)
-        : Sketches.begin(state, peer, Math.abs(ours.count - theirs.count))
-    }
-    if (ours.count > theirs.count) return [state, [send(peer, { type: "gossip_offer", up_to: ours.up_to })]]
-    return Pull.enqueue(state, { peer, upToMs: ours.up_to, mayOffer: true }, env)
-  }
-  return andThen(started(), (next) => [next, [note]])
+  return [next, [...facts, ...outputs, note]]
 }
 
 /** Compares this node's digest with the digest in a host's list. */
-export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId, env: Env): Step => {
+export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId): Step => {
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
-  return Digest.equals(ours, theirs)
-    ? [onListCompared(markEqual(state, ours, host, env)), []]
-    : startRepair(state, ours, theirs, host, true, env)
+  if (!Digest.equals(ours, theirs)) return onDifference(state, ours, theirs, host, true)
+  return [onListCompared(state), [{ _tag: "DigestEqual", peer: host, upToMs: ours.up_to, via: "list" }]]
 }
 
 /** `gossip` of kind `compare`: an equal digest makes this node back off; a different one starts a repair. */
-export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: Env): Step => {
-  if (!Schedule.repairs(state)) return [state, []]
-  // The node pulls instead of comparing in two cases, because a pull needs no common time:
-  // - The digest took longer to arrive than a lease lasts. It shows only that its sender's writes are late too.
-  // - The two clocks are more than a day apart, so the nodes never agree on a time.
-  const isLate = Freshness.isLate(state, theirs.up_to)
-  if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined) {
-    return Pull.enqueue(Freshness.markIfLate(state, peer, theirs.up_to), { peer, mayOffer: true }, env)
-  }
-  const ours = counterpartOf(state, theirs)
+export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId): Step => {
+  const ours = Schedule.repairs(state) ? counterpartOf(state, theirs) : undefined
   if (ours === undefined) return [state, []]
-  if (!Digest.equals(ours, theirs)) return startRepair(state, ours, theirs, peer, false, env)
-  const { backoff } = state.repair
-  if (backoff === undefined) return [state, []]
-  const nowMs = state.clock.timeMs
-  const baseMs = Schedule.comparisonIntervalMs(state)
-  // After an equal published digest, a node postpones publishing its own. The first node of the membership does not.
-  // Otherwise the gap between digests would grow by the latency of the peer's digest, and all nodes would need to renew
-  // their leases at once.
-  const published = env.nodes[0] === env.self ? backoff : Backoff.afterPublish(nowMs, baseMs)
-  const next = publishAddress(state) === undefined ? Backoff.increase(backoff, nowMs, baseMs) : published
-  return [updateRepair(markEqual(state, ours, peer, env), { backoff: next }), []]
+  if (!Digest.equals(ours, theirs)) return onDifference(state, ours, theirs, peer, false)
+  if (state.repair.backoff === undefined) return [state, []]
+  const backoff = Backoff.increase(state.repair.backoff, state.clock.timeMs, Schedule.comparisonIntervalMs(state))
+  return [updateRepair(state, { backoff }), [{ _tag: "DigestEqual", peer, upToMs: ours.up_to, via: "compare" }]]
 }
 
 /**
- * `gossip_offer`: pulls from the sender. An offer without `up_to` may be the result of the sender's own pull from this
- * node. So this node makes no offer in return, or the two could invite each other for ever.
+ * The pull that an offer asks for. An offer without `up_to` may be the result of the sender's own pull from this node.
+ * So this node makes no offer in return, or the two could invite each other for ever.
  */
-export const onOffer = (state: State, { ack, up_to }: typeof GossipOffer.Type, peer: NodeId, env: Env): Step =>
-  (ack === undefined ? Schedule.repairs(state) : Delivery.mayAcknowledge(state))
-    ? Pull.enqueue(state, { peer, upToMs: up_to, ackId: ack, mayOffer: up_to !== undefined }, env)
-    : [state, []]
+export const targetOf = ({ up_to }: typeof GossipOffer.Type, peer: NodeId): PullTarget => ({
+  peer,
+  upToMs: up_to,
+  mayOffer: up_to !== undefined
+})
+
+/** `gossip_offer`: pulls from the sender. */
+export const onOffer = (state: State, offer: typeof GossipOffer.Type, peer: NodeId): Step => [
+  state,
+  Schedule.repairs(state) ? [{ _tag: "StartPull", target: targetOf(offer, peer) }] : []
+]
 
 /**
- * Schedules a comparison at once, because the members have changed, and perhaps a partition has healed. Among nodes
- * that publish, only the first of the membership compares at once. The others wait for a random share of the interval.
+ * Schedules a comparison at once, or after the node's jitter, because the members have changed, and perhaps a partition
+ * has healed.
  */
-export const compareNow = (before: State, env: Env): State => {
-  const waitsForFirst = publishAddress(before) !== undefined && env.nodes[0] !== env.self
-  const jitter = waitsForFirst ? (1 + env.random.nextDoubleUnsafe()) / 4 : 0
-  const state = update(before, { publishing: { ...before.publishing, jitter } })
+export const compareNow = (state: State): State => {
   const baseMs = Schedule.comparisonIntervalMs(state)
-  return updateRepair(state, { backoff: Backoff.startWithin(state.clock.timeMs, baseMs, jitter * baseMs) })
+  return updateRepair(state, {
+    backoff: Backoff.startWithin(state.clock.timeMs, baseMs, state.controls.jitter * baseMs)
+  })
 }
 
 /** When the next comparison is due, in ms of the meeting clock. `awakeMs` is when the node woke, by that clock. */
 export const dueMs = (state: State, awakeMs: number): number =>
   Schedule.repairs(state) ? (state.repair.backoff?.dueMs ?? awakeMs + Schedule.comparisonIntervalMs(state)) : Infinity
 
-/** Sends this node's digest, if a comparison is due. */
+/** Whether it is time to send this node's digest. */
+export const isDue = (state: State): boolean =>
+  Schedule.repairs(state) && (state.repair.backoff?.dueMs ?? -Infinity) <= state.clock.timeMs
+
+/** Sends this node's digest to these peers. `backoff` has the time of the next comparison. */
+export const sendDigest = (state: State, peers: ReadonlyArray<NodeId>, backoff: Backoff.Backoff): Step => {
+  const confirmed = settledDigest(state, state.clock.timeMs)
+  const outputs =
+    confirmed === undefined ? [] : peers.map((peer) => send(peer, { type: "gossip", kind: "compare", confirmed }))
+  return [updateRepair(state, { backoff, host: undefined }), outputs]
+}
+
+/** Sends this node's digest to a random peer, if a comparison is due. */
 export const onTick = (state: State, env: Env): Step => {
-  const { clock, link, repair } = state
-  if (!Schedule.repairs(state) || (repair.backoff?.dueMs ?? -Infinity) > clock.timeMs) return [state, []]
+  if (!isDue(state)) return [state, []]
+  const { clock, repair } = state
   const baseMs = Schedule.comparisonIntervalMs(state)
-  const all = env.nodes.length > 1 ? publishAddress(state) : undefined
-  const toOne =
+  const backoff =
     repair.backoff === undefined
       ? Backoff.start(clock.timeMs, baseMs)
       : Backoff.onSent(repair.backoff, clock.timeMs, baseMs)
-  const backoff = all === undefined ? toOne : Backoff.afterPublish(clock.timeMs, baseMs)
-  // During discovery, a published digest could reach an unknown peer that lacks this component and would answer with an
-  // error. So the digest goes to each known peer separately, because they need it to renew their leases.
-  const [peers, selection] =
-    all === undefined
-      ? state.selection.take(1, undefined, env)
-      : [link?.isDiscovered === false ? Outbound.peersOf(env) : [all], state.selection]
-  const confirmed = link?.isConnected === false ? undefined : settledDigest(state, clock.timeMs)
-  const outputs =
-    confirmed === undefined ? [] : peers.map((peer) => send(peer, { type: "gossip", kind: "compare", confirmed }))
-  return [updateRepair(update(state, { selection }), { backoff, host: undefined }), outputs]
+  const [peers, selection] = state.selection.take(1, undefined, env)
+  return sendDigest(update(state, { selection }), peers, backoff)
 }

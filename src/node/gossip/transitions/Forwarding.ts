@@ -15,8 +15,8 @@ import * as MeetingClock from "../data/MeetingClock.ts"
 import type { Merged } from "../data/Replica.ts"
 import * as Fanout from "../Fanout.ts"
 import { type Forward, headerField } from "../Messages.ts"
-import { andThen, type State, type Step, type Unforwarded, update } from "../State.ts"
-import * as Delivery from "../replication/Delivery.ts"
+import { type State, type Unforwarded, update } from "../State.ts"
+import { andThen, type Step } from "../Step.ts"
 import * as Ingest from "../primitives/Ingest.ts"
 import * as Outbound from "../primitives/Outbound.ts"
 import * as Policy from "./Policy.ts"
@@ -78,15 +78,14 @@ const maxHeapBytesFor = (state: State, sender: NodeId | undefined): number =>
   Ingest.maxHeapBytesFor(state, sender === undefined ? "client" : "peer")
 
 /**
- * Takes the result of a merge into the state, and books the new values for a meeting. It also tracks the delivery of a
- * client's values, and counts the duplicates among a peer's values.
+ * Takes the result of a merge into the state, and books the new values for a meeting. It also reports a client's new
+ * values, and counts the duplicates among a peer's values.
  */
 const record = (before: State, merged: Merged, { notBeforeMs, sender }: TimedRumor, env: Env): Step => {
-  const stored = Ingest.accept(before, merged)
-  const duplicates = sender === undefined ? [] : Ingest.countDuplicates(merged)
-  if (merged.fresh.length === 0) return [stored, duplicates]
-  const tracked = sender === undefined ? Delivery.track(stored, merged.fresh, env) : stored
-  return [Ingest.markUnlisted(tracked, merged.fresh, notBeforeMs, env), duplicates]
+  const { fresh } = merged
+  const state = Ingest.markUnlisted(Ingest.accept(before, merged), fresh, notBeforeMs, env)
+  if (sender !== undefined) return [state, Ingest.countDuplicates(merged)]
+  return [state, fresh.length === 0 ? [] : [{ _tag: "WriteStored", items: fresh }]]
 }
 
 /**
@@ -96,9 +95,9 @@ const record = (before: State, merged: Merged, { notBeforeMs, sender }: TimedRum
 const forwardOrHold = (state: State, batch: Unforwarded, env: Env): Step =>
   env.more === true || state.unforwarded.length > 0
     ? [update(state, { unforwarded: [...state.unforwarded, batch] }), []]
-    : forward(state, batch, env)
+    : forward(state, batch)
 
-const forward = (state: State, { header, items, sendTo, untilMs }: Unforwarded, env: Env): Step => {
+const forward = (state: State, { header, items, sendTo, untilMs }: Unforwarded): Step => {
   const until = untilMs <= MeetingClock.horizonMs ? { until: untilMs } : {}
   const bodyOf = (values: ReadonlyArray<Value>): Forward => ({
     type: "gossip",
@@ -107,7 +106,7 @@ const forward = (state: State, { header, items, sendTo, untilMs }: Unforwarded, 
     ...until,
     ...headerField(header)
   })
-  return Outbound.sendItems(state, sendTo, Chunk.toReadonlyArray(items), env, bodyOf, Batches.headerBytes(header))
+  return Outbound.sendItems(state, sendTo, Chunk.toReadonlyArray(items), bodyOf, Batches.headerBytes(header))
 }
 
 /**
@@ -132,7 +131,7 @@ export const flush = (before: State, env: Env): Step => {
     before.options.policy === undefined
       ? [update(before, { unforwarded: [] }), before.unforwarded]
       : Policy.takeBatches(before, env)
-  const [state, outputs] = Arr.mapAccum(batches, released, (next, batch) => forward(next, batch, env))
+  const [state, outputs] = Arr.mapAccum(batches, released, forward)
   return [state, outputs.flat()]
 }
 

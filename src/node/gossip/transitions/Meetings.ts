@@ -23,17 +23,16 @@ import * as Unlisted from "../data/Unlisted.ts"
 import * as Wait from "../data/Wait.ts"
 import type { Arrival, List } from "../Messages.ts"
 import {
-  andThen,
   type Guest,
   type Hosting,
   neverHosted,
   noMeetings,
   noRepair,
   type State,
-  type Step,
   update,
   updateMeetings
 } from "../State.ts"
+import { andThen, type Step } from "../Step.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
 import * as Forwarding from "./Forwarding.ts"
 import * as Ingest from "../primitives/Ingest.ts"
@@ -52,8 +51,8 @@ export const observeClock = (state: State, sentMs: number): State => {
  */
 export const reschedule = (state: State, env: Env): State => {
   if (!Schedule.meets(state, env)) {
-    // A node that publishes goes on doing so without meetings, so its record of listed items stays valid.
-    const listed = state.options.publishes ? state.meetings.listed : Listed.none
+    // Withheld items are listed without meetings too, so the record of listed items then stays valid.
+    const listed = state.controls.withholdsWrites ? state.meetings.listed : Listed.none
     const next = updateMeetings(state, { dueMs: undefined, hosting: undefined, listed })
     return update(next, { unlisted: Unlisted.none })
   }
@@ -103,7 +102,7 @@ const sendArrival = (state: State, items: ReadonlyArray<Item>, beginMs: number, 
     hosted: reports ? { ...hosted, hasReport: false } : hosted,
     hosting: isHost && hosting === undefined ? open(beginMs, waitMs) : hosting
   })
-  return Outbound.sendItems(next, others, items, env, (values) => ({
+  return Outbound.sendItems(next, others, items, (values) => ({
     type: "gossip",
     kind: "arrival",
     values,
@@ -282,7 +281,6 @@ const sendList = (before: State, hosting: Hosting, env: Env): Step => {
     digest === undefined ? state : AntiEntropy.onListCompared(state),
     [...receivers],
     [...news, ...repeats],
-    env,
     (values, isLast) => ({
       type: "gossip",
       kind: "list",
@@ -332,10 +330,10 @@ export const flush = (state: State, env: Env): Step => {
 }
 
 /**
- * `gossip` of kind `list`: stores the values of a meeting or of a publish. If the list has the sender's digest, this
- * node compares it with its own.
+ * `gossip` of kind `list`: stores the values of a meeting. If the list has the sender's digest, this node compares it
+ * with its own.
  */
-export const onList = (received: State, list: List, host: NodeId, env: Env): Step => {
+export const onList = (received: State, list: List, host: NodeId): Step => {
   const { earlier, meeting, needed, values, wait } = list
   const before = observeClock(received, meeting + wait)
   // A meeting can lie in the future only if the sender's clock is more than a day ahead, which no peer follows. Its
@@ -346,6 +344,6 @@ export const onList = (received: State, list: List, host: NodeId, env: Env): Ste
   if (earlier === undefined) return [state, Ingest.countDuplicates(merged)]
   const { ago, count, sum } = earlier
   const up_to = Math.max(-MeetingClock.horizonMs, meeting - ago)
-  const compared = AntiEntropy.compareWithHost(state, { up_to, count, sum }, host, env)
+  const compared = AntiEntropy.compareWithHost(state, { up_to, count, sum }, host)
   return andThen(compared, (next) => [next, Ingest.countDuplicates(merged)])
 }

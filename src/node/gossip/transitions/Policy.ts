@@ -16,7 +16,8 @@ import * as NodeIndex from "../data/NodeIndex.ts"
 import { unpack } from "../data/Packed.ts"
 import type { Item } from "../data/Replica.ts"
 import type { Decision, WirePolicy } from "../Forwarding.ts"
-import { type Decided, maxSharedBytes, type State, type Step, type Unforwarded, update } from "../State.ts"
+import { type Decided, maxSharedBytes, type State, type Unforwarded, update } from "../State.ts"
+import type { Step } from "../Step.ts"
 
 /** What the values of one message have in common. */
 interface Origin extends Pick<Decided, "sender" | "untilMs"> {

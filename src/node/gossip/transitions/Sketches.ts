@@ -1,6 +1,6 @@
 /**
- * Repair by IBLT (invertible Bloom lookup table; see Reconciliation.ts). Nodes without a link, as under Maelstrom, use
- * it for small differences.
+ * Repair by IBLT (invertible Bloom lookup table; see Reconciliation.ts). It takes fewer round trips than
+ * a pull, so nodes use it for small differences.
  *
  * When a partition heals, one host's list shows the same difference to many nodes at once. Nodes with equal digests
  * form a *group*, and the host reconciles only with the first of them. It sends the rest of the group the same values
@@ -18,11 +18,12 @@ import * as Reconciliation from "../data/Reconciliation.ts"
 import type { Item } from "../data/Replica.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipRepair, type GossipSketch, send, type Sent } from "../Messages.ts"
-import { andThen, boundsOf, countSent, type Group, inFlight, type State, type Step, updateRepair } from "../State.ts"
+import { boundsOf, countSent, type Group, inFlight, type State, updateRepair } from "../State.ts"
+import { andThen, type Step } from "../Step.ts"
 import * as Forwarding from "./Forwarding.ts"
 import * as Ingest from "../primitives/Ingest.ts"
 import * as Outbound from "../primitives/Outbound.ts"
-import * as Pull from "../replication/Pull.ts"
+import * as Pull from "./Pull.ts"
 import * as Schedule from "../primitives/Schedule.ts"
 
 /**
@@ -128,24 +129,24 @@ const repairGroup = (state: State, peer: NodeId, hashes: ReadonlyArray<number>, 
 const isComplete = ({ parts }: Reconciliation.Summary): boolean => parts === 1
 
 /** Switches from IBLTs to a pull. The node with fewer values pulls, so this node either pulls or sends an offer. */
-const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeId, env: Env): Step =>
+const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeId): Step =>
   Reconciliation.hashCount(summary) >= state.store.size
-    ? Pull.enqueue(state, { peer, mayOffer: true }, env)
+    ? [state, [{ _tag: "StartPull", target: { peer, mayOffer: true } }]]
     : [state, [send(peer, { type: "gossip_offer" })]]
 
 /**
  * `gossip_sketch`: decodes the difference, sends the peer the values that it lacks, and asks for the values that this
  * node lacks. If the difference is too large to decode, it answers with more detailed summaries, or switches to a pull.
  */
-export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
+export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId): Step => {
   if (Pull.isTransferring(received) && isComplete(summary)) return [received, []]
   const side = sideOf(received)
   const ours = Reconciliation.sizeOf(side)
   const theirs = Reconciliation.hashCount(summary)
   const prefersPull = isComplete(summary) && Math.max(ours, theirs) > maxValuesPerStep
   const state = Ingest.resetBackoff(received)
-  if (prefersPull && Math.abs(ours - theirs) > maxDecodable) return switchToPull(state, summary, peer, env)
-  const answer = (ready: State): Step => answerSummary(ready, side, summary, prefersPull, peer, env)
+  if (prefersPull && Math.abs(ours - theirs) > maxDecodable) return switchToPull(state, summary, peer)
+  const answer = (ready: State): Step => answerSummary(ready, side, summary, prefersPull, peer)
   return summary.kind === "sketch" && isComplete(summary) ? withIblt(state, answer) : answer(state)
 }
 
@@ -154,8 +155,7 @@ const answerSummary = (
   side: Reconciliation.Side,
   summary: typeof GossipSketch.Type,
   prefersPull: boolean,
-  peer: NodeId,
-  env: Env
+  peer: NodeId
 ): Step => {
   const { confirmed } = summary
   let state = before
@@ -169,7 +169,7 @@ const answerSummary = (
   const { message_bytes } = boundsOf(state)
   const difference = Reconciliation.difference(side, summary)
   if (difference === undefined) {
-    if (prefersPull && !Reconciliation.canGrow(summary, message_bytes)) return switchToPull(state, summary, peer, env)
+    if (prefersPull && !Reconciliation.canGrow(summary, message_bytes)) return switchToPull(state, summary, peer)
     return [state, Reconciliation.refine(side, summary, message_bytes).map((finer) => sendSummary(peer, finer))]
   }
   return repairGroup(state, peer, difference.ours, difference.theirs)
@@ -195,7 +195,7 @@ const listToOthers = (
 ): Step => {
   if (items.length === 0) return [state, []]
   const receivers = Outbound.peersOf(env).filter((node) => node !== first && !others.includes(node))
-  return Outbound.sendItems(state, receivers, items, env, (values) => ({
+  return Outbound.sendItems(state, receivers, items, (values) => ({
     type: "gossip",
     kind: "list",
     values,

@@ -9,7 +9,7 @@ import * as Semaphore from "effect/Semaphore"
 import * as Stream from "effect/Stream"
 import { mapIn } from "../../../node/api/Replicas.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import { tooLargeAdvice, tooLargeLabels } from "../../../node/gossip/replication/Freshness.ts"
+import { tooLargeAdvice, tooLargeLabels } from "../../../node/replication/Freshness.ts"
 import * as Chunked from "../../../node/runtime/parts/Chunked.ts"
 import { NodeState } from "../../../node/runtime/step/State.ts"
 import { BatchWriter } from "../../map/BatchWriter.ts"
@@ -101,11 +101,11 @@ export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.Wit
   /** Reads a key. If a peer has the key, but its value is too large to reach this node, the answer is 503, not 404. */
   const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> => {
     // This is the state of the snapshot. The node goes on while the snapshot waits for the disk.
-    const gossip = mapIn(Ref.getUnsafe(state))
+    const replica = mapIn(Ref.getUnsafe(state))
     return Effect.flatMap(reader.snapshot, (snapshot) => {
       const versions = Views.visibleVersions(snapshot, key)
       if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
-      if (gossip === undefined || !tooLargeLabels(gossip).has(key)) return Effect.succeed(noSuchKey)
+      if (replica === undefined || !tooLargeLabels(replica).has(key)) return Effect.succeed(noSuchKey)
       const detail = `the key's value is too large to reach this node: ${tooLargeAdvice}`
       return Effect.fail(new Problems.Unavailable({ detail }))
     })

@@ -41,7 +41,7 @@ export const make = Effect.fnUntraced(function* (withValue: Body.WithValue) {
   const processId = drawWriter(yield* Random.Random)
 
   const readPage = Effect.fnUntraced(function* (from: number, limit: number) {
-    const store = setIn(yield* Ref.get(state))?.store
+    const store = setIn(yield* Ref.get(state))?.gossip.store
     yield* journal.synced
     const all = store === undefined ? [] : asGSet(store).textsFrom(from)
     return yield* Pages.first(Stream.fromIterable(all, { chunkSize: limit + 1 }), limit, print)

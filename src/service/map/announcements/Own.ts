@@ -9,8 +9,10 @@ import { mapName } from "../../../node/api/Replicas.ts"
 import * as Admission from "../../../node/gossip/Admission.ts"
 import * as Batches from "../../../node/gossip/data/Batches.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import { maxMessageBytes, maxSharedBytes, update } from "../../../node/gossip/State.ts"
-import { tooLargeAdvice } from "../../../node/gossip/replication/Freshness.ts"
+import { maxMessageBytes, maxSharedBytes } from "../../../node/gossip/State.ts"
+import { refusalOf } from "../../../node/replication/Admission.ts"
+import { updateControls } from "../../../node/replication/State.ts"
+import { tooLargeAdvice } from "../../../node/replication/Freshness.ts"
 import * as Outbound from "../../../node/gossip/primitives/Outbound.ts"
 import { byteLength } from "../../../node/protocol/JsonText.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -30,10 +32,11 @@ type Entry = NonNullable<(typeof Announced.Type)["entries"]>[number]
 
 const entryOf = ({ at, key, packed, seq }: Version.Version): Entry => [seq, at, key, Packed.unpack(packed)]
 
-const bytesOf = ({ gossip }: State, version: Version.Version): number =>
+const bytesOf = ({ replication: { gossip } }: State, version: Version.Version): number =>
   Admission.wireBytesOf(gossip, Packed.pack(entryOf(version))) + byteLength(", ")
 
-const roomBytes = ({ gossip }: State): number => Batches.roomBytes({ message_bytes: maxSharedBytes(gossip) })
+const roomBytes = ({ replication: { gossip } }: State): number =>
+  Batches.roomBytes({ message_bytes: maxSharedBytes(gossip) })
 
 const totalBytes = (state: State, versions: ReadonlyArray<Version.Version>): number =>
   versions.reduce((sum, version) => sum + bytesOf(state, version), 0)
@@ -93,7 +96,7 @@ const replaceOwn = (state: State, versions: ReadonlyArray<Version.Version>, env:
 
 /** `map_announce`. */
 export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, env: Env): Step => {
-  const { announcements, gossip, process } = state
+  const { announcements, process, replication } = state
   const packed = Packed.pack(value)
   const writer = process?.id ?? ""
   const seq = nextRevision(state, env)
@@ -107,7 +110,7 @@ export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, e
     const text = `value: all that one node announces may take ${maxBytes} bytes; withdraw something, or put it instead`
     return refuse(state, Admission.refusal("no-room", text))
   }
-  const refusal = checkValueSize(state, key, packed) ?? Admission.refusalOf(gossip, packed, heapBytesOf(version))
+  const refusal = checkValueSize(state, key, packed) ?? refusalOf(replication, packed, heapBytesOf(version))
   if (refusal !== undefined) return refuse(state, refusal)
   return [replaceOwn(state, versions, env), [reply({ type: "map_announce_ok", version: Version.format(version) })]]
 }
@@ -160,8 +163,8 @@ export const withdrawAll = (state: State, env: Env): Step => {
 
 /** `gossip_announced_ask`. */
 export const onAsk = (state: State, peer: NodeId): Step => {
-  const { gossip } = state
-  const peerBytes = gossip.link?.peers?.get(peer)?.maxBytes ?? maxSharedBytes(gossip)
+  const { gossip, link } = state.replication
+  const peerBytes = link?.peers?.get(peer)?.maxBytes ?? maxSharedBytes(gossip)
   const maxBytes = Batches.roomBytes({ message_bytes: Math.min(maxMessageBytes(gossip), peerBytes) })
   return [state, state.announcements.own.revision === 0 ? [] : sendEntries(state, [peer], maxBytes)]
 }
@@ -172,7 +175,8 @@ export const onAsk = (state: State, peer: NodeId): Step => {
  */
 export const onMembers = (state: State, env: Env): State => {
   const { own, sendMs } = state.announcements
-  const hasMoreRoom = roomBytes({ ...state, gossip: update(state.gossip, { link: env.link }) }) > roomBytes(state)
+  const hasMoreRoom =
+    roomBytes({ ...state, replication: updateControls(state.replication, { link: env.link }) }) > roomBytes(state)
   if (hasMoreRoom && totalBytes(state, own.versions) > roomBytes(state)) return replaceOwn(state, own.versions, env)
   const begins = sendMs === Infinity && own.versions.length > 0 && Leases.areNeeded(env)
   return begins ? updateAnnouncements(state, { sendMs: env.now }) : state

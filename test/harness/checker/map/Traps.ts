@@ -4,11 +4,11 @@
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Packed from "../../../../src/node/gossip/data/Packed.ts"
-import * as Options from "../../../../src/node/gossip/Options.ts"
+import * as Options from "../../../../src/node/replication/Options.ts"
 import * as Parts from "../../../../src/node/api/Parts.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
-import { Settings } from "../../../../src/node/gossip/Settings.ts"
-import { updateLease } from "../../../../src/node/gossip/State.ts"
+import { Settings } from "../../../../src/node/api/Settings.ts"
+import { updateLease } from "../../../../src/node/replication/State.ts"
 import { component } from "../../../../src/service/map/Component.ts"
 import { decodeVersion, encodeRange } from "../../../../src/service/map/data/Deltas.ts"
 import { contentsOf } from "../../../../src/service/map/data/Keys.ts"
@@ -119,7 +119,7 @@ const expiringBy =
   }
 
 /** Keys expire by the meeting clock, which follows the fastest machine. */
-export const meetingClockExpiry: Trap = () => expiringBy(({ gossip }) => gossip.clock.leadMs)
+export const meetingClockExpiry: Trap = () => expiringBy(({ replication: { gossip } }) => gossip.clock.leadMs)
 
 /** Keys expire by the median of the wall clocks, which the nodes know without any delay. */
 export const medianClockExpiry: Trap = () => {
@@ -153,7 +153,7 @@ export const relayedAnnouncements: Trap = () => (map) => ({
 })
 
 /** The ranges of old writers are merged into one. It covers every old dot that the node does not hold, also those that it has never heard of. */
-export const mergedWriters = afterStep((after, before, { gossip }) => {
+export const mergedWriters = afterStep((after, before, { replication: { gossip } }) => {
   const added = after.deltasSince(before).flatMap((delta) => decodeVersion(delta, 0) ?? [])
   const covered = added.filter(({ at }) => at < gossip.clock.timeMs - graceMs)
   return declareGone(after, covered.map(rangeOf))
@@ -222,7 +222,7 @@ export const lastSurvivor: Trap = () => (map) => {
 
 const withoutLease = (state: State): State => ({
   ...state,
-  gossip: updateLease(state.gossip, { verifiedMs: Infinity, lags: new Map() })
+  replication: updateLease(state.replication, { verifiedMs: Infinity, lags: new Map() })
 })
 
 /** A node that has caught up stays current for as long as it hears a peer: it has no lease, and no peer counts as ahead. */

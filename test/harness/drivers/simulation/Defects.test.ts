@@ -7,10 +7,11 @@ import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
 import * as Gossip from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
-import * as Settings from "../../../../src/node/gossip/Settings.ts"
+import * as Settings from "../../../../src/node/api/Settings.ts"
 import { asGSet } from "../../../../src/node/gossip/data/GSet.ts"
 import * as Unlisted from "../../../../src/node/gossip/data/Unlisted.ts"
 import type { State } from "../../../../src/node/gossip/State.ts"
+import { updateGossip } from "../../../../src/node/replication/State.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../../src/node/runtime/parts/Handler.ts"
 import * as Output from "../../../../src/node/runtime/contract/Output.ts"
@@ -243,7 +244,7 @@ const tampering = (tamper: (state: State) => Partial<State>) =>
         step: (state, input, env) => {
           const [next, outputs] = gossip.step(state, input, env)
           const isRead = input._tag === "Received" && input.message.type === "read"
-          return [isRead ? { ...next, ...tamper(next) } : next, outputs]
+          return [isRead ? updateGossip(next, tamper(next.gossip)) : next, outputs]
         }
       })
     })

@@ -4,7 +4,7 @@
 import * as Layer from "effect/Layer"
 import { Gossip } from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
-import { Settings } from "../../../../src/node/gossip/Settings.ts"
+import { Settings } from "../../../../src/node/api/Settings.ts"
 import type * as Component from "../../../../src/node/runtime/parts/Component.ts"
 import * as Output from "../../../../src/node/runtime/contract/Output.ts"
 import { Broadcast, BroadcastOk, Read, ReadOk, Topology, TopologyOk } from "../../../../src/node/protocol/Broadcast.ts"

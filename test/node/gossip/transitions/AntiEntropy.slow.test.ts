@@ -58,7 +58,7 @@ const pair = Effect.fnUntraced(function* (
   return {
     ...cluster,
     /** Whether both nodes know all that either of them knew. */
-    knowAll: () => cluster.names.every((name) => equals(cluster.state(name).store.digest, everything))
+    knowAll: () => cluster.names.every((name) => equals(cluster.state(name).gossip.store.digest, everything))
   }
 })
 

@@ -5,7 +5,7 @@ import * as Layer from "effect/Layer"
 import * as Gossip from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Backoff from "../../../../src/node/gossip/data/Backoff.ts"
-import * as Settings from "../../../../src/node/gossip/Settings.ts"
+import * as Settings from "../../../../src/node/api/Settings.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 

@@ -4,8 +4,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Selection } from "../../../../src/node/gossip/Peers.ts"
 import type * as Settings from "../../../../src/node/gossip/Settings.ts"
-import * as State from "../../../../src/node/gossip/State.ts"
-import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
+import * as State from "../../../../src/node/replication/State.ts"
+import * as Protocol from "../../../../src/node/replication/Protocol.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { type Message, only, outline, ScriptedNode, times } from "./ScriptedNode.ts"
 
@@ -24,7 +24,7 @@ const hostedBy = (host: string, changes: Settings.Changes = {}) => {
     hosts: () => [host],
     withTopology: () => selection
   }
-  node.state = State.update(node.state, { selection })
+  node.state = State.updateGossip(node.state, { selection })
   return node
 }
 
@@ -46,7 +46,7 @@ const listTimes = (node: ScriptedNode, ...latenessesMs: ReadonlyArray<number>) =
   for (const atMs of [...latenessesMs, 999]) {
     const sinceMs = node.wallMs - beginMs
     for (const { at, to } of only("list", node.wait(atMs - sinceMs))) if (to === "n2") listedMs.push(sinceMs + at)
-    if (atMs < 999) arrive(node, "n2", `value ${node.state.store.digest.count}`)
+    if (atMs < 999) arrive(node, "n2", `value ${node.state.gossip.store.digest.count}`)
   }
   return listedMs
 }
@@ -135,7 +135,7 @@ describe("the host of a meeting", () => {
     const first = hostedBy("n1")
     const later = waiting(100, hostedBy("n1"))
     for (const node of [first, later]) listTimes(node, 18)
-    assert.deepStrictEqual([first.state.meetings.waitMs, later.state.meetings.waitMs], [20, 60])
+    assert.deepStrictEqual([first.state.gossip.meetings.waitMs, later.state.gossip.meetings.waitMs], [20, 60])
   })
 
   it("only the last message of a list has the host's digest", () => {
@@ -219,7 +219,7 @@ describe("the guest of a meeting", () => {
     const node = hostedBy("n1")
     node.nodes = ["n1"]
     node.write("a")
-    assert.isEmpty(node.state.unlisted)
+    assert.isEmpty(node.state.gossip.unlisted)
   })
 })
 

@@ -42,8 +42,8 @@ const assertKnown = (cluster: StepCluster, nodes: ReadonlyArray<string>, ...valu
 const assertListed = (cluster: StepCluster, nodes: ReadonlyArray<string>) => {
   const digests = nodes.map((node) => {
     const state = cluster.state(node)
-    assert.deepStrictEqual(state.unlisted, Unlisted.none, node)
-    return digestAsOf(state, cluster.now())
+    assert.deepStrictEqual(state.gossip.unlisted, Unlisted.none, node)
+    return digestAsOf(state.gossip, cluster.now())
   })
   for (const digest of digests) assert.deepStrictEqual(digest, digests[0])
 }
@@ -369,7 +369,7 @@ describe("late arrivals", () => {
       cluster.advance(2 * second)
       const settled = cluster.since(start + 15 * second)
       for (const name of five) {
-        const { waitMs: wait } = cluster.state(name).meetings
+        const { waitMs: wait } = cluster.state(name).gossip.meetings
         assert.isDefined(wait)
         assert.isAtLeast(wait, 180)
         assert.isAtMost(wait, 260)
@@ -410,7 +410,7 @@ describe("late arrivals", () => {
         cluster.advance(second)
       }
       cluster.advance(5 * second)
-      for (const name of others(five, "n1")) assert.isBelow(cluster.state(name).meetings.waitMs ?? Infinity, 300)
+      for (const name of others(five, "n1")) assert.isBelow(cluster.state(name).gossip.meetings.waitMs ?? Infinity, 300)
       for (const name of five) assert.lengthOf(cluster.known(name), 100)
       assertListed(cluster, five)
     })
@@ -437,7 +437,7 @@ describe("late arrivals", () => {
       const later = ofKind(cluster.since(begin + second + 1), "arrival").filter(({ from }) => from === "n3")
       for (const { body } of later) assert.notProperty(body, "needed")
       // That host's list carries the report, so that all nodes wait longer from then on.
-      for (const name of five) assert.isAtLeast(cluster.state(name).meetings.waitMs ?? 0, 20, name)
+      for (const name of five) assert.isAtLeast(cluster.state(name).gossip.meetings.waitMs ?? 0, 20, name)
     })
   )
 })
@@ -453,7 +453,7 @@ describe("a node that was paused", () => {
     const begin = meetingAt("n3", 10)
     cluster.advanceTo(begin - 100)
     cluster.broadcast("n1", "v")
-    for (const name of five) assert.strictEqual(cluster.state(name).meetings.waitMs, 12, name)
+    for (const name of five) assert.strictEqual(cluster.state(name).gossip.meetings.waitMs, 12, name)
     return { begin, cluster }
   })
 
@@ -493,7 +493,7 @@ describe("a node that was paused", () => {
         const lists = ofKind(cluster.since(begin), "list")
         assert.lengthOf(lists, 4)
         for (const { body } of lists) assert.notProperty(body, "needed")
-        for (const name of five) assert.strictEqual(cluster.state(name).meetings.waitMs, 12, name)
+        for (const name of five) assert.strictEqual(cluster.state(name).gossip.meetings.waitMs, 12, name)
         assertKnown(cluster, five, "v", ...five.flatMap((name) => [0, 1, 2, 3, 4].map((turn) => `${name} ${turn}`)))
       })
   )
@@ -639,7 +639,7 @@ describe("a node that receives an arrival", () => {
       cluster.advance(500)
       assert.lengthOf(ofKind(cluster.sent, "list"), 4)
       assertKnown(cluster, five, "v")
-      for (const name of five) assert.isAtLeast(cluster.state(name).clock.leadMs, 4900, name)
+      for (const name of five) assert.isAtLeast(cluster.state(name).gossip.clock.leadMs, 4900, name)
       cluster.advance(2 * second)
       assertListed(cluster, five)
     })
@@ -654,7 +654,7 @@ describe("a node that receives an arrival", () => {
         cluster.deliver("n1", "n3", { type: "gossip", messages: ["v"], meeting: start + 30 * 60 * minute })
         cluster.advance(5 * second)
         assertKnown(cluster, others(five, "n3"), "v")
-        for (const name of five) assert.strictEqual(cluster.state(name).clock.leadMs, 0, name)
+        for (const name of five) assert.strictEqual(cluster.state(name).gossip.clock.leadMs, 0, name)
       })
   )
 
@@ -682,7 +682,7 @@ describe("the largest numbers that messages may have", () => {
         cluster.deliver(guest, "n3", { type: "gossip", messages: [guest], meeting: begin, needed: span })
       cluster.advanceTo(begin + second - 1)
       assertKnown(cluster, five, "n1", "n2")
-      for (const name of five) assert.isAtMost(cluster.state(name).meetings.waitMs ?? Infinity, 250, name)
+      for (const name of five) assert.isAtMost(cluster.state(name).gossip.meetings.waitMs ?? Infinity, 250, name)
     })
   )
 
@@ -694,7 +694,7 @@ describe("the largest numbers that messages may have", () => {
           const list = { type: "gossip", messages: ["v"], meeting, wait: span, needed: span, ago, count: 3, sum: 5 }
           cluster.deliver("n3", "n1", list)
           assertKnown(cluster, ["n1"], "v")
-          assert.strictEqual(cluster.state("n1").clock.leadMs, 0)
+          assert.strictEqual(cluster.state("n1").gossip.clock.leadMs, 0)
           assert.lengthOf(ofKind(cluster.sent, "gossip_sketch"), meeting - ago < cluster.now() ? 1 : 0)
           cluster.advance(minute)
         }
@@ -1030,7 +1030,7 @@ describe("the end of input", () => {
         assert.isAtLeast(Number(body["ago"]), -5)
       }
       assertKnown(cluster, five, "v")
-      for (const name of others(five, "n3")) assert.strictEqual(cluster.state(name).clock.leadMs, 0, name)
+      for (const name of others(five, "n3")) assert.strictEqual(cluster.state(name).gossip.clock.leadMs, 0, name)
     })
   )
 
@@ -1147,7 +1147,7 @@ describe("clock skew", () => {
       }
       cluster.advance(minute)
       for (const name of five) assert.lengthOf(cluster.known(name), 100)
-      for (const name of others(five, "n2")) assert.isBelow(cluster.state(name).clock.leadMs, second)
+      for (const name of others(five, "n2")) assert.isBelow(cluster.state(name).gossip.clock.leadMs, second)
     })
   )
 
@@ -1172,7 +1172,7 @@ describe("clock skew", () => {
     Effect.gen(function* () {
       const cluster = yield* makeCluster()
       cluster.deliver("n2", "n1", { type: "gossip", messages: ["v"], meeting: start + 48 * 60 * minute, wait: 10 })
-      assert.strictEqual(digestAsOf(cluster.state("n1"), cluster.now())?.count, 1)
+      assert.strictEqual(digestAsOf(cluster.state("n1").gossip, cluster.now())?.count, 1)
     })
   )
 

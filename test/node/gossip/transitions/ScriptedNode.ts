@@ -6,12 +6,13 @@ import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { GSet } from "../../../../src/node/gossip/data/GSet.ts"
 import type { Replica } from "../../../../src/node/gossip/data/Replica.ts"
-import type { GossipPage, PeerMessage } from "../../../../src/node/gossip/Messages.ts"
+import type { GossipPage, PeerMessage } from "../../../../src/node/replication/Messages.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
-import * as State from "../../../../src/node/gossip/State.ts"
-import * as Assessment from "../../../../src/node/gossip/replication/Assessment.ts"
-import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
+import { digestAsOf, violations } from "../../../../src/node/gossip/State.ts"
+import * as State from "../../../../src/node/replication/State.ts"
+import * as Assessment from "../../../../src/node/replication/Assessment.ts"
+import * as Protocol from "../../../../src/node/replication/Protocol.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import type { RawBody } from "../../../../src/node/protocol/Wire.ts"
@@ -101,7 +102,7 @@ export class ScriptedNode {
     const { more, nodes, nowMs: now, wallMs: wall } = this
     const env = { self: "n1", nodes, now, wall, random, more, link: this.#link, initialSync: this.#initialSync }
     const [state, outputs] = Protocol.step(this.state, env, (before) => transition(before, env))
-    assert.isEmpty(State.violations(this.state, state))
+    assert.isEmpty(violations(this.state.gossip, state.gossip))
     this.state = state
     this.#decide()
     const first = this.sent.length
@@ -157,18 +158,25 @@ export class ScriptedNode {
   page(fields: Partial<Page> = {}): ReadonlyArray<Message> {
     const { buckets, id, to } = this.request
     const covered = Array.isArray(buckets) ? buckets.length : 0
-    const empty = { id: Number(id), covered, messages: [], splits: [], digest: this.state.store.digest, current: true }
+    const empty = {
+      id: Number(id),
+      covered,
+      messages: [],
+      splits: [],
+      digest: this.state.gossip.store.digest,
+      current: true
+    }
     return this.receive(to, { type: "gossip_page", ...empty, ...fields })
   }
 
   /** This node's digest as of some time ago. */
   digest(agoMs = 0) {
-    return State.digestAsOf(this.state, this.wallMs - agoMs) ?? assert.fail("the digest is not known")
+    return digestAsOf(this.state.gossip, this.wallMs - agoMs) ?? assert.fail("the digest is not known")
   }
 
   /** A peer sends a digest that has so many more values than this node's, or an equal one. */
   compare(peer: string, surplus?: number, agoMs = 0): ReadonlyArray<Message> {
-    const ours = { ...this.state.store.digest, up_to: this.wallMs - agoMs }
+    const ours = { ...this.state.gossip.store.digest, up_to: this.wallMs - agoMs }
     const confirmed = surplus === undefined ? ours : { ...ours, count: ours.count + surplus, sum: 1 }
     return this.receive(peer, { type: "gossip", kind: "compare", confirmed })
   }

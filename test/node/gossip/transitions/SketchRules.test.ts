@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import * as Iblt from "../../../../src/node/gossip/data/Iblt.ts"
-import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
+import * as Protocol from "../../../../src/node/replication/Protocol.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
@@ -47,7 +47,7 @@ const repair = (node: ScriptedNode, peer: string, messages: ReadonlyArray<Value>
 
 /** A host's list, with a digest that has so many more values than this node's, or an equal one. */
 const hostList = (node: ScriptedNode, host: string, surplus = 0) => {
-  const { count, sum } = node.state.store.digest
+  const { count, sum } = node.state.gossip.store.digest
   const earlier = { ago: 1000, count: count + surplus, sum: sum + surplus }
   return node.receive(host, { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, earlier })
 }
@@ -180,7 +180,7 @@ describe("the answer to a summary", () => {
       sent.map(({ messages }) => messages),
       [[1], [2]]
     )
-    assert.deepStrictEqual([sent.map(({ want }) => want), node.state.statistics.gossipSent], [[[], [wanted]], 2])
+    assert.deepStrictEqual([sent.map(({ want }) => want), node.state.gossip.statistics.gossipSent], [[[], [wanted]], 2])
   })
 
   it("a repair asks for missing values in a separate message if its own values fill the first message", () => {

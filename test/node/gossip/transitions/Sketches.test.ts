@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import * as Iblt from "../../../../src/node/gossip/data/Iblt.ts"
-import type { Request } from "../../../../src/node/gossip/Messages.ts"
-import { type State, update } from "../../../../src/node/gossip/State.ts"
+import type { Request } from "../../../../src/node/replication/Messages.ts"
+import { type State, updateGossip } from "../../../../src/node/replication/State.ts"
 import { setOf } from "../Sets.ts"
 import { initialState, takeStep } from "../Steps.ts"
 
@@ -38,7 +38,7 @@ describe("a node that has learned 300,000 values since its last repair", () => {
     "after learning 300,000 values, a node skips one $message.type and answers the next, repeatably",
     ({ answer, message }) =>
       Effect.gen(function* () {
-        const state = update(yield* initialState(), { store })
+        const state = updateGossip(yield* initialState(), { store })
         for (let round = 0; round < 2; round++) {
           const first = receive(state, message)
           assert.deepStrictEqual(sentBy(first), [])

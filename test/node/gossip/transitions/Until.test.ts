@@ -2,8 +2,8 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { asGSet } from "../../../../src/node/gossip/data/GSet.ts"
-import type { Request } from "../../../../src/node/gossip/Messages.ts"
-import type { State } from "../../../../src/node/gossip/State.ts"
+import type { Request } from "../../../../src/node/replication/Messages.ts"
+import type { State } from "../../../../src/node/replication/State.ts"
 import { names } from "../../runtime/Cluster.ts"
 import { initialState, takeStep, type Taken } from "../Steps.ts"
 
@@ -54,8 +54,8 @@ it.effect("a peer's value whose meeting has begun is not forwarded, but kept for
   Effect.gen(function* () {
     const taken = receive(yield* initialState(), 300, "n2", forward(1, 300))
     assert.deepStrictEqual(ends(taken), [])
-    assert.deepStrictEqual(asGSet(taken.after.store).slice(), [1])
-    assert.isAbove(taken.after.meetings.dueMs ?? 0, 300)
+    assert.deepStrictEqual(asGSet(taken.after.gossip.store).slice(), [1])
+    assert.isAbove(taken.after.gossip.meetings.dueMs ?? 0, 300)
   })
 )
 

@@ -5,7 +5,7 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import type { Requests } from "../../../../src/service/nats/Requests.ts"
 import type { Request, Sent } from "../../../../src/service/map/Messages.ts"
-import * as CatchUp from "../../../../src/node/gossip/replication/CatchUp.ts"
+import * as CatchUp from "../../../../src/node/replication/CatchUp.ts"
 import * as CallError from "../../../../src/node/runtime/contract/CallError.ts"
 import * as InitialSync from "../../../../src/node/runtime/persistence/InitialSync.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
@@ -24,7 +24,10 @@ export class StubNode extends LoneMap {
 
   beginInitialSync(): void {
     this.isCurrent = false
-    this.state = { ...this.state, gossip: { ...CatchUp.restart(this.state.gossip), initialSync: InitialSync.begun } }
+    this.state = {
+      ...this.state,
+      replication: { ...CatchUp.restart(this.state.replication), initialSync: InitialSync.begun }
+    }
   }
 
   remove(key: string): void {

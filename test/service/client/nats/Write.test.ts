@@ -67,11 +67,11 @@ describe("the commands that write a key", () => {
     a.put("k/1", 1)
     b.pull(a)
     a.put("k/2", 2)
-    const { initialSync } = b.state.gossip
+    const { initialSync } = b.state.replication
     b.beginInitialSync()
     const endSync = () => {
       b.pull(a)
-      b.state = { ...b.state, gossip: { ...b.state.gossip, initialSync } }
+      b.state = { ...b.state, replication: { ...b.state.replication, initialSync } }
     }
     return { a, b, cluster, endSync }
   }
