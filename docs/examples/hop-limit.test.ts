@@ -14,7 +14,7 @@ import { hopLimit, parts } from "./hop-limit.ts"
 const scenario: Scenario.Scenario = { ...Scenario.defaults, node_count: 25, latency: 20, time_limit: 2000 }
 
 const forwardOnly = (limit: number): Node.Parts =>
-  Layer.provide(Gossip.layer, [hopLimit(limit), Settings.layer({ meeting_ms: 0, repair_interval_ms: 0 })])
+  Layer.provide(Gossip.layer, [hopLimit(limit), Settings.layer({}, "plain")])
 
 it.effect("with K = 2, one hop reaches 3 nodes, two hops at most 7, and three hops at most 15", () =>
   Effect.gen(function* () {

@@ -65,14 +65,14 @@ export const profile = choice("profile", Settings.profileNames, Node.config.prof
 })
 
 /**
- * `--profile` for `serve`. It has no default, because giving any profile, even `default`, makes the node spread values
+ * `--profile` for `serve`. It has no default, because giving a profile, even `default`, makes the node spread values
  * by gossip instead of publishing each to all nodes in one NATS message.
  */
 export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)).pipe(
   Flag.map((name): Settings.Profile | undefined => name),
   orVariable(Config.withDefault(Config.Literals(Settings.profileNames, Settings.profileVariable), undefined)),
   Flag.withDescription(
-    `Spreads values by gossip, with the settings of this profile. Without --profile and --fanout, the node publishes each value to all nodes in one NATS message (${Settings.profileVariable})`
+    `Spreads values by gossip, with the settings of this profile. Without --fanout, and with no profile or plain, the node publishes each value to all nodes in one NATS message (${Settings.profileVariable})`
   )
 )
 

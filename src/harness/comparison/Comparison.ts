@@ -85,7 +85,7 @@ const variantsOf = <E, R>({ parts, scenario }: Pick<Options<E, R, never>, "parts
  * import { Comparison, Gossip, Scenario, Settings } from "maelstrom-gossip"
  *
  * const withFanout = (fanout: number) =>
- *   Layer.provide(Gossip.Gossip.layer, Settings.Settings.layer({ fanout, meeting_ms: 0, repair_interval_ms: 0 }))
+ *   Layer.provide(Gossip.Gossip.layer, Settings.Settings.layer({ fanout }, "plain"))
  *
  * const comparison = await Effect.runPromise(
  *   Comparison.compare({ parts: { 1: withFanout(1), 4: withFanout(4) }, scenario: Scenario.defaults, runs: 3 })

@@ -4,6 +4,7 @@
 import * as Layer from "effect/Layer"
 import { Gossip } from "./Gossip.ts"
 import { Peers } from "../gossip/Peers.ts"
+import { asksForForwarding } from "../replication/Publish.ts"
 import * as Settings from "./Settings.ts"
 
 /** How a node chooses its peers: among all, or among the topology's neighbours. */
@@ -27,15 +28,15 @@ export interface Options {
 export const peerLayers = { all: Peers.layer, topology: Peers.layerTopology }
 
 /**
- * The options of a node on NATS. Such a node publishes new values to all nodes, unless the user has named a profile or
- * a fanout, or has limited its peers to a topology.
+ * The options of a node on NATS. Such a node publishes new values to all nodes, unless the user has asked for forwarding,
+ * or has limited its peers to a topology.
  */
 export const ofService = (
   given: Omit<Options, "profile" | "publish"> & { readonly profile: Settings.Profile | undefined }
 ): Options => ({
   ...given,
   profile: given.profile ?? "default",
-  publish: given.profile === undefined && given.settings.fanout === undefined && given.peers === "all"
+  publish: !asksForForwarding(given.profile, given.settings.fanout) && given.peers === "all"
 })
 
 /** The services that configure the gossip protocol, for the set and for the map. */

@@ -153,9 +153,9 @@ export const onMembers = (before: State, env: Env): Step => {
   return Pulls.onMembers(Delivery.onMembers(state, before.link, env), before.link, env)
 }
 
-/** `configure`. As at startup, naming a profile or a fanout switches from publishing to gossip among random peers. */
+/** `configure`. As at startup, a profile or a fanout may switch from publishing to gossip among random peers. */
 export const reconfigure = (before: State, message: typeof Configure.Type, env: Env): State => {
-  const publishes = before.options.publishes && message.profile === undefined && message.fanout === undefined
+  const publishes = before.options.publishes && !Publish.asksForForwarding(message.profile, message.fanout)
   const state = updateControls(before, { options: { ...before.options, publishes } })
   return withGossip(state, Gossip.reconfigure(state.gossip, message, env))
 }

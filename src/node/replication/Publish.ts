@@ -9,10 +9,18 @@ import * as Chunk from "effect/Chunk"
 import * as Packed from "../gossip/data/Packed.ts"
 import type { Item } from "../gossip/data/Replica.ts"
 import * as Ingest from "../gossip/primitives/Ingest.ts"
+import type { Profile } from "../gossip/Settings.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import type { Env } from "../runtime/parts/Component.ts"
 import * as Outbound from "./Outbound.ts"
 import { publishAddress, type State, type Step, update } from "./State.ts"
+
+/**
+ * Whether a user who names this profile or fanout asks for gossip among random peers instead of publishing. The profile
+ * `plain` does not: it only turns meetings and repair off, and forwarding alone would lose acknowledged writes.
+ */
+export const asksForForwarding = (profile: Profile | undefined, fanout: number | undefined): boolean =>
+  (profile !== undefined && profile !== "plain") || fanout !== undefined
 
 /**
  * The least time between two publishes. `itemCount` is the size of the previous batch or of the next batch, whichever

@@ -65,7 +65,7 @@ export interface OnNats extends Omit<NatsTransport.Options, "servers"> {
   readonly standalone?: false | undefined
   /**
    * Makes the node spread writes by gossip, with the settings of this profile, as it does under Maelstrom. Default:
-   * none. The node then publishes each write to all nodes in one message, unless `settings` has a `fanout`.
+   * the node publishes each write to all nodes in one message. It also does so with `plain`, which turns repair off.
    */
   readonly profile?: Settings.Profile | undefined
   readonly settings?: Settings.Changes | undefined

@@ -77,11 +77,11 @@ describe("the settings of a node", () => {
     assert.deepStrictEqual(change(profiles[profile], {}), profiles[profile])
   })
 
-  it("the default settings are the default profile, which is the only profile with a fanout above 0", () => {
+  it("the default settings are the default profile, and only that profile and plain have a fanout above 0", () => {
     assert.deepStrictEqual(defaults, profiles.default)
     assert.deepStrictEqual(
       profileNames.filter((name) => profiles[name].fanout > 0),
-      ["default"]
+      ["default", "plain"]
     )
   })
 

@@ -97,6 +97,7 @@ describe("publishing", () => {
 
   it.each([
     { changes: { hosts: 2 }, sent: ["list all"] },
+    { changes: { profile: "plain" }, sent: ["list all"] },
     { changes: { fanout: 1 }, sent: ["forward n2"] },
     { changes: { profile: "default" }, sent: ["forward n2", "forward n3"] }
   ] as const)("after configure with $changes, a write causes $sent", ({ changes, sent }) => {

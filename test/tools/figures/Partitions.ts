@@ -3,8 +3,8 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import { profileNames } from "../../../src/node/gossip/Settings.ts"
 import type { Result } from "../../../src/harness/drivers/simulation/Simulation.ts"
+import { losslessProfiles } from "../../node/gossip/Profiles.ts"
 import * as Picture from "./Picture.ts"
 import * as Sample from "./Sample.ts"
 
@@ -31,7 +31,7 @@ const missing = ({ courses, history }: Result): ReadonlyArray<Picture.Point> => 
 export const draw = Effect.fnUntraced(function* (folder: string) {
   yield* Console.error("partitions")
   const scenario = { nemesis: ["partition" as const], nemesis_interval: 4000 }
-  const results = yield* Effect.forEach(profileNames, (profile) =>
+  const results = yield* Effect.forEach(losslessProfiles, (profile) =>
     Effect.map(
       Sample.measure({ profile, scenario, seeds: 1 }, (result) => result),
       ([result]) => ({ profile, result })

@@ -4,9 +4,10 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import { type Changes, type Profile, profileNames, profiles } from "../../../src/node/gossip/Settings.ts"
+import { type Changes, type Profile, profiles } from "../../../src/node/gossip/Settings.ts"
 import * as Markdown from "../tables/Markdown.ts"
 import { standard as scenario } from "../../harness/drivers/simulation/Standard.ts"
+import { losslessProfiles } from "../../node/gossip/Profiles.ts"
 import * as Rows from "./Rows.ts"
 import * as Sample from "./Sample.ts"
 
@@ -19,7 +20,7 @@ export interface Standard {
 /** The profiles in the standard run: a table, and the samples. */
 export const standard = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
-    profileNames,
+    losslessProfiles,
     Effect.fnUntraced(function* (profile) {
       yield* Console.error(`profile ${profile}`)
       const row: Standard = { profile, sample: yield* Sample.takeWithCopies({ profile, seeds: 20 }) }
@@ -52,14 +53,14 @@ const sizes = [
 /** The profiles at several cluster sizes, including the standard one, as a table. */
 export const bySize = Effect.fnUntraced(function* (standards: ReadonlyArray<Standard>) {
   const others = yield* Effect.forEach(
-    profileNames.flatMap((profile) => sizes.map((size) => ({ profile, ...size }))),
+    losslessProfiles.flatMap((profile) => sizes.map((size) => ({ profile, ...size }))),
     Effect.fnUntraced(function* ({ node_count, profile, seeds }) {
       yield* Console.error(`profile ${profile}, ${node_count} nodes`)
       return { profile, node_count, sample: yield* Sample.takeWithCopies({ profile, seeds, scenario: { node_count } }) }
     })
   )
   const all = [...standards.map((row) => ({ ...row, node_count: scenario.node_count })), ...others]
-  const rows = profileNames.flatMap((name) =>
+  const rows = losslessProfiles.flatMap((name) =>
     all
       .filter(({ profile }) => profile === name)
       .toSorted((a, b) => a.node_count - b.node_count)

@@ -2,9 +2,9 @@
  * The soak's configurations: every profile under each kind of fault, and under most of them together, in the same
  * cluster.
  */
-import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"
+import { type Lossless, losslessProfiles } from "../../node/gossip/Profiles.ts"
 
 /** The faults of a configuration: none, all, or one kind. */
 export type FaultSelection = "none" | "all" | Scenario.FaultKind
@@ -23,7 +23,7 @@ export const nemesisOf = (faults: FaultSelection): ReadonlyArray<Scenario.FaultK
 
 /** A profile under a fault selection. */
 export interface Config {
-  readonly profile: Settings.Profile
+  readonly profile: Lossless
   readonly faults: FaultSelection
   /** The base scenario. Its nemesis and seed are overridden. */
   readonly cluster: Scenario.Scenario
@@ -41,7 +41,7 @@ const idle: Partial<Scenario.Scenario> = { node_count: 5, rate: 1, latency: 50, 
 /** Each of these profiles under each of these fault selections. */
 export const make = (
   scenario: Scenario.Scenario,
-  profiles: ReadonlyArray<Settings.Profile> = Settings.profileNames,
+  profiles: ReadonlyArray<Lossless> = losslessProfiles,
   chosen: ReadonlyArray<FaultSelection> = faultSelections
 ): ReadonlyArray<Config> =>
   chosen.flatMap((faults) => {

@@ -6,10 +6,10 @@
 import * as Effect from "effect/Effect"
 import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
 import * as Node from "../../../src/cli/node/Node.ts"
-import type * as Settings from "../../../src/node/gossip/Settings.ts"
 import { key } from "../../../src/node/protocol/Value.ts"
 import * as Forgotten from "../../../src/harness/checker/set/Forgotten.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
+import { type Lossless } from "../../node/gossip/Profiles.ts"
 import { nemesisOf, type Config } from "./Configs.ts"
 
 /** The summary of a run. Times are in ms. */
@@ -29,7 +29,7 @@ export interface Finding {
 }
 
 /** The time within which the cluster should converge after 95 % of the partitions, by profile. */
-export const healingLimitMs: Record<Settings.Profile, number> = { default: 2000, fast: 2000, frugal: 4000 }
+export const healingLimitMs: Record<Lossless, number> = { default: 2000, fast: 2000, frugal: 4000 }
 
 /** A run fails if converging after a partition takes more than this multiple of the limit. */
 const maxLimitMultiple = 3

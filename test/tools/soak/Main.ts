@@ -15,8 +15,8 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import manifest from "../../../package.json" with { type: "json" }
 import { number } from "../../../src/cli/flags/Flags.ts"
-import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Range from "../../../src/node/text/Range.ts"
+import { losslessProfiles } from "../../node/gossip/Profiles.ts"
 import type { Finding } from "./Finding.ts"
 import * as Row from "./Row.ts"
 import * as Table from "./Table.ts"
@@ -42,7 +42,7 @@ const flags = {
     Flag.withDefault(1),
     Flag.withDescription("The first of the seeds, 0 to 1,000,000,000 (1)")
   ),
-  profiles: chosen("profile", Settings.profileNames),
+  profiles: chosen("profile", losslessProfiles),
   faultSelections: chosen("faults", Configs.faultSelections)
 }
 

@@ -6,11 +6,11 @@ import * as Effect from "effect/Effect"
 import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
 import { executablePath } from "../../../src/cli/Process.ts"
 import type * as Parts from "../../../src/node/api/Parts.ts"
-import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { brokerKinds } from "../../../src/harness/faults/Fault.ts"
 import { shuffle } from "../../../src/harness/faults/Sampling.ts"
 import * as Programs from "../../../src/harness/programs/Programs.ts"
+import { losslessProfiles } from "../../node/gossip/Profiles.ts"
 
 const executable = "dist/maelstrom-gossip.cjs"
 
@@ -42,7 +42,7 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
     clock_offset: pick(5000, Scenario.defaults.clock_offset, 86_400_000),
     sync_time: pick(0, 4, 4, 40)
   }
-  const profile = publish ? "default" : pick(...Settings.profileNames)
+  const profile = publish ? "default" : pick(...losslessProfiles)
   // With so few values in a message, even a small pull takes many pages.
   const settings = pick({}, { message_values: 2 }, { message_values: 8 })
   const node: Parts.Options = { profile, settings, peers: "all", ...(publish && { publish }) }

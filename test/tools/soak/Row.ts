@@ -3,7 +3,7 @@
  */
 import { number, percent } from "../../../src/node/text/Words.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
-import type { Profile } from "../../../src/node/gossip/Settings.ts"
+import type { Lossless } from "../../node/gossip/Profiles.ts"
 import { type Finding, healingLimitMs } from "./Finding.ts"
 import type { Config } from "./Configs.ts"
 
@@ -34,7 +34,7 @@ export const line = (cells: Cells): string =>
 /** The fraction of partitions that must heal in time. */
 const minFractionInTime = 0.95
 
-const isInTime = (profile: Profile) => (after: number) => after <= healingLimitMs[profile]
+const isInTime = (profile: Lossless) => (after: number) => after <= healingLimitMs[profile]
 
 /** Whether a run failed, or too many partitions took longer to heal than they should. */
 export const isFailed = ({ profile }: Config, findings: ReadonlyArray<Finding>): boolean => {

@@ -4,12 +4,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Node from "../../../../src/cli/node/Node.ts"
-import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+import { losslessProfiles } from "../../../node/gossip/Profiles.ts"
 
 describe("a run of the real program under all faults", () => {
-  const runs = Settings.profileNames.flatMap((profile) => [1, 2, 3].map((seed) => ({ profile, seed })))
+  const runs = losslessProfiles.flatMap((profile) => [1, 2, 3].map((seed) => ({ profile, seed })))
 
   it.live.each(runs)(
     "the program has no defects under all faults with profile $profile and seed $seed",

@@ -5,10 +5,10 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Node from "../../../../src/cli/node/Node.ts"
-import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { Fault } from "../../../../src/harness/history/History.ts"
+import { losslessProfiles } from "../../../node/gossip/Profiles.ts"
 
 const scenario: Scenario.Scenario = {
   ...Scenario.defaults,
@@ -38,7 +38,7 @@ const pauses = (node: string, random: Random.Random): ReadonlyArray<Scenario.Tim
   return found
 }
 
-it.live.each(Settings.profileNames)("starved nodes lose nothing, even with partitions: profile %s", (profile) =>
+it.live.each(losslessProfiles)("starved nodes lose nothing, even with partitions: profile %s", (profile) =>
   Effect.gen(function* () {
     for (let seed = 1; seed <= 10; seed++) {
       const random = yield* Scenario.chance(seed, "starvation")
