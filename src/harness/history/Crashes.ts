@@ -63,10 +63,23 @@ const describeRustError = (lines: Lines): string =>
     lines.map((line) => /^ +(?:at \.\/)?(\w\S*\.rs:[\d:]+)$/.exec(line)?.[1]).find(Boolean)
   )
 
-const describeGo = ([header = "", ...rest]: Lines): string => {
-  const places = rest.map((line) => /^\t(\S+\.go:\d+)/.exec(line)?.[1])
-  const place = places.find((one) => one !== undefined && !/(?:^|\/src\/)(?:runtime|internal|sync)\//.test(one))
-  return format(header, undefined, place)
+/**
+ * Whether a frame of Go is in the user's own code. `call` is its function, as in `log.Panicf(…)`. The standard library
+ * lies in `src/` by the paths of its packages, and a dependency lies in a folder with its version. After `-trimpath`,
+ * only the package `main` is certain.
+ */
+const isUsersFrame = (call: string, place: string): boolean => {
+  const [, path = "runtime"] = /^(?:created by )?((?:[^\s(]*\/)?[^\s(./]+)\./.exec(call) ?? []
+  const isLibrary = place.includes(`/src/${path}/`) || place.includes("/src/runtime/") || place.includes("@v")
+  return path === "main" || (place.startsWith("/") && !isLibrary)
+}
+
+const describeGo = (lines: Lines): string => {
+  const places = lines.flatMap((line, index) => {
+    const [, place] = /^\t(\S+\.go:\d+)/.exec(line) ?? []
+    return place !== undefined && isUsersFrame(lines[index - 1] ?? "", place) ? [place] : []
+  })
+  return format(lines[0] ?? "", undefined, places[0])
 }
 
 const isTraceback = (line: string): boolean => line.endsWith("Traceback (most recent call last):")

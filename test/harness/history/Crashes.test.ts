@@ -37,6 +37,14 @@ describe("a crash in a log", () => {
       "panic: nil map (/app/main.go:12)",
       "panic: nil map\n\ngoroutine 7 [running]:\npanic()\n\t/usr/go/src/runtime/panic.go:8 +0x1\nmain.f()\n\t/app/main.go:12 +0x1d\n"
     ],
+    ...[
+      ["log.Panicf({0x52?, 0x0?})", "/usr/local/go/src/log/log.go"],
+      ["log.Panicf({0x52?, 0x0?})", "log/log.go"],
+      ["go.uber.org/zap.(*Logger).Panic(0xc0)", "/go/pkg/mod/go.uber.org/zap@v1.27.0/logger.go"]
+    ].map(([call, file]) => [
+      "panic: no (/src/app/store/kv.go:68)",
+      `panic: no\n\ngoroutine 7 [running]:\n${call}\n\t${file}:4 +0x1\nnode/store.(*Kv).Put(0x1)\n\t/src/app/store/kv.go:68 +0x1d\nmain.f()\n\t/src/app/main.go:12 +0x1d\n`
+    ]),
     [
       "KeyError: 1 (a.py:3)",
       `Exception in thread Thread-1 (gossip):\n${traceback("a.py", "KeyError: 1")}${traceback("b.py", "Logged")}`
