@@ -129,14 +129,17 @@ const noteLostAdditions = (found: Case, read: Operation, value: number): void =>
   )
 }
 
-/** Up to this many additions are all listed, so that the reader can do the sum. A shrunk run seldom has more. */
+/** Up to this many additions are listed, so that the reader can do the sum. A shrunk run seldom has more. */
 const maxListedAdditions = 5
 
-/** Lists all additions if they are few. That includes the failed ones, because a node may have applied them anyway. */
+/** Lists the first additions. That includes the failed ones, because a node may have applied them anyway. */
 const listAdditions = (found: Case): void => {
   const additions = found.run.history.operations.filter(({ f, invoked }) => f === "add" && invoked <= found.provenAt)
-  if (additions.length > maxListedAdditions) return
-  for (const addition of additions) found.cite(addition)
+  for (const addition of additions.slice(0, maxListedAdditions)) found.cite(addition)
+  const restCount = additions.filter((addition) => !found.operations.includes(addition)).length
+  if (restCount === 0) return
+  const rest = plural(restCount, "further addition is", "further additions are")
+  found.notes.push(`${rest} in the run's history, which --out saves as operations.jsonl`)
 }
 
 /** Gathers the evidence for a final read that shows `value`, which is not a possible sum. */

@@ -111,8 +111,10 @@ it("five additions are listed after the read, with those that failed or are in d
   assert.isEmpty(notes)
 })
 
-it("six additions are not listed", () => {
-  assert.lengthOf(evidenceFor(addingAtReader(6), 20).requests, 1)
+it("of seven additions the first five are listed, and a note says where the others are", () => {
+  const { notes, requests } = evidenceFor(addingAtReader(7), 20)
+  assert.lengthOf(requests, 6)
+  assertEachMentions(notes, ["2 further additions", "operations.jsonl"])
 })
 
 it("an addition that a note blames is listed once, before the others", () => {
@@ -219,7 +221,7 @@ it("the search for a lost update looks at each request a bounded number of times
       (one) => new Proxy(one, { get: (target, name) => (visits++, Reflect.get(target, name)) })
     )
     const { notes } = evidenceOf({ ...report, history: { ...report.history, operations } }, "wrong-sum")
-    assertEachMentions(notes, ["n2", "compare-and-set"])
+    assertEachMentions(notes, ["n2", "compare-and-set"], ["further additions"])
     return visits / count
   }
   assert.isBelow(visitsPerRequest(200), 1.5 * visitsPerRequest(25))
