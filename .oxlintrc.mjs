@@ -59,6 +59,7 @@ const layers = {
     "protocol"
   ],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
+  "harness/challenge": ["report", "drivers", "workload", "checker", "world", "text"],
   "harness/comparison": ["report", "drivers", "workload", "checker", "world", "history", "runtime", "text"],
   "harness/epidemic": [
     "comparison",
@@ -74,6 +75,7 @@ const layers = {
     "text"
   ],
   "harness/search": [
+    "challenge",
     "report",
     "drivers",
     "workload",

@@ -18,7 +18,8 @@
  *   `Echo`, `UniqueIds`, `GSet`, `Counter`, `Kafka`, `LinKvWorkload`, `TxnListAppend` and `TxnRwRegister`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
  *   faults, `Run.start` for a simulated run that you drive by hand, `Search.search` to find a failing run and shrink
- *   it, `Comparison.compare` to compare variants, `Epidemic.spread` to follow values through a million nodes
+ *   it, `Comparison.compare` to compare variants, `Challenge.run` for a challenge of Gossip Glomers,
+ *   `Epidemic.spread` to follow values through a million nodes
  * - the result of a run: `History`, `Verdict`, `Report`; `Account` for its text report, `RunPage` for its HTML report,
  *   `Explain` to trace how one value spread
  */
@@ -67,6 +68,7 @@ export * as LinKv from "./node/kv/LinKv.ts"
 export * as LinTso from "./node/kv/LinTso.ts"
 export * as LwwKv from "./node/kv/LwwKv.ts"
 export * as SeqKv from "./node/kv/SeqKv.ts"
+export * as Challenge from "./harness/challenge/Challenge.ts"
 export * as Run from "./harness/drivers/simulation/Run.ts"
 export * as Scenario from "./harness/drivers/Scenario.ts"
 export * as Script from "./harness/search/Script.ts"

@@ -33,8 +33,10 @@ describe("the page on verdicts", () => {
           yield* (yield* FileSystem.FileSystem).readDirectory(folder)
         )
         const lines = (text: string) => text.trimEnd().split("\n")
+        const challenge = yield* emptyFolder
+        yield* simulate(`--challenge 3a --out ${challenge}`)
         const written = {
-          "results.json": [yield* file(folder, "results.json")],
+          "results.json": [yield* file(folder, "results.json"), yield* file(challenge, "results.json")],
           "operations.jsonl": lines(yield* file(folder, "operations.jsonl")),
           "messages.jsonl": lines(yield* file(folder, "messages.jsonl"))
         }

@@ -25,7 +25,7 @@ import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as OutputFlags from "../flags/OutputFlags.ts"
 import * as Folder from "../output/Folder.ts"
-import { type Job, Simulator } from "../runs/Job.ts"
+import { type Job, Simulator, withSecondRuns } from "../runs/Job.ts"
 import * as Memory from "../runs/Memory.ts"
 import type * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
@@ -35,10 +35,12 @@ import * as Runs from "../runs/Runs.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as Searches from "../runs/Searches.ts"
 import * as SimulatedSubject from "../runs/SimulatedSubject.ts"
-import type { Challenge } from "../../harness/search/Challenges.ts"
+import type { Goal } from "../../harness/challenge/Pass.ts"
+import { type Challenge, secondRunOf } from "../../harness/challenge/Table.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
 import * as NodeNames from "../../harness/world/nodes/NodeNames.ts"
+import * as SavedSettings from "../input/SavedSettings.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
 import * as Vary from "../flags/Vary.ts"
 import type { Series } from "../runs/Printer.ts"
@@ -179,7 +181,10 @@ interface Planned extends Series<Job> {
 }
 
 /** What a heading says about the nodes. Only broadcast and map send them a topology. */
-const subjectOf = ({ node, publish }: ParsedFlags, workload: Programs.WorkloadName): Subject => ({
+const subjectOf = (
+  { node, publish }: { readonly node: Node.Options; readonly publish: boolean },
+  workload: Programs.WorkloadName
+): Subject => ({
   settings: [
     ...nodeFlagsOf(node, builtInNodeDefaults).map(([name, value]) => `${flagOf(name)} ${String(value)}`),
     ...(publish ? ["publish"] : [])
@@ -214,22 +219,22 @@ const fromScript = Effect.fnUntraced(function* (
   yield* ScenarioFlags.refuseBesideScript(yield* ScenarioFlags.changed(described, settingsOf(given)), workload)
   const scenario = yield* Effect.mapError(toSimulated(script), ({ message }) => Process.usage(`--script: ${message}`))
   yield* Memory.ensureEnough(scenario, undefined)
-  const { replayCommand } = yield* SimulatedSubject.make(workload, given.node)
+  const node = yield* SavedSettings.restore(script, given.node, Vary.writtenNames(given.vary))
+  const { replayCommand } = yield* SimulatedSubject.make(workload, node)
   const job: Job = {
-    ...SimulatedSubject.jobOf(workload, given.node, scenario, script.nodes),
+    ...SimulatedSubject.jobOf(workload, node, scenario, script.nodes),
     command: replayCommand(path),
     explain: Option.toArray(given.explain),
     folder
   }
-  const subject = subjectOf(given, workload)
+  const subject = subjectOf({ ...given, node }, workload)
   const planned: Planned = { jobOf: () => job, command: job.command, subject, folder, note: Programs.note(workload) }
   return planned
 })
 
 /** The runs that the flags describe, with consecutive seeds. `--script` may add a list of actions. */
-const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
+const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined, challenge?: Goal) {
   const { explain, node, script } = given
-  const [challenge] = given.challenge
   const { failure_timeout, publish, random_names, runs, workload, zone_latency, zones, ...settings } = settingsOf(given)
   if (Option.isSome(explain) && workload !== "broadcast") {
     return yield* Process.usage(`--explain: works only with the workload broadcast, not with ${workload}`)
@@ -261,14 +266,19 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
   yield* Memory.ensureEnough(base, workload === "broadcast" ? gossipSettings : undefined)
   const localDefaults = yield* nodeDefaults
   const extraFlags = Option.toArray(script).map((path) => ["script", path] as const)
+  const second = challenge && secondRunOf(challenge)
+  const runOf = (scenario: Scenario.Scenario, goal: Challenge | undefined) => ({
+    scenario,
+    command: reproCommand(scenario, node, workload, localDefaults, extraFlags, goal)
+  })
   const jobOf = (index: number): Job => {
     const scenario = { ...scripted, seed: given.seed + index }
     return {
       workload,
-      scenario,
+      ...runOf(scenario, challenge),
       node: publish ? { ...node, publish } : node,
       challenge,
-      command: reproCommand(scenario, node, workload, localDefaults, extraFlags, challenge),
+      secondRun: second && runOf({ ...scenario, nemesis: second.nemesis }, second),
       explain: Option.toArray(explain),
       folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, scenario.seed)
     }
@@ -286,24 +296,27 @@ const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, folder: strin
 /** The flags of a challenge that only `test` has. */
 const isOnlyOfTest = (flag: string): boolean => /^--(?:concurrency|consistency-models) /.test(flag)
 
-/** The flags of a command line with those of its challenge. */
-const applyChallenge = Effect.fnUntraced(function* (given: ParsedFlags, challenge: Challenge) {
-  const { node_count } = challenge
-  yield* ChallengeFlag.check(challenge, {
+/** The flags of `simulate` alone that leave a challenge intact. */
+const intactFlags = ["explain", "failure-timeout", "profile", "peers", ...Settings.names.map(flagOf)]
+
+/** The runs of a challenge. */
+const fromChallenge = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined, named: Challenge) {
+  const { node_count } = named
+  const goal = yield* ChallengeFlag.toGoal(named, {
     written: Vary.writtenNames(given.vary),
     given,
     fixed: { node_count },
+    intact: intactFlags,
     formatPlain: (words) =>
       [`${Process.executablePath()} simulate`, ...words.filter((word) => !isOnlyOfTest(word))].join(" ")
   })
-  const applied: ParsedFlags = { ...given, ...ChallengeFlag.settingsOf(challenge), node_count }
-  return applied
+  return yield* fromFlags({ ...given, ...ChallengeFlag.settingsOf(goal), node_count }, folder, goal)
 })
 
 /** Validates a command line, and plans its runs. They write their files into `folder`. */
 const plan = Effect.fnUntraced(function* (given: ParsedFlags, folder: string | undefined) {
   const [challenge] = given.challenge
-  if (challenge !== undefined) return yield* fromFlags(yield* applyChallenge(given, challenge), folder)
+  if (challenge !== undefined) return yield* fromChallenge(given, folder, challenge)
   const path = Option.getOrUndefined(given.script)
   const recorded = path === undefined ? undefined : yield* ScriptFile.readJson(path, Programs.workloads)
   return yield* path === undefined || recorded === undefined
@@ -339,8 +352,9 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
   const { node, workload } = jobOf(0)
   if (shrink) {
     const subject = yield* SimulatedSubject.make(workload, node)
-    const scriptOf = (index: number) => Script.fromScenario(workload, jobOf(index).scenario, jobOf(index).nodes)
-    yield* Searches.shrinkFirstFailure(subject, { folder, isJson, jobs, runs, scriptOf })
+    const tried = withSecondRuns(jobOf, runs)
+    const scriptOf = (index: number) => Script.fromScenario(workload, tried.jobOf(index).scenario, jobOf(0).nodes)
+    yield* Searches.shrinkFirstFailure(subject, { folder, isJson, jobs, runs: tried.runs, scriptOf })
   }
   const { start } = yield* Simulator
   yield* Runs.execute(all, {
@@ -348,7 +362,10 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
     start,
     threads: jobs,
     time: "virtual",
-    note: vary.texts.length === 0 ? note : Programs.note(workload),
+    note:
+      all.length === 1 && vary.texts.length === 0
+        ? note
+        : Arr.dedupe(all.map((series) => series.jobOf(0).workload)).flatMap(Programs.note),
     format,
     show,
     folder,

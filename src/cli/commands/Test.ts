@@ -4,8 +4,8 @@
 import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
-import type * as PlatformError from "effect/PlatformError"
 import * as Record from "effect/Record"
 import type { Scope } from "effect/Scope"
 import * as Struct from "effect/Struct"
@@ -16,7 +16,9 @@ import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
 import { isPassed } from "../../harness/checker/Judgement.ts"
-import type { Challenge } from "../../harness/search/Challenges.ts"
+import type { Goal } from "../../harness/challenge/Pass.ts"
+import { type Challenge, secondRunOf } from "../../harness/challenge/Table.ts"
+import type { History } from "../../harness/history/History.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
@@ -94,19 +96,20 @@ interface Series {
 }
 
 /** The runs that the flags describe, with consecutive seeds. */
-const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program) {
+const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program, challenge?: Challenge) {
   const { flags: nodeFlags, names: nodes } = yield* NodeNameFlags.resolve(given)
   const settings = yield* ScenarioFlags.changed(TestFlags.described, Struct.pick(given, settingFlags))
   const runFlags = [...FaultFlags.omitIdle(settings, given.nemesis), ...nodeFlags]
   const commandOf = (...more: ScenarioFlags.FlagValues) =>
-    Program.formatCommand(program, [...ChallengeFlag.abbreviate(runFlags, given.challenge[0]), ...more])
+    Program.formatCommand(program, [...ChallengeFlag.abbreviate(runFlags, challenge), ...more])
   const { workload } = given
   const scenario = {
     ...Scenario.defaults,
     ...Struct.pick(given, scenarioFlags),
     ...(yield* ScenarioFlags.zonesOf(given)),
     node_count: nodes.length,
-    quiet: Program.quietMs(workload)
+    quiet: Program.quietMs(workload),
+    ...(challenge && { forbid_sharing: true })
   }
   const series: Series = {
     runAt: (index) => ({
@@ -148,7 +151,8 @@ const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Pro
 })
 
 /** One run of a series, and what to show and keep of it. */
-interface ProgramJob extends Program.Run, Pick<Job.Spec, "challenge" | "command" | "folder"> {
+interface ProgramJob extends Program.Run, Omit<Job.Spec, "scenario" | "secondRun" | "workload"> {
+  readonly secondRun: Pick<ProgramJob, "command" | "scenario"> | undefined
   readonly program: Program.Program
   /** Whether virtual time runs it twice, to check that the nodes are deterministic. */
   readonly isRepeated: boolean
@@ -160,26 +164,53 @@ const maxQuicklyJudged = 50_000
 const killableIf = <A, E, R>(condition: boolean, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   condition ? Process.withDefaultSignals(work) : work
 
-const perform = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob, progress: Job.OnProgress) {
-  const { program } = job
-  const toNotWritten = Effect.mapError((error: PlatformError.PlatformError) =>
-    Folder.notWritten(job.folder ?? "", error)
-  )
-  const logs = yield* toNotWritten(NodeLogs.make(job.folder, job.nodes, given.log_stderr))
+const isLong = ({ transmissions }: History): boolean => transmissions.length > maxQuicklyJudged
+
+/** Makes one run and checks it. The logs of its nodes go into `logFolder`. */
+const runOnce = Effect.fnUntraced(function* (
+  given: ParsedFlags,
+  job: ProgramJob,
+  logFolder: string | undefined,
+  progress: Job.OnProgress
+) {
+  const { command, program } = job
+  const logs = yield* NodeLogs.make(logFolder, job.nodes, given.log_stderr)
   const tap = NetLog.make({ showsSends: given.log_net_send, showsDeliveries: given.log_net_recv })
   const { assess, history } = yield* Program.runUnchecked(program, job, { log: logs.log, progress, tap })
   const divergence = job.isRepeated ? yield* Program.findDivergence(program, job, history) : undefined
   // Judging blocks the event loop, so a signal handler could not run. Let a signal kill the process instead. The nodes
   // have already ended, so at worst the summary of earlier runs is missing, and unfinished files stay behind.
-  const isLong = history.transmissions.length > maxQuicklyJudged
   const isOnly = given.runs === 1 && given.vary.texts.length === 0 && given.challenge.length <= 1
-  const report = yield* killableIf(isLong || isOnly, Effect.sync(assess))
-  const done = yield* killableIf(isLong, Job.finish(report, { ...job, hasScript: true }, { evidence: true }))
-  const files = [...done.files, ...(yield* toNotWritten(logs.written))]
-  return divergence === undefined
-    ? { ...done, files }
-    : { ...done, files, explanation: Divergence.explain(divergence), hasDiverged: true }
+  const report = yield* killableIf(isLong(history) || isOnly, Effect.sync(assess))
+  return { report, command, divergence, logFolder, logFiles: yield* logs.written }
 }, Effect.scoped)
+
+const perform = Effect.fnUntraced(
+  function* (given: ParsedFlags, job: ProgramJob, progress: Job.OnProgress) {
+    const { folder } = job
+    const fs = yield* FileSystem.FileSystem
+    // A second run is kept only if it fails, so until then its logs lie elsewhere.
+    const runSecond = Effect.fnUntraced(function* (second: ProgramJob) {
+      const logFolder = folder && (yield* fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
+      return yield* runOnce(given, { ...second, isRepeated: false }, logFolder, progress)
+    })
+    const shown = yield* Job.runAll(job, (one, isSecond) =>
+      isSecond ? runSecond(one) : runOnce(given, one, folder, progress)
+    )
+    const { divergence, logFiles, logFolder, report } = shown.run
+    if (folder !== undefined && logFolder !== undefined && logFolder !== folder) {
+      yield* NodeLogs.copy(logFolder, folder)
+    }
+    const done = yield* killableIf(isLong(report.history), Job.finish(shown, job, { evidence: true, script: {} }))
+    const files = [...done.files, ...logFiles]
+    return divergence === undefined
+      ? { ...done, files }
+      : { ...done, files, explanation: Divergence.explain(divergence), hasDiverged: true }
+  },
+  Effect.scoped,
+  (effect, _given, { folder = "" }) =>
+    Effect.catchTag(effect, "PlatformError", (error) => Folder.notWritten(folder, error))
+)
 
 /** Performs a job until it fails, at most `--tries` times. Only the last try is shown and kept. */
 const performUntilFailed = Effect.fnUntraced(function* (given: ParsedFlags, job: ProgramJob, progress: Job.OnProgress) {
@@ -211,15 +242,24 @@ const prepareProgram = Effect.fnUntraced(function* ({ args, bin, lockstep, nemes
   )
 })
 
+/** The flags of `test` alone that leave a challenge intact. */
+const intactFlags = [
+  ["bin", "virtual-time", "lockstep", "test-count", "log-stderr", "log-net-send", "log-net-recv"],
+  TestFlags.ignoredNames
+].flat()
+
 /** The flags of a command line with those of its challenge. The nodes may have any names, if their number is right. */
-const applyChallenge = Effect.fnUntraced(function* (given: ParsedFlags, challenge: Challenge) {
+const applyChallenge = Effect.fnUntraced(function* (parsed: ParsedFlags, challenge: Challenge) {
+  const insertName = (text: string): string => text.replaceAll("{challenge}", challenge.name)
+  const given = { ...parsed, bin: parsed.bin && insertName(parsed.bin), args: parsed.args.map(insertName) }
   const { clientsPerNode, consistencyModels = given.consistency_models, node_count } = challenge
   const written = Vary.writtenNames(given.vary)
   const { names } = yield* NodeNameFlags.resolve(given)
   const nodeFlags = Record.keys(NodeNameFlags.described)
   const forNodeFlags = (count: number) => Record.fromIterableWith(nodeFlags, (name) => [name, count])
-  yield* ChallengeFlag.check(challenge, {
+  const goal = yield* ChallengeFlag.toGoal(challenge, {
     written,
+    intact: intactFlags,
     given: {
       ...given,
       ...forNodeFlags(names.length),
@@ -241,32 +281,36 @@ const applyChallenge = Effect.fnUntraced(function* (given: ParsedFlags, challeng
   const hasOwnNodes = nodeFlags.some((name) => written.includes(flagOf(name)))
   const applied: ParsedFlags = {
     ...given,
-    ...ChallengeFlag.settingsOf(challenge),
+    ...ChallengeFlag.settingsOf(goal),
     node_count: hasOwnNodes ? given.node_count : Option.some(node_count),
     concurrency: `${clientsPerNode}n`,
     consistency_models: consistencyModels
   }
-  return applied
+  return { given: applied, goal }
 })
 
 /** Validates a command line, and plans its runs. They write their files into `folder`. */
 const plan = Effect.fnUntraced(function* (parsed: ParsedFlags, folder: string | undefined) {
   const [challenge] = parsed.challenge
-  const given = challenge === undefined ? parsed : yield* applyChallenge(parsed, challenge)
+  const { given, goal }: { readonly given: ParsedFlags; readonly goal?: Goal } =
+    challenge === undefined ? { given: parsed } : yield* applyChallenge(parsed, challenge)
   const { runs, script, tries } = given
   if (tries > 1 && script === undefined) {
     return yield* Process.usage("--tries: is for --script; --runs tries several seeds")
   }
   const program = yield* prepareProgram(given)
   const { command, runAt } = yield* script === undefined
-    ? fromFlags(given, program)
+    ? fromFlags(given, program, goal)
     : fromScript(given, program, script)
+  const secondGoal = goal && secondRunOf(goal)
+  const second = secondGoal && (yield* fromFlags({ ...given, nemesis: secondGoal.nemesis }, program, secondGoal))
   const jobOf = (index: number): ProgramJob => {
     const run = runAt(index)
     return {
       ...run,
       program,
-      challenge,
+      challenge: goal,
+      secondRun: second?.runAt(index),
       folder: folder && Folder.pathOfRun(folder, runs === 1, run.scenario.seed),
       isRepeated: index === 0
     }
@@ -284,18 +328,19 @@ const checkExists = Effect.fnUntraced(function* ({ bin }: Program.Program) {
   if (!(yield* Bin.isFile(bin))) return yield* Process.usage(`--bin: there is no such file as ${quote(bin)}`)
 })
 
-const shrinkFirstFailure = (given: ParsedFlags, { folder, jobOf }: Printer.Series<ProgramJob>) => {
+const shrinkFirstFailure = (given: ParsedFlags, series: Printer.Series<ProgramJob>) => {
+  const { jobOf, runs } = Job.withSecondRuns(series.jobOf, given.runs)
   const scriptOf = (index: number) => {
     const { clients, nodes, scenario, workload } = jobOf(index)
     return Script.fromScenario(workload, { ...scenario, concurrency: clients }, nodes)
   }
   const { program } = jobOf(0)
   return Searches.shrinkFirstFailure(ProgramSubject.make(program, jobOf(0)), {
-    folder,
+    folder: series.folder,
     isJson: given.json,
     jobs: program.launch === undefined ? LoadGuard.defaultJobs() : 1,
     searchJobs: 1,
-    runs: given.runs * given.tries,
+    runs: runs * given.tries,
     scriptOf
   })
 }

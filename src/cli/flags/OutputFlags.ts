@@ -35,7 +35,7 @@ export const described = {
   ),
   csv: Flags.toggle(
     "csv",
-    "Prints CSV with a row for each run: the varied flags, seed, valid, complete, the figures and aborted"
+    "Prints CSV with a row for each run: the varied flags, seed, valid, complete, passed (with --challenge), the figures and aborted"
   ),
   show: Flags.describe(
     "--show KEY,KEY",

@@ -110,7 +110,11 @@ const unlimited = Range.number(0, 1e9)
 export const described = {
   workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
   challenge: ChallengeFlag.described,
-  bin: Flags.describe("--bin FILE", "The program that each node runs; required", Flags.optionalText("bin", "file")),
+  bin: Flags.describe(
+    "--bin FILE",
+    "The program that each node runs; required. Here and in its arguments, {challenge} stands for the name of the challenge",
+    Flags.optionalText("bin", "file")
+  ),
   virtual_time: Flags.toggle(
     "virtual-time",
     "Runs Node.js, Python or Go nodes in virtual time, which is faster and repeatable, and allows --nemesis clock"
@@ -181,11 +185,18 @@ export const described = {
   ...OutputFlags.described
 }
 
+const ignoredToggles = ["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"]
+const ignoredTexts = ["username", "password", "ssh-private-key"]
+
 /** Jepsen's flags for SSH, teardown and its own log. Maelstrom inherits them; here they are accepted and ignored. */
+export const ignoredNames: ReadonlyArray<string> = [...ignoredToggles, ...ignoredTexts]
+
+/** The parsers of the {@link ignoredNames}. */
 export const ignored = [
-  ...["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"].map((name) => Flag.Boolean(name)),
-  ...["username", "password", "ssh-private-key"].map((name) => Flag.String(name))
+  ...ignoredToggles.map((name) => Flag.Boolean(name)),
+  ...ignoredTexts.map((name) => Flag.String(name))
 ].map((flag: Flag.Flag<unknown>) => flag.pipe(Flag.withHidden, Flag.atLeast(0)))
+
 /** The options of a workload, from their flags. */
 export const workloadOptionsOf = (given: {
   readonly consistency_models: ReadonlyArray<Models.Name> | undefined

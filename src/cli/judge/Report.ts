@@ -3,17 +3,20 @@
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
+import * as Pass from "../../harness/challenge/Pass.ts"
+import * as Completeness from "../../harness/checker/Completeness.ts"
 import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import type * as ExpectedErrors from "../../harness/checker/ExpectedErrors.ts"
 import { isAbortedEarly } from "../../harness/checker/Failures.ts"
 import * as Inconclusive from "../../harness/checker/Inconclusive.ts"
 import { isPassed } from "../../harness/checker/Judgement.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
-import { hasGarbageRead } from "../../harness/checker/txn/Transactions.ts"
+import { hasGarbageRead } from "../../harness/checker/txn/Reads.ts"
 import * as NodeFailures from "../../harness/checker/NodeFailures.ts"
 import * as Finding from "../../harness/checker/Finding.ts"
 import { isAnomaly } from "../../harness/checker/Problems.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
+import * as ChallengeText from "../../harness/report/ChallengeText.ts"
 import * as ErrorSummary from "../../harness/report/ErrorSummary.ts"
 import * as EvidenceText from "../../harness/report/EvidenceText.ts"
 import * as Figures from "../../harness/report/Figures.ts"
@@ -40,7 +43,7 @@ export interface Options {
 
 /** The result of `judge`. `output` is for stdout, and `warnings` are for stderr. */
 export interface Report {
-  /** Whether the history is valid. A folder of `--out` must also be complete, as its run had to be. */
+  /** Whether the history is valid. A folder of `--out` must also be complete and pass its challenge, as its run had to. */
   readonly hasPassed: boolean
   readonly output: string
   readonly warnings: ReadonlyArray<string>
@@ -192,27 +195,30 @@ export const make = Effect.fnUntraced(function* (
   const { models, modelWarnings = [] } = yield* chooseModels(consistencyModels, loaded)
   const history = toHistory(loaded)
   const judgement = check(loaded, history, models)
-  const verdict = decide(history, judgement, run)
   const isOfOut = run?.saved !== undefined
+  const verdict = decide(history, isOfOut ? judgement : Completeness.onlyWarn(judgement), run)
   // For a history without its run these problems are only warnings, because it may be an excerpt, or written by hand.
   const notes = run === undefined ? Verdict.troubles(history, 0).map((one) => `this would fail a run: ${one}`) : []
   const satisfies = (model: Models.Name): boolean =>
-    (models.join() === model ? judgement : check(loaded, history, [model])).valid === true
+    isPassed(models.join() === model ? judgement : check(loaded, history, [model]))
   // Every model passes a history without a commit, and the weaker models pass a made-up value. Neither proves anything.
+  const hasCommit = history.operations.some(({ ending }) => ending === "ok")
   const comparesModels =
-    isTransactional(workload) && judgement.valid !== "unknown" && judgement.complete && !hasGarbageRead(judgement)
+    isTransactional(workload) && judgement.valid !== "unknown" && hasCommit && !hasGarbageRead(judgement)
+  const challenge = Pass.restore(run?.saved?.challenge, verdict)
   const output = json
-    ? JSON.stringify({ workload, ...verdict })
+    ? JSON.stringify({ workload, ...verdict, challenge })
     : [
         ...Terminal.entry(
           "workload      ",
           isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
         ),
         ...formatReport(history, verdict, isOfOut),
-        ...(comparesModels ? formatSatisfied(satisfies) : [])
+        ...(comparesModels ? formatSatisfied(satisfies) : []),
+        ...(challenge === undefined ? [] : ChallengeText.formatLines(verdict, challenge))
       ].join("\n")
   const report: Report = {
-    hasPassed: isOfOut ? isPassed(verdict) : verdict.valid === true,
+    hasPassed: isOfOut ? ChallengeText.hasPassed({ ...verdict, challenge }) : verdict.valid === true,
     output: Numbers.unseal(output),
     warnings: [...modelWarnings, ...warnings, ...notes].map(Numbers.unseal)
   }

@@ -29,6 +29,13 @@ export const discard = Effect.fnUntraced(function* (folder: string) {
   if ((yield* fs.readDirectory(logs)).length === 0) yield* fs.remove(logs, { recursive: true })
 })
 
+/** Replaces the logs of a run with those of another run of the same nodes. */
+export const copy = Effect.fnUntraced(function* (from: string, to: string) {
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  yield* fs.copy(path.join(from, name), path.join(to, name), { overwrite: true })
+})
+
 /** Opens a file for the log of a node. */
 const open = Effect.fnUntraced(function* (path: string) {
   const fs = yield* FileSystem.FileSystem

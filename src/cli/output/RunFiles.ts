@@ -11,8 +11,9 @@ import { byteLength } from "../../node/protocol/JsonText.ts"
 import * as CurveCsv from "../../harness/comparison/CurveCsv.ts"
 import * as ComparisonPage from "../../harness/comparison/Page.ts"
 import type { Comparison } from "../../harness/comparison/Rows.ts"
+import * as Epilogue from "../../harness/history/Epilogue.ts"
 import * as Pending from "../../harness/history/Pending.ts"
-import type * as Challenge from "../../harness/report/Challenge.ts"
+import type * as Challenge from "../../harness/report/ChallengeText.ts"
 import type { Parent } from "../../harness/report/page/Html.ts"
 import { page } from "../../harness/report/page/Page.ts"
 import { pageData } from "../../harness/report/page/PageData.ts"
@@ -59,14 +60,14 @@ export const write = Effect.fnUntraced(function* (
   folder: string,
   result: Report<Told>,
   command: string,
-  hasScript = false,
+  script?: Script.Script,
   parent?: Parent,
   challenge?: Challenge.Outcome
 ) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   yield* fs.makeDirectory(folder, { recursive: true })
-  const { faults, transmissions } = result.history
+  const { faults, transmissions } = Epilogue.include(result.history)
   const written = Effect.fnUntraced(function* (name: string) {
     const { size } = yield* fs.stat(path.join(folder, name))
     return { name, size }
@@ -77,7 +78,7 @@ export const write = Effect.fnUntraced(function* (
     Effect.andThen(Stream.run(bytes, fs.sink(path.join(folder, name))), written(name))
   yield* fs.writeFileString(path.join(folder, markerFile), "")
   const saved = [yield* save("index.html", page({ ...pageData(result, command), challenge }, parent))]
-  if (hasScript) saved.push(yield* save(scriptFile, Script.format(Script.fromReport(result))))
+  if (script !== undefined) saved.push(yield* save(scriptFile, Script.format(script)))
   saved.push(yield* saveBytes("operations.jsonl", lines(Pending.allOperations(result.history))))
   const saveMessages = shouldCompress(transmissions)
     ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))

@@ -11,7 +11,7 @@ import * as Rows from "../../harness/comparison/Rows.ts"
 import * as Compared from "../../harness/comparison/Runs.ts"
 import { table } from "../../harness/comparison/Table.ts"
 import * as Variant from "../../harness/comparison/Variant.ts"
-import { hasPassed } from "../../harness/report/Challenge.ts"
+import { hasPassed } from "../../harness/report/ChallengeText.ts"
 import type { Column } from "../../harness/report/Figure.ts"
 import type { Parent } from "../../harness/report/page/Html.ts"
 import { overview } from "../../harness/report/page/Overview.ts"
@@ -237,8 +237,10 @@ export const summary = Effect.fnUntraced(function* (
     printed: some
   }))
   if (!Arr.isArrayNonEmpty(finished)) return
-  const [{ jobOf, variant }] = finished
-  const compared = Compared.toComparison(jobOf(0).workload, resultsOf(finished), show)
+  const [{ variant }] = finished
+  // The challenges of a list may differ in their workloads.
+  const workloads = Arr.dedupe(finished.map(({ jobOf }) => jobOf(0).workload))
+  const compared = Compared.toComparison(Words.list(workloads), resultsOf(finished), show)
   const comparison = addWarnings(compared, origin, all.length * runs)
   yield* printSummary(options, finished, comparison)
   if (folder === undefined) return

@@ -80,7 +80,7 @@ export const formatCommand = (
 
 /** The quiet period of a workload. As in Maelstrom, it is 0 if the workload has no final requests. */
 export const quietMs = (workload: Workloads.Name): number =>
-  Workloads.workloads[workload]((make) => make().asksLast === true) ? Scenario.defaults.quiet : 0
+  Workloads.asksLast(workload) ? Scenario.defaults.quiet : 0
 
 /** The specification of one run. */
 export interface Run extends Pick<Driver.Options<never>, "clients" | "nodes" | "scenario"> {

@@ -112,7 +112,7 @@ export const make = (
           }),
     runChallenge: Effect.fnUntraced(function* (challenge) {
       const { consistencyModels } = challenge
-      const script = Challenges.toScript(challenge, Program.quietMs(workload))
+      const script = Challenges.toScript(challenge)
       // The challenge's run uses none of the user's flags, not even the options of the workload.
       const report = yield* Program.run(
         program,
@@ -130,7 +130,7 @@ export const make = (
         const kept = failed.get(script)
         for (const [node, bytes] of kept?.chunks ?? []) logs.log(node, bytes)
         const report = kept?.report ?? (yield* Program.run(program, runOf(script), { log: logs.log }))
-        yield* Job.finish(report, { command, folder, scenario: report.scenario, workload }, { evidence: true })
+        yield* Job.finish({ run: { report, command } }, { folder }, { evidence: true })
         yield* logs.written
       },
       Effect.scoped,

@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import * as Runtime from "effect/Runtime"
 import * as Stream from "effect/Stream"
+import { isJudged } from "../../harness/report/ChallengeText.ts"
 import * as PacedOutput from "../output/PacedOutput.ts"
 import * as RunFiles from "../output/RunFiles.ts"
 import * as Process from "../Process.ts"
@@ -38,10 +39,9 @@ const conclude = Effect.fnUntraced(function* (
   const [first] = failed
   if (first === undefined) return
   const which = isOnly ? "the run" : `${failed.length} of ${printed.length} runs`
-  const fault =
-    first.outline.challenge === undefined
-      ? `${isOnly ? "is" : "are"} not valid and complete`
-      : "did not pass the challenge"
+  const fault = !isJudged(first.outline)
+    ? `${isOnly ? "is" : "are"} not valid and complete`
+    : "did not pass the challenge"
   const isRepeatable = time === "virtual" && !printed.some(({ hasDiverged }) => hasDiverged)
   const again = isRepeatable ? `repeats ${isOnly ? "it" : "the first"}` : "tries again"
   const message = `${which} ${fault}; this ${again}:\n  ${first.command}`

@@ -9,6 +9,7 @@ import { simplifierOf } from "../../harness/search/Shrinker.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
+import * as SavedSettings from "../input/SavedSettings.ts"
 import * as Node from "../node/Node.ts"
 import type { NotWritten } from "../output/Folder.ts"
 import * as Process from "../Process.ts"
@@ -65,6 +66,7 @@ export const make = Effect.fnUntraced(function* (workload: Programs.WorkloadName
       const run = yield* simulator.start(1)
       yield* run({ ...(yield* toJob(script)), command, folder }, () => Effect.void)
     }, Effect.scoped),
+    scriptFields: SavedSettings.toFields(node),
     replayCommand
   }
   return subject

@@ -46,7 +46,9 @@ const withoutPremature = <Judged extends Judgement>(judgement: Judged): Judged =
   const kept = anomalies?.filter(({ name }) => kinds.has(name))
   const countOf = (name: string): number => findings.find(({ kind }) => kind === name)?.count ?? 0
   const anomalyCount = Arr.dedupe((kept ?? []).map(({ name }) => name)).reduce((sum, name) => sum + countOf(name), 0)
-  const hasWrongAnswer = findings.some(({ category, fails }) => fails && category !== "liveness")
+  const hasWrongAnswer = findings.some(
+    ({ category, fails, leaves_valid }) => fails && leaves_valid !== true && category !== "liveness"
+  )
   const isInconclusive = all.some(({ category }) => category === "inconclusive")
   return {
     ...judgement,

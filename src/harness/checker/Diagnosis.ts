@@ -5,12 +5,15 @@
 import type { History } from "../history/History.ts"
 import * as Anomaly from "./Anomaly.ts"
 import * as Availability from "./Availability.ts"
+import * as Completeness from "./Completeness.ts"
 import * as Defects from "./Defects.ts"
 import * as Failures from "./Failures.ts"
 import * as Finding from "./Finding.ts"
 import type { Judgement } from "./Judgement.ts"
+import * as Kinds from "./Kinds.ts"
 import * as NodeFailures from "./NodeFailures.ts"
 import * as Problems from "./Problems.ts"
+import * as SharedState from "./SharedState.ts"
 import * as StormWarning from "./storm/StormWarning.ts"
 import * as Unknown from "./Unknown.ts"
 
@@ -59,6 +62,13 @@ export const ofChecker = (history: History, result: Judgement): ReadonlyArray<Fi
   return [...(own.length > 0 ? fromSentences(history, { ...result, problems: own }) : unexplained(result)), ...findings]
 }
 
+/** Gives a finding that all workloads have in common the effect that its kind declares. */
+export const applyEffect = (finding: Finding.Finding): Finding.Finding => {
+  const effect = Kinds.effectOf(Finding.nameOf(finding))
+  if (effect === "warning") return Finding.asWarning(finding)
+  return effect === "not complete" ? Completeness.leaveValid(finding) : finding
+}
+
 /** The kinds of finding that only say that there was too little to check. They are dropped if the cause is known. */
 const symptomKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
 
@@ -68,16 +78,25 @@ export interface Diagnosis {
   readonly causes: ReadonlyArray<Finding.Finding>
   /** The findings of the checker. */
   readonly checked: ReadonlyArray<Finding.Finding>
-  /** The findings of rules that Maelstrom lacks. They keep the run from being complete, but not from being valid. */
-  readonly incomplete: ReadonlyArray<Finding.Finding>
   /** The other findings that all workloads have in common. */
   readonly others: ReadonlyArray<Finding.Finding>
 }
 
-/** Diagnoses a run, apart from the rules for `incomplete`. The fraction `demanded` of its requests must succeed. */
-export const ofRun = (history: History, result: Judgement, demanded: number): Omit<Diagnosis, "incomplete"> => {
+const findFailures = (history: History): ReadonlyArray<Finding.Finding> => [
+  ...NodeFailures.findFailures(history),
+  ...Defects.find(history)
+]
+
+/** The failures and defects of the epilogue. Maelstrom would have ended the run before them. */
+const findLateFailures = (history: History): ReadonlyArray<Finding.Finding> => {
+  const { defects = [], failures = [] } = history.epilogue ?? {}
+  return findFailures({ ...history, defects, failures }).map(Completeness.leaveValid)
+}
+
+/** Diagnoses a run. The fraction `demanded` of its requests must succeed. */
+export const ofRun = (history: History, result: Judgement, demanded: number): Diagnosis => {
   const { operations } = history
-  const failures = [...NodeFailures.findFailures(history), ...Defects.find(history)]
+  const failures = findFailures(history)
   const all = ofChecker(history, result)
   // The storm has left the nodes no time to answer, so only a wrong answer still says something.
   // A finding on convergence is not premature here, because `Aborted.check` has removed those that are.
@@ -86,7 +105,8 @@ export const ofRun = (history: History, result: Judgement, demanded: number): Om
     return { causes: failures, checked, others: [] }
   }
   const causes = [...failures, ...Failures.findNeverSucceeded(history)]
-  const warnings = [
+  const others = [
+    ...Availability.find(history, demanded),
     ...StormWarning.find(history),
     ...NodeFailures.findSilences(history),
     ...Failures.findMalformedReplies(operations),
@@ -95,13 +115,9 @@ export const ofRun = (history: History, result: Judgement, demanded: number): Om
     ...NodeFailures.findSecondInitOk(history)
   ]
   return {
-    causes,
+    causes: [...causes, ...findLateFailures(history)],
     checked: all.filter(({ kind }) => causes.length === 0 || !symptomKinds.has(kind)),
-    others: [
-      ...Failures.findStuck(history),
-      ...Availability.find(history, demanded),
-      ...warnings.map(Finding.asWarning)
-    ]
+    others: [...Failures.findStuck(history), ...others].map(applyEffect)
   }
 }
 
@@ -115,18 +131,21 @@ export const signatureOf = (findings: ReadonlyArray<Finding.Finding>): ReadonlyA
  */
 export const decide = <Judged extends Judgement>(
   result: Judged,
-  { causes, checked, incomplete, others }: Diagnosis,
+  { causes, checked, others }: Diagnosis,
   isUnsupported: boolean
 ): Judged & { readonly signature: ReadonlyArray<string> } => {
-  const marked = incomplete.map((finding) => ({ ...finding, leaves_valid: true }))
-  const findings = [...causes, ...checked, ...marked, ...others].toSorted((a, b) => Number(b.fails) - Number(a.fails))
+  const common = [...causes, ...others]
+  // `shared-state` and `stuck` come before the other findings that leave the run valid, because they may explain them.
+  const last = checked.filter((finding) => Completeness.failsOnlyComplete(finding) && finding.kind !== SharedState.kind)
+  const first = checked.filter((finding) => !last.includes(finding))
+  const findings = [...causes, ...first, ...others, ...last].toSorted((a, b) => Number(b.fails) - Number(a.fails))
   const problemsOf = (some: Diagnosis["causes"]) => Problems.of({ ...result, findings: some })
   return Unknown.withReason({
     ...result,
-    ...([...causes, ...others].some(isFailing) && { valid: false }),
-    ...(incomplete.length > 0 && { complete: false }),
+    ...(common.some((finding) => isFailing(finding) && !Completeness.failsOnlyComplete(finding)) && { valid: false }),
+    ...(common.some(Completeness.failsOnlyComplete) && { complete: false }),
     ...(isUnsupported && { valid: "unknown", unknown_reason: Unknown.unsupported }),
-    problems: [...problemsOf(causes), ...result.problems, ...problemsOf([...incomplete, ...others])],
+    problems: [...problemsOf(causes), ...result.problems, ...problemsOf(others)],
     findings,
     signature: signatureOf(findings)
   })

@@ -13,7 +13,7 @@ const expectedCodes: ReadonlySet<unknown> = new Set([
 ])
 
 /** Maelstrom leaves the codes from this one on to applications. */
-const firstCustomCode = 1000
+export const firstCustomCode = 1000
 
 /** A workload's policy on which errors are expected. */
 export interface Policy {

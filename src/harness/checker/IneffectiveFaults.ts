@@ -73,7 +73,7 @@ const moreTraffic = "raise --rate or --time-limit"
 const cut: Probe = {
   hasEffect: (messages, isActive) =>
     messages.some(({ fate }) => fate._tag === "Dropped" && fate.why === "partition" && isActive(fate.at)),
-  advice: `no message used a link while it was cut; ${moreTraffic}, or try another --seed`
+  advice: `no message used a link while it was cut; try another --seed; or ${moreTraffic}`
 }
 
 const probes: Readonly<Record<string, Probe>> = {

@@ -23,9 +23,8 @@ export interface Judgement {
    */
   readonly unknown_reason?: string | undefined
   /**
-   * Whether the nodes have converged: the final request to every node succeeded, and no reply lacks an update. True if
-   * the workload has no final requests. A verdict is also not complete if a node hangs, or if the checker's
-   * `findIncomplete` finds something.
+   * Whether the history also satisfies the rules that Maelstrom lacks: no reply shows what nobody wrote, and no
+   * acknowledged write is lost. A verdict is also not complete if a node no longer works.
    */
   readonly complete: boolean
   /** What was wrong, one sentence each: which value, which node, what to look at. */
@@ -73,13 +72,6 @@ export interface Checker<Op extends Operation, Judged extends Judgement> extends
    */
   readonly asksLast?: boolean
   readonly check: (history: History<Op>) => Judged
-  /**
-   * Applies the rules that Maelstrom lacks, such as that `lin-kv` loses no key. A finding makes the verdict not
-   * complete, and does not change whether it is valid. Default: no such rules.
-   *
-   * @since 0.13.0
-   */
-  readonly findIncomplete?: (history: History<Op>) => ReadonlyArray<Finding>
 }
 
 /** Whether a run is valid and complete. */

@@ -11,7 +11,6 @@ import * as Availability from "./Availability.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import * as ExpectedErrors from "./ExpectedErrors.ts"
 import type { Finding } from "./Finding.ts"
-import * as HungNodes from "./HungNodes.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import type { Checker, Judgement } from "./Judgement.ts"
 import * as Problems from "./Problems.ts"
@@ -20,6 +19,7 @@ import { quietTimeOf } from "./QuietTime.ts"
 import { type Traffic, traffic } from "./Traffic.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { betweenServers, type Defect, type Failure, type History, type Operation } from "../history/History.ts"
+import * as Epilogue from "../history/Epilogue.ts"
 import { isTimedOut } from "../history/OperationCause.ts"
 
 export type { Category, Finding, OperationRef } from "./Finding.ts"
@@ -183,13 +183,13 @@ export const troubles = (history: History, demanded: number): ReadonlyArray<stri
 }
 
 /** The log tails of the nodes that failed or did not reply. */
-const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: History) => {
+const logsOf = ({ failures = [], logs, nodes, operations, recovery, silences = [] }: History) => {
   if (logs === undefined) return {}
   const answered = new Set(operations.flatMap(({ ending, node }) => (ending === "ok" ? [node] : [])))
   const asked = new Set(operations.map(({ node }) => node))
   const broken = [...failures, ...silences]
   // Nodes that wait for a broken node time out too, and their logs would hide its log.
-  const causes = broken.length > 0 ? broken : operations.filter(isTimedOut)
+  const causes = broken.length > 0 ? broken : [...operations.filter(isTimedOut), ...(recovery?.hanging ?? [])]
   const inTrouble = new Set(causes.map(({ node }) => node))
   const suspects = nodes.filter((node) => inTrouble.has(node) || (asked.has(node) && !answered.has(node)))
   return { logs: Object.fromEntries(suspects.map((node) => [node, logs[node] ?? []])) }
@@ -218,11 +218,10 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
   const diagnosis = Diagnosis.ofRun(ExpectedErrors.withPolicy(history, checker), judgement, demanded)
-  const incomplete = [...(checker.findIncomplete?.(history) ?? []), ...HungNodes.find(history)]
   return {
-    ...Diagnosis.decide(judgement, { ...diagnosis, incomplete }, isUnsupported),
+    ...Diagnosis.decide(judgement, diagnosis, isUnsupported),
     ...(failures.length === 0 ? {} : { complete: false, failures }),
-    ...logsOf(history),
+    ...logsOf(Epilogue.include(history)),
     defect_count: defects.length,
     defects: deduplicate(defects),
     ops,

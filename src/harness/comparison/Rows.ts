@@ -64,6 +64,12 @@ export interface Comparison {
   /** The figures of the table: those by which variants of this workload are usually compared, or those of `show`. */
   readonly mainColumns: ReadonlyArray<Column>
   readonly otherColumns: ReadonlyArray<Column>
+  /**
+   * A sentence on the limits of each challenge that has any. Absent if none has.
+   *
+   * @since 0.14.0
+   */
+  readonly limits?: ReadonlyArray<string>
   /** What spoils a row, such as a defect, or a fault that had no effect. A warning names its variant. */
   readonly warnings: ReadonlyArray<string>
 }
@@ -137,7 +143,7 @@ const arrivalsLegend =
   "Times and rounds count only the nodes that a value reached, so a value that dies out looks quick."
 
 /** Explains the cells of these columns. */
-export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>): string => {
+export const legend = ({ limits = [], of, rows }: Comparison, columns: ReadonlyArray<Column>): string => {
   const hasMeans = rows.some(({ runs }) => runs > 1)
   const isAny = (holds: (measure: Measure | undefined, runs: number) => boolean): boolean =>
     rows.some(({ figures, runs }) => columns.some(({ key }) => holds(figures[key], runs)))
@@ -156,7 +162,8 @@ export const legend = ({ of, rows }: Comparison, columns: ReadonlyArray<Column>)
     ...(hasMeans ? ["Figures are means over the runs, with their ranges."] : []),
     ...(hasDash ? ["A dash means that no run counts for the figure."] : []),
     ...(isAny(isStarred) ? [starLegend] : []),
-    ...explain(columns)
+    ...explain(columns),
+    ...limits
   ].join(" ")
 }
 

@@ -3,7 +3,7 @@
  */
 import * as Arr from "effect/Array"
 import * as Curve from "../checker/propagation/Curve.ts"
-import { hasPassed } from "../report/Challenge.ts"
+import { describeLimits, hasPassed, isJudged } from "../report/ChallengeText.ts"
 import type { Column, Figure } from "../report/Figure.ts"
 import * as RunWarnings from "../report/RunWarnings.ts"
 import { valueOf } from "../report/RunTable.ts"
@@ -21,7 +21,7 @@ export interface Results {
   readonly runs: ReadonlyArray<Summary.Run>
 }
 
-const hasChallenge = (runs: Results["runs"]): boolean => runs[0]?.outline.challenge !== undefined
+const hasChallenge = (runs: Results["runs"]): boolean => runs.some(({ outline }) => isJudged(outline))
 
 const toRow = ({ runs, variant }: Results): Row => ({
   variant,
@@ -62,9 +62,11 @@ export const toComparison = (
   const columns = columnsOf(figures)
   const mainColumns =
     chosen ?? mainKeysOf(workload, figures).flatMap((main) => columns.filter(({ key }) => key === main))
+  const limits = describeLimits(results.flatMap(({ runs }) => runs.map(({ outline }) => outline)))
   return {
     heading: `${workload}: ${describeCommon(results.map(({ clauses }) => clauses))}`,
     rows: results.map(toRow),
+    ...(limits.length > 0 && { limits }),
     mainColumns,
     otherColumns: columns.filter(({ key }) => !mainColumns.some((main) => main.key === key)),
     warnings: results.flatMap(({ runs, variant }) =>

@@ -1,6 +1,6 @@
 /**
- * The phases of every run: `init`, the workload under the nemesis, a quiet period, and the final requests
- * with which {@link FinalPhases} ends it.
+ * The phases of every run: `init`, the workload under the nemesis, a quiet period, the final requests
+ * ({@link FinalPhases}), and an {@link Epilogue} if the run needs one.
  *
  * The driver is independent of the kind of node (a {@link Backend} starts them) and of time (its caller advances the
  * clock, or waits).
@@ -13,6 +13,7 @@ import * as Services from "../../node/kv/Services.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type * as Fault from "../faults/Fault.ts"
 import type { History, Operation } from "../history/History.ts"
+import { isTimedOut } from "../history/OperationCause.ts"
 import { defaultId, type TimedFault } from "../history/Inputs.ts"
 import type * as Workload from "../workload/Workload.ts"
 import type { SlotRequest } from "../world/clients/Clients.ts"
@@ -23,6 +24,8 @@ import type { Time } from "../world/time/Time.ts"
 import * as SlotPicker from "../world/clients/SlotPicker.ts"
 import * as World from "../world/World.ts"
 import * as MessageLimit from "./MessageLimit.ts"
+import * as Epilogue from "./Epilogue.ts"
+import { LateReplies } from "./LateReplies.ts"
 import * as FinalPhases from "./FinalPhases.ts"
 import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
@@ -130,7 +133,7 @@ const withStaleReads = (service: Services.Startable, isActive: () => boolean): S
   return service.name === SeqKv.service.name ? { ...service, start: (random) => service.start(rig(random)) } : service
 }
 
-/** Makes a run on this clock. `onEnd` is called when the final requests have completed, or when the backend aborts. */
+/** Makes a run on this clock. `onEnd` is called when its last phase has ended, or when the backend aborts. */
 export const make = Effect.fnUntraced(function* <Op extends Operation, T extends Time, E, R>(
   options: Options<Op>,
   time: T,
@@ -151,14 +154,14 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     tap: options.tap,
     abort: onEnd
   })
-  const finalPhases = FinalPhases.make({
-    scenario,
-    workload,
-    time,
-    session: requests.session,
-    tap: limit.tap,
-    random: yield* rng("probes")
-  })
+  const lateReplies = new LateReplies()
+  const finalPhases = FinalPhases.make({ scenario, workload, time, session: requests.session, lateReplies })
+  const epilogue = Epilogue.make({ scenario, workload, time, random: yield* rng("probes"), lateReplies })
+  const learn = (operation: Op): void => {
+    if (epilogue.hasBegun()) return
+    if (isTimedOut(operation) && !operation.final) lateReplies.onTimeout(operation)
+    requests.session.learn(operation)
+  }
 
   // A reader that polls must eventually see fresh state. So staleness is forced only during the workload and the first
   // round of final reads. It is not forced in the quiet period, for the final polls of a stateful generator such as
@@ -175,12 +178,18 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     clients,
     settings: { ...scenario, request_timeout: requestTimeoutMs(options) },
     time,
-    session: finalPhases.session,
+    session: { ...requests.session, last: finalPhases.last, learn },
     topologyScope: workload.topology ? topology : "nothing",
     onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
     takesLateAnswers: scenario.allow_late_replies === true || workload.takesLateAnswers === true,
     services: scenario.stale_reads === true ? services.map((one) => withStaleReads(one, mayBeStale)) : services,
-    tap: finalPhases.tap,
+    tap: {
+      ...limit.tap,
+      onDeliver: (message, at) => {
+        limit.tap.onDeliver?.(message, at)
+        lateReplies.onDeliver(message, at)
+      }
+    },
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
     setMemoryLimit: backend.setMemoryLimit,
@@ -202,17 +211,17 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     faults.push(timed)
     return world.inflict(timed.fault)
   }
-  const pending = (): ReadonlyArray<Op> => world.pending().filter((one) => !finalPhases.isProbe(one))
-  const skipsHungNodes = (scenario.fates ?? []).length > 0 || scenario.liveness_timeout !== undefined
+  const pending = (): ReadonlyArray<Op> => (epilogue.hasBegun() ? [] : world.pending())
   const history = (): History<Op> => {
-    const whole = limit.report({
+    const now = limit.report({
       ...finalPhases.amend(world.history()),
       ...backend.diagnostics?.(),
-      ...(skipsHungNodes && { skipsHungNodes }),
+      ...(scenario.forbid_sharing === true && { forbidsSharing: true }),
       ...(begunAt !== undefined && {
         inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
       })
     })
+    const whole = epilogue.amend(now)
     if ((whole.failures ?? []).length === 0) return whole
     return { ...whole, pending: pending(), isAbortedEarly: workload.asksLast === false || !world.hasFinished() }
   }
@@ -235,7 +244,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
         if (isOverdue) return
         if (time.now < quietSince + scenario.quiet) return finishWhenQuiet()
         isEnding = true
-        finalPhases.run(world, onEnd)
+        finalPhases.run(world, (hasGivenUp) => (hasGivenUp ? onEnd() : epilogue.run(world, history(), onEnd)))
       })
     finishWhenQuiet()
   }
@@ -257,8 +266,10 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
       work(until, requests.scripted(begunAt))
     },
     begunAt: () => begunAt,
-    inflict: world.inflict,
-    ask: (node, asked, atMs = time.now - (begunAt ?? 0)) => world.ask(node, defaultId(node, atMs), asked),
+    inflict: (fault) => (epilogue.hasBegun() ? constVoid : world.inflict(fault)),
+    ask: (node, asked, atMs = time.now - (begunAt ?? 0)) => {
+      if (!epilogue.hasBegun()) world.ask(node, defaultId(node, atMs), asked)
+    },
     delivered: world.delivered,
     history,
     failure: backend.failure

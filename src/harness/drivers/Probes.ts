@@ -9,9 +9,9 @@ import type * as Random from "effect/Random"
 import { ErrorCode, type NodeId } from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import * as ExpectedErrors from "../checker/ExpectedErrors.ts"
-import { survivors } from "../faults/Fault.ts"
+import { isRequest } from "../checker/Failures.ts"
 import { betweenServers, type History, type Operation } from "../history/History.ts"
-import { isTimedOut } from "../history/OperationCause.ts"
+import { causeOf, isTimedOut } from "../history/OperationCause.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
 import type { AskedWithin } from "../world/clients/Clients.ts"
 import type { Time } from "../world/time/Time.ts"
@@ -28,6 +28,22 @@ export interface Probe<Op extends Operation> {
 /** How many requests to generate so that every common type of request is likely to be among them. */
 const minDraws = 50
 
+/** Whether an operation shows that its node works: it got a reply of the right form, or an expected error. */
+const showsAnswer = (policy: ExpectedErrors.Policy, operation: Operation): boolean =>
+  operation.ending === "ok" || ExpectedErrors.isExpected(policy, operation)
+
+/** Whether one of these nodes gave no answer to its last request of some type. */
+export const isAnyUnanswered = (
+  policy: ExpectedErrors.Policy,
+  operations: ReadonlyArray<Operation>,
+  nodes: ReadonlyArray<NodeId>
+): boolean => {
+  const asked = new Set(nodes)
+  const requests = operations.filter((one) => asked.has(one.node) && isRequest(one))
+  const last = new Map(requests.map((one) => [`${one.f} ${one.node}`, one]))
+  return last.values().some((one) => !showsAnswer(policy, one))
+}
+
 /**
  * Chooses the probes. Each node gets a new request of each type. It also gets the last request of each type that it
  * left unanswered, in case only one key is stuck.
@@ -37,10 +53,10 @@ const minDraws = 50
  */
 export const choose = <Op extends Operation>(
   workload: Workload<Op>,
-  { faults, nodes: all, operations }: History<Op>,
+  operations: ReadonlyArray<Op>,
+  nodes: ReadonlyArray<NodeId>,
   random: Random.Random
 ): ReadonlyArray<Probe<Op>> => {
-  const nodes = survivors(all, faults)
   const source = workload.requests(random)
   const drawn = Array.from({ length: minDraws + 2 * operations.length }, () => source.next().value)
   const lastOfType = new Map(drawn.filter(({ leaves }) => leaves !== true).map((asked) => [asked.body.type, asked]))
@@ -72,19 +88,21 @@ interface Attempt<Op extends Operation> {
 }
 
 const isAnswered = <Op extends Operation>(policy: ExpectedErrors.Policy, { operation, reply }: Attempt<Op>): boolean =>
-  reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(policy, operation))
+  reply?.["type"] === "error"
+    ? ExpectedErrors.isExpected(policy, operation)
+    : reply !== undefined && causeOf(operation) !== "malformed-reply"
 
 const isRefused = <Op extends Operation>({ reply }: Attempt<Op>): boolean =>
   reply?.["code"] === ErrorCode.temporarilyUnavailable
 
 /**
- * The timeout of the first attempts. It doubles with each round that has a timeout, so that a slow node is not taken
- * for a stuck one.
+ * The timeout of the first attempts. It doubles after a timeout, but only once a late reply has shown that a node is
+ * slow. A node that drops some replies instead, for example at its reply deadline, needs many attempts.
  */
-const firstTimeoutMs = 1000
+export const firstTimeoutMs = 1000
 
 /** The least time from one round of attempts to the next. */
-const roundMs = 1000
+export const roundMs = 1000
 
 /** What the probes need of their run. */
 export interface Options<Op extends Operation> {
@@ -97,6 +115,8 @@ export interface Options<Op extends Operation> {
    * When a node last answered a request that had timed out. It is then working off a backlog, which is progress too.
    */
   readonly lastLateReplyAt: () => number
+  /** Whether an attempt has got a late reply. */
+  readonly isSlow: () => boolean
   /** The reply that the client of an attempt got after its timeout, if any. */
   readonly lateReplyTo: (client: NodeId) => RawBody | undefined
   /** Called after each round of attempts, with the result so far. */
@@ -113,7 +133,7 @@ export interface Result {
 /** Repeats the probes until all are answered, or the nodes make no progress. */
 export const run = <Op extends Operation>(
   probes: ReadonlyArray<Probe<Op>>,
-  { ask, lastLateReplyAt, lateReplyTo, onRound, time, timeoutMs, workload }: Options<Op>,
+  { ask, isSlow, lastLateReplyAt, lateReplyTo, onRound, time, timeoutMs, workload }: Options<Op>,
   done: () => void
 ): void => {
   const answered = new Set<Probe<Op>>()
@@ -177,7 +197,7 @@ export const run = <Op extends Operation>(
       )
       onRound({ answeredCount: answered.size, hanging: failed.map(({ operation }) => operation) })
       if (failed.length === 0 || remainingMs() <= 0) return done()
-      const nextMs = failed.some(({ reply }) => reply === undefined) ? 2 * attemptMs : attemptMs
+      const nextMs = isSlow() && attempts.some(({ reply }) => reply === undefined) ? 2 * attemptMs : attemptMs
       const again = failed.map(({ probe }) => probe)
       const refused = failed.filter(isRefused).map(({ probe }) => probe.type)
       time.at(startedAt + roundMs, () =>

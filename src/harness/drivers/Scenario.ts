@@ -253,11 +253,25 @@ export const Scenario = Schema.Struct({
   convergence_timeout: Schema.optionalKey(Range.schema(time)),
   /**
    * If this is set, every node must answer each type of request once more at the end of the run. The run fails as
-   * `stuck` after this long without progress. Default: there is no such check, as in Maelstrom.
+   * `stuck` after this long without progress. Default: in Maelstrom's workloads, the nodes get these probes only if
+   * some node's last request of a type got no answer. They then have 20 s, or the workload's duration if that is more.
    *
    * @since 0.4.0
    */
   liveness_timeout: Schema.optionalKey(Range.schema(time)),
+  /**
+   * If false, the nodes get no probes, and the run does not wait for late replies at its end. Default: true.
+   *
+   * @since 0.14.0
+   */
+  probes: Schema.optionalKey(Schema.Boolean),
+  /**
+   * Whether nodes that share state outside the network, such as a file, make the run not complete. Default: that is only
+   * a warning, except for simulated nodes of a set.
+   *
+   * @since 0.14.0
+   */
+  forbid_sharing: Schema.optionalKey(Schema.Boolean),
   /** How long a client waits for a reply. */
   request_timeout: numbers.request_timeout,
   /** The quiet period between the workload and the final requests, in which the cluster can converge. */

@@ -323,7 +323,7 @@ export interface Failure {
 }
 
 /**
- * How a cluster recovered after its workload, in a run with a `convergence_timeout` or a `liveness_timeout`.
+ * How a cluster recovered after its workload, in a run with a `convergence_timeout` or an {@link Epilogue}.
  *
  * @category models
  * @since 0.4.0
@@ -338,6 +338,23 @@ export interface Recovery {
    * that a node still answers. Probes are not among the operations of the history.
    */
   readonly hanging: ReadonlyArray<Operation>
+}
+
+/**
+ * What happened after a run had ended as Maelstrom ends it: the final reads of transactions, the probes, and the wait
+ * for late replies. The rest of the history is as it was when the epilogue began, so the epilogue changes no figure.
+ *
+ * @category models
+ * @since 0.14.0
+ */
+export interface Epilogue {
+  /** All messages, from the start of the run to the end of the epilogue. */
+  readonly transmissions: ReadonlyArray<Transmission>
+  /** The defects and the node failures during the epilogue. */
+  readonly defects: ReadonlyArray<Defect>
+  readonly failures: ReadonlyArray<Failure>
+  /** For each of the workload's `replicaReads` and each node: the last read that succeeded, or else the last attempt. */
+  readonly reads: ReadonlyArray<Operation>
 }
 
 /**
@@ -462,12 +479,24 @@ export interface History<Op extends Operation = Operation> {
    */
   readonly isSimulated?: boolean
   /**
-   * Whether the scenario exempts the run from the finding `hung-node`. With `fates`, a correct node may wait long for a
-   * lost message. With a `liveness_timeout`, probes decide whether the nodes still answer. Default: false.
+   * Whether the scenario forbids the nodes to share anything outside the network, such as a file. Default: false.
    *
-   * @since 0.13.0
+   * @since 0.14.0
    */
-  readonly skipsHungNodes?: boolean
+  readonly forbidsSharing?: boolean
+  /**
+   * Absent if the run had no epilogue.
+   *
+   * @since 0.14.0
+   */
+  readonly epilogue?: Epilogue
+  /**
+   * The requests that timed out, with the outcome that their late replies gave them, or still as timeouts if no reply
+   * ever came. Present only if the workload `answersAll` requests, and the run had no faults and no `fates`.
+   *
+   * @since 0.14.0
+   */
+  readonly lateOutcomes?: ReadonlyArray<Operation>
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

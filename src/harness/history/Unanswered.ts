@@ -3,7 +3,7 @@
  */
 import { print } from "../../node/protocol/JsonText.ts"
 import { keepDigits } from "../../node/protocol/Literals.ts"
-import type { NodeId } from "../../node/protocol/Message.ts"
+import type { RawBody } from "../../node/protocol/Wire.ts"
 import type { History, Operation, Silence, Transmission } from "./History.ts"
 import { isTimedOut } from "./OperationCause.ts"
 import { bodyOf } from "./Transmissions.ts"
@@ -13,6 +13,9 @@ type Traffic = Pick<History, "transmissions" | "unended" | "silences">
 
 /** Ids are compared digit by digit, because a node may have written `1.0` for `1`. */
 const exactBodyOf = ({ text }: Transmission) => bodyOf({ text: keepDigits(text) })
+
+const isReplyTo = (request: Transmission, answer: Transmission): boolean =>
+  exactBodyOf(answer)["in_reply_to"] === exactBodyOf(request)["msg_id"]
 
 /** Whether the network has rejected a message for an unknown name. It then ignores all further output of the node. */
 const isRejected = ({ fate }: Transmission): boolean => fate._tag === "Dropped" && fate.why === "nobody"
@@ -76,22 +79,22 @@ export const explainOperation = (
   return request === undefined ? undefined : explainRequest(history, request, completed)
 }
 
-/**
- * When each client of these operations last got a reply to one of its requests, from any node, and however late. A
- * client that never got one is left out.
- */
-export const lastReplyTimes = (
-  { transmissions }: Pick<History, "transmissions">,
-  operations: ReadonlyArray<Operation>
-): ReadonlyMap<NodeId, number> => {
-  const requestIds = new Map(operations.map(({ client }) => [client, new Set<unknown>()]))
-  const times = new Map<NodeId, number>()
-  for (const message of transmissions) {
-    const { dest, sent, src } = message
-    requestIds.get(src)?.add(exactBodyOf(message)["msg_id"])
-    if (requestIds.get(dest)?.has(exactBodyOf(message)["in_reply_to"]) === true) times.set(dest, sent)
+/** The replies that these operations got after their timeouts, from any node. */
+export const findLateReplies = <Op extends Operation>(
+  transmissions: History["transmissions"],
+  timedOut: ReadonlyArray<Op>
+): ReadonlyMap<Op, RawBody> => {
+  const byClient = new Map(timedOut.map((operation) => [operation.client, operation]))
+  // A client sends nothing after a timeout, so its last request is the one that timed out.
+  const requests = new Map(transmissions.filter(({ src }) => byClient.has(src)).map((one) => [one.src, one]))
+  const replies = new Map<Op, RawBody>()
+  for (const answer of transmissions) {
+    const request = requests.get(answer.dest)
+    const operation = byClient.get(answer.dest)
+    if (request === undefined || operation === undefined || !isReplyTo(request, answer)) continue
+    replies.getOrInsert(operation, bodyOf(answer))
   }
-  return times
+  return replies
 }
 
 /** The first reply that was sent after its client had timed out, and the matching request. */
@@ -105,7 +108,7 @@ export const firstLateReply = ({
   for (const answer of transmissions) {
     const request = requests.get(answer.dest)
     if (request === undefined || answer.sent < (timeouts.get(answer.dest) ?? 0)) continue
-    if (exactBodyOf(answer)["in_reply_to"] === exactBodyOf(request)["msg_id"]) return { request, answer }
+    if (isReplyTo(request, answer)) return { request, answer }
   }
   return undefined
 }

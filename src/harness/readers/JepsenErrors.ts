@@ -28,11 +28,13 @@ const collapseSpaces = (text: string): string => text.replaceAll(/[\s\p{Cc}]+/gu
 
 const formatPart = (part: unknown): string => (Predicate.isString(part) ? part : JSON.stringify(part))
 
-/** The codes of the errors that a report counts, by Maelstrom's names. */
+/** The codes of the errors that a report counts or a checker reads, by Maelstrom's names. */
 const codes: ReadonlyMap<unknown, number> = new Map([
   ["not-supported", ErrorCode.notSupported],
   ["malformed-request", ErrorCode.malformedRequest],
-  ["crash", ErrorCode.crash]
+  ["crash", ErrorCode.crash],
+  ["key-does-not-exist", ErrorCode.keyDoesNotExist],
+  ["precondition-failed", ErrorCode.preconditionFailed]
 ])
 
 /** An error reply, given as its name and its text. */

@@ -62,6 +62,7 @@ const decodeResults = Schema.decodeUnknownResult(
       ),
       faults: Schema.optionalKey(Schema.Array(Schema.Unknown)),
       findings: Schema.optionalKey(Schema.Array(Schema.Unknown)),
+      challenge: Schema.optionalKey(Schema.Unknown),
       failures: Schema.optionalKey(
         Schema.Array(
           Schema.Struct({
@@ -97,6 +98,7 @@ const parseResults = (text: string): Result.Result<Run, string> => {
   return Result.mapBoth(decodeResults(text), {
     onFailure: ({ issue }) => `is not the result of a run (${Issue.format(issue).replaceAll(/\p{Cc}+/gu, " ")})`,
     onSuccess: ({
+      challenge,
       consistency_models,
       convergence_checked,
       defect_count = 0,
@@ -120,7 +122,8 @@ const parseResults = (text: string): Result.Result<Run, string> => {
       saved: {
         allowsInconclusive: scenario?.allow_inconclusive === true,
         faults: faults.filter(SavedRun.isFault),
-        findings: findings.filter(SavedRun.isFinding)
+        findings: findings.filter(SavedRun.isFinding),
+        challenge
       }
     })
   })

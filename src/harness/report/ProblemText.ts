@@ -136,5 +136,11 @@ export const isWorthShowing = (judgement: Judgement, { finding, notes, requests,
   Problems.isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
 
 /** The evidence that a text report shows: that for the first findings. */
-export const selectEvidence = (history: History, judgement: Judgement): ReadonlyArray<Evidence.Evidence> =>
-  Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter((one) => isWorthShowing(judgement, one))
+export const selectEvidence = (
+  history: History,
+  judgement: Judgement,
+  isTraced?: () => boolean
+): ReadonlyArray<Evidence.Evidence> =>
+  Evidence.collect(history, judgement.findings ?? [], maxEvidence, isTraced).filter((one) =>
+    isWorthShowing(judgement, one)
+  )

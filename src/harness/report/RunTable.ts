@@ -6,7 +6,7 @@ import * as Arr from "effect/Array"
 import { isPassed } from "../checker/Judgement.ts"
 import * as Columns from "../../node/text/Columns.ts"
 import * as Words from "../../node/text/Words.ts"
-import * as Challenge from "./Challenge.ts"
+import * as Challenge from "./ChallengeText.ts"
 import * as Column from "./Column.ts"
 import { type Column as FigureColumn, format } from "./Figure.ts"
 import * as Figures from "./Figures.ts"
@@ -88,12 +88,11 @@ export const valueOf = ({ figures }: Run, column: FigureColumn): number | undefi
 
 /** The row of a run. It has all figures of the run, also those for which the run does not count in the footer. */
 export const row = (run: Run, columns = columnsOf(run.outline)): string => {
-  const { challenge, complete, seed, valid } = run.outline
+  const { complete, seed, valid } = run.outline
   // The longest verdict would take a third of the terminal.
-  const verdict =
-    challenge === undefined
-      ? TextReport.verdictOf(valid, complete).replace("validity unknown", "unknown")
-      : Challenge.formatVerdict(run.outline)
+  const verdict = !Challenge.isJudged(run.outline)
+    ? TextReport.verdictOf(valid, complete).replace("validity unknown", "unknown")
+    : Challenge.formatVerdict(run.outline)
   return formatLine(String(seed), verdict, columns, (column) => {
     const value = valueOf(run, column)
     return value === undefined ? "—" : formatCell(column, value)
@@ -139,14 +138,20 @@ export const footer = (done: ReadonlyArray<Run>, runs: number, options: FooterOp
       const measure = figures[column.key]
       return measure === undefined ? "—" : formatCell(column, measure[of]) + (hasStar(column) ? "*" : "")
     })
-  const meanings = `${legend(outlines, columns)} ${columns.some(hasStar) ? starLegend : ""}`.trim()
+  const meanings = [
+    legend(outlines, columns),
+    columns.some(hasStar) ? starLegend : "",
+    ...Challenge.describeLimits(outlines)
+  ]
+    .filter((text) => text !== "")
+    .join(" ")
   const count = (isGood: (outline: Outline) => boolean): string =>
     `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`
   const total =
     outlines.length === runs
       ? `${Words.number(runs)} runs`
       : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
-  const passed = outlines[0].challenge === undefined ? "" : `, passed ${count(Challenge.hasPassed)}`
+  const passed = !Challenge.isJudged(outlines[0]) ? "" : `, passed ${count(Challenge.hasPassed)}`
   return [
     "",
     ...(["mean", "min", "max"] as const).map(lineOf),

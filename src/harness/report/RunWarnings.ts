@@ -7,8 +7,8 @@ import { plural } from "../../node/text/Words.ts"
 import { isDefect } from "../checker/Defects.ts"
 import * as Finding from "../checker/Finding.ts"
 import * as StormWarning from "../checker/storm/StormWarning.ts"
-import * as Challenge from "./Challenge.ts"
-import * as Kinds from "./Kinds.ts"
+import * as Challenge from "./ChallengeText.ts"
+import * as Kinds from "../checker/Kinds.ts"
 import { shortenSentence } from "./PlainText.ts"
 import type { Outline } from "./Summary.ts"
 
@@ -62,7 +62,7 @@ export const of = (outlines: ReadonlyArray<Outline>, shown?: Outline): ReadonlyA
       ...flawsOf(outline),
       ...(isNewReason ? [plain(`the validity is unknown: ${shortenSentence(reason)}`)] : []),
       ...findingsOf(outline),
-      ...Challenge.describeMisses(outline).map(({ key, text }) => ({ kind: key, text })),
+      ...Challenge.warningsOf(outline),
       ...ineffective_faults.map(({ text }) => plain(text)),
       ...overloadOf(outline)
     ].map((warning) => ({ ...warning, seed }))

@@ -48,6 +48,12 @@ export interface Options {
    * @since 0.3.0
    */
   readonly settingNames?: "flags" | "fields"
+  /**
+   * Whether the run is that of a challenge, whose latency cannot be changed. Default: false.
+   *
+   * @since 0.14.0
+   */
+  readonly isChallenge?: boolean
 }
 
 /** Advice is written with flags. For a caller of the library, this replaces them with the fields of a scenario. */
@@ -70,7 +76,8 @@ const row = (cells: ReadonlyArray<string>): string => Columns.formatRow([Columns
  * The propagation table: when each node learned each of the first values, in ms after the first node did.
  * Values that reached every node at once, as most do without latency, are only counted.
  */
-const propagationTable = (report: Report.BroadcastReport, { flags = false }: Options): ReadonlyArray<string> => {
+const propagationTable = (report: Report.BroadcastReport, options: Options): ReadonlyArray<string> => {
+  const { flags = false, isChallenge = false } = options
   const { courses, history, scenario, verdict } = report
   const had = LastReads.contradictCoverage(report) ? "received" : "had"
   const nodes = history.nodes.slice(0, maxNodes)
@@ -81,7 +88,9 @@ const propagationTable = (report: Report.BroadcastReport, { flags = false }: Opt
   )
   const atOnce = all.length - values.length
   const hint =
-    flags && Zones.maxLatency(scenario) === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
+    flags && !isChallenge && Zones.maxLatency(scenario) === 0 && history.nodes.length > 1
+      ? "; --latency 50 shows them spread"
+      : ""
   if (values.length === 0) {
     return atOnce === 0 ? [] : [`every node ${had} ${plural(atOnce, "value", "values")} at once${hint}`, ""]
   }
@@ -132,11 +141,14 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
  * The evidence for the first failures. Without the option, it has no messages, and only anomalies and the wrong answers
  * of an aborted run get any.
  */
-const selectEvidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<Evidence> => {
+const selectEvidence = (report: Report.Report, options: Options): ReadonlyArray<Evidence> => {
+  const { history, verdict } = report
   // The report has begun with a storm that aborted the run, so that finding is not repeated.
   const isAborted = isAbortedByStorm(history)
   const all = (verdict.findings ?? []).filter(({ category }) => !isAborted || category !== "message-limit")
-  if (options.evidence === true) return ProblemText.selectEvidence(history, { ...verdict, findings: all })
+  if (options.evidence === true) {
+    return ProblemText.selectEvidence(history, { ...verdict, findings: all }, () => Traced.hasCarriers(report))
+  }
   // An aborted run has no list of problems, so its wrong answers would otherwise appear nowhere.
   const findings = all.filter((finding) => isAborted || isAnomaly(verdict, finding))
   return ProblemText.selectEvidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
@@ -191,6 +203,8 @@ const whyUnknown = ({ history, scenario, verdict }: Report.Report, shown: Readon
   return isIdle && scenario.rate === 0 ? ": the workload was empty" : ProblemText.whyUnknown(verdict, shown)
 }
 
+const passesMaelstrom = "Maelstrom would pass this run, because it is valid"
+
 const heading = ({ history, scenario }: Report.Report): string =>
   [
     plural(scenario.node_count, "node", "nodes"),
@@ -233,6 +247,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     "",
     ...ProblemText.stormWarning(report).flatMap((text) => entry("warning       ", text)),
     ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),
+    ...(verdict.valid === true && !verdict.complete ? entry("note          ", passesMaelstrom) : []),
     ...entry("verdict       ", verdictOf(verdict.valid, verdict.complete) + whyUnknown(report, shown))
   ]
   // An empty section would leave two blank lines in a row.

@@ -22,3 +22,6 @@ export const ifTraceable = (report: Report.Report): TracedReport | undefined => 
  */
 export const ifMeasurable = (report: Report.Report): TracedReport | undefined =>
   report.history.storm === undefined ? ifTraceable(report) : undefined
+
+/** Whether the trace of a run has found the values in its messages. Nodes that send none may use any field. */
+export const hasCarriers = (report: Report.Report): boolean => (ifTraceable(report)?.courses.carriers ?? 0) > 0

@@ -14,12 +14,14 @@ import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
 import { clientCount } from "../drivers/Requests.ts"
+import { minPatienceMs } from "../drivers/Epilogue.ts"
 import * as Scenario from "../drivers/Scenario.ts"
-import { candidatesFor, type Challenge, type Values } from "./Challenges.ts"
+import type { Challenge, Values } from "../challenge/Table.ts"
+import { candidatesFor } from "./Challenges.ts"
 import { durationOf, shortenWaits, truncate, withQuiet } from "./Edits.ts"
 import { type Script, toScenario } from "./Script.ts"
 import type { Shrunk } from "./Shrinker.ts"
-import { minPatienceMs, type Settings } from "./Swarm.ts"
+import type { Settings } from "./Swarm.ts"
 import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
 
 /** The settings that the user has fixed with flags. */
@@ -134,7 +136,7 @@ export interface Options<E, R> extends Runner<E, R> {
 }
 
 /** The settings that affect the checks at the end of a run. Experiments copy them from the failing script. */
-const endSettings = ["convergence_timeout", "liveness_timeout", "stale_reads"] as const
+const endSettings = ["convergence_timeout", "liveness_timeout", "probes", "stale_reads"] as const
 
 /** A run with fewer requests passes or fails mostly by chance. It is made longer, up to the default duration. */
 const minRequests = 30

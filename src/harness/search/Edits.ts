@@ -70,6 +70,12 @@ export const shortenWaits = (script: Script): Script => {
   }
 }
 
+/** Removes the liveness probes at the end of a run. */
+export const withoutProbes = (script: Script): Script => ({
+  ...Struct.omit(script, ["liveness_timeout"]),
+  probes: false
+})
+
 /** Keeps only the given requests. Also removes the fates of the messages that the other requests caused. */
 export const keepRequests = (script: Script, requests: Script["requests"]): Script => {
   const removed = new Set(script.requests.map(idOf))

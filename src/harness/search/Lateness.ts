@@ -12,7 +12,7 @@
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
-import { withQuiet } from "./Edits.ts"
+import { withoutProbes, withQuiet } from "./Edits.ts"
 import { type Script, toScenario } from "./Script.ts"
 import { type Monitor, type Outcome, realTimeReplays, type Trial } from "./Trial.ts"
 
@@ -31,10 +31,7 @@ export const settle = Effect.fnUntraced(function* <E, R>(
   if (failure === undefined || lateness === undefined) return first
   const { convergence_timeout: timeoutMs = 0, quiet } = toScenario(script)
   const strict: Script = {
-    ...Struct.omit(script, [
-      "convergence_timeout",
-      ...(failure.category === "liveness" ? [] : ["liveness_timeout" as const])
-    ]),
+    ...Struct.omit(failure.category === "liveness" ? script : withoutProbes(script), ["convergence_timeout"]),
     ...(failure.usesSeqKv && { stale_reads: true })
   }
   const replayUntilFailure = (quietMs: number) =>

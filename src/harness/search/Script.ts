@@ -82,6 +82,12 @@ export const Script = Schema.Struct({
     Schema.isMinLength(1),
     Schema.isMaxLength(Scenario.ranges.node_count.maximum)
   ),
+  /**
+   * The settings of `simulate`'s own nodes, such as `{ "profile": "frugal", "fanout": 3 }`. Other nodes ignore them.
+   *
+   * @since 0.14.0
+   */
+  node_settings: Schema.optionalKey(Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite]))),
   ...settings,
   /** Kinds of fault to inject at random, in addition to `faults`. Default: none, as in a recorded script. */
   nemesis: Schema.optionalKey(Schema.Array(Schema.Literals([...Faults.kinds, "kill"]))),
@@ -140,7 +146,12 @@ const defaults = { ...Scenario.defaults, rate: 0 }
 export const toScenario = <Kind extends Faults.Kind = never>(
   script: Omit<Script, "nemesis"> & { readonly nemesis?: ReadonlyArray<Kind> }
 ): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
-  const { nemesis = [], nodes, requests, ...rest } = Struct.omit(script, ["workload", "consistency_models"])
+  const {
+    nemesis = [],
+    nodes,
+    requests,
+    ...rest
+  } = Struct.omit(script, ["workload", "consistency_models", "node_settings"])
   return {
     ...defaults,
     ...rest,

@@ -8,6 +8,7 @@
  */
 import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
+import { defaultPatienceMs } from "../drivers/Epilogue.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import * as Faults from "../faults/Fault.ts"
 import { logUniformInt, randomInt, shuffle } from "../faults/Sampling.ts"
@@ -344,9 +345,6 @@ const settingsOfTest = (fixed: Settings, index: number) => ({
   ...fixed
 })
 
-/** The least time without progress for which a search waits before it blames the nodes. */
-export const minPatienceMs = 20_000
-
 /** The limit on a run's messages. For each pair of nodes, it allows ten messages per request and one every 5 ms. */
 const messageLimit = (scenario: Omit<Scenario.Scenario, "nemesis">): number => {
   const { liveness_timeout = 0, node_count, quiet, rate, time_limit } = scenario
@@ -374,8 +372,7 @@ export const draw = <Kind extends Faults.Kind>(
         ? settingsOfTest(fixed, index)
         : drawSettings(random, shape, fixed, index))
   }
-  // A node whose retry backoff has doubled throughout the workload may wait as long again before its next retry.
-  const patienceMs = Math.max(minPatienceMs, settings.time_limit)
+  const patienceMs = defaultPatienceMs(settings)
   // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they get
   // extra time to converge.
   const mayBeLate = !isLikeTest && !(index === 0 && fixed.rate !== undefined)

@@ -12,6 +12,7 @@ import * as IneffectiveFaults from "../checker/IneffectiveFaults.ts"
 import type { Report } from "../checker/Report.ts"
 import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
+import * as Epilogue from "../history/Epilogue.ts"
 import { betweenServers, type Failure as NodeFailure, type History } from "../history/History.ts"
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as ErrorSummary from "../report/ErrorSummary.ts"
@@ -19,7 +20,8 @@ import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
 import { isWorthShowing, logs, stormAndCaveats, stormWarning } from "../report/ProblemText.ts"
 import * as Terminal from "../report/Terminal.ts"
-import { durationOf, truncate } from "./Edits.ts"
+import * as Traced from "../report/Traced.ts"
+import { durationOf, truncate, withoutProbes } from "./Edits.ts"
 import * as Script from "./Script.ts"
 import * as Timing from "./Timing.ts"
 
@@ -125,14 +127,14 @@ const digestOf = ({ transmissions }: History): number =>
 
 /** The script of a failing run, without the phases at its end that the failure does not need. */
 const scriptOf = (report: Report<Told>, { category, event }: Finding): Script.Script => {
-  const { failures = [], inputs, lastRequestsAt, recovery } = report.history
+  const { failures = [], inputs, lastRequestsAt, recovery } = Epilogue.include(report.history)
   const whole = Script.fromReport(report)
   // A run that was stopped has a shorter script.
   const endMs = Math.ceil(lastRequestsAt - (inputs?.begunAt ?? 0))
   const script = endMs > 0 && endMs < durationOf(whole) ? truncate(whole, endMs) : whole
   const hasFailedInRecovery = [event, ...failures].some((one) => one && recovery && one.at >= recovery.since)
   if (category === "liveness" || hasFailedInRecovery) return script
-  const checked = Struct.omit(script, ["liveness_timeout"])
+  const checked = withoutProbes(script)
   // Instead of repeating the final reads, the script waits for the same time in its quiet period, and reads once.
   const waitedMs = recovery === undefined ? 0 : Math.round(lastRequestsAt - recovery.since)
   return waitedMs > 0
@@ -141,13 +143,14 @@ const scriptOf = (report: Report<Told>, { category, event }: Finding): Script.Sc
 }
 
 const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray<Finding>): Failure => {
-  const { history, verdict } = report
+  const { verdict } = report
+  const history = Epilogue.include(report.history)
   const { event } = finding
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
   const script = scriptOf(report, finding)
   // Omit the finding `stuck` if the script has no liveness probes, because a replay would not show that finding.
-  const repeated = others.filter(({ kind }) => kind !== stuck || script.liveness_timeout !== undefined)
-  const all = Evidence.collect(history, [finding, ...repeated], 1)
+  const repeated = others.filter(({ kind }) => kind !== stuck || script.probes !== false)
+  const all = Evidence.collect(report.history, [finding, ...repeated], 1, () => Traced.hasCarriers(report))
   const evidence = all.slice(0, 1)
   const further = all.slice(1).filter((one) => isWorthShowing(verdict, one))
   const named = evidence

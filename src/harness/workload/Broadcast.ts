@@ -5,8 +5,8 @@
  * @module
  * @since 0.1.0
  */
-import * as SetFull from "../checker/set/SetFull.ts"
-import * as SharedState from "../checker/set/SharedState.ts"
+import type * as SetFull from "../checker/set/SetFull.ts"
+import * as SetRules from "../checker/set/SetRules.ts"
 import type { BroadcastOperation } from "../checker/Report.ts"
 import { Broadcast, BroadcastOk, Read } from "../../node/protocol/Broadcast.ts"
 import * as Message from "../../node/protocol/Message.ts"
@@ -42,6 +42,7 @@ export const broadcast = Workload.make({
   },
   final: { type: "read" },
   topology: true,
-  check: (history) => SetFull.check(history, asSet),
-  findIncomplete: (history) => SharedState.find(history, asSet)
+  neverBlocks: true,
+  answersAll: true,
+  check: (history) => SetRules.check(history, asSet)
 })

@@ -84,6 +84,7 @@ const counter = (name: string, isAllowed: (delta: number) => boolean) =>
       }
     },
     final: { type: "read" },
+    neverBlocks: true,
     check: CounterChecker.check
   })
 

@@ -29,7 +29,7 @@ const payloadCount = 128
 
 /**
  * Maelstrom's `echo`: valid if every reply equals its request, unknown if there is no reply. A definite error, whose
- * code says that the request had no effect, counts as a wrong reply. Timeouts and other errors are ignored.
+ * code says that the request had no effect, counts as a wrong reply. Timeouts and other errors leave the run valid.
  *
  * @category workloads
  * @since 0.1.0
@@ -42,5 +42,7 @@ export const echo = Workload.make({
   requests: function* (random) {
     for (;;) yield { type: "echo", echo: `Please echo ${Math.floor(random.nextDoubleUnsafe() * payloadCount)}` }
   },
+  neverBlocks: true,
+  answersAll: true,
   check: EchoChecker.check
 })

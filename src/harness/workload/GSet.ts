@@ -5,8 +5,8 @@
  * @module
  * @since 0.1.0
  */
-import * as SetFull from "../checker/set/SetFull.ts"
-import * as SharedState from "../checker/set/SharedState.ts"
+import type * as SetFull from "../checker/set/SetFull.ts"
+import * as SetRules from "../checker/set/SetRules.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value, Values } from "../../node/protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
@@ -69,6 +69,7 @@ export const gSet = Workload.make({
     }
   },
   final: { type: "read" },
-  check: (history) => SetFull.check(history, asSet),
-  findIncomplete: (history) => SharedState.find(history, asSet)
+  neverBlocks: true,
+  answersAll: true,
+  check: (history) => SetRules.check(history, asSet)
 })

@@ -16,8 +16,10 @@ import type * as Random from "effect/Random"
 import * as Record from "effect/Record"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
+import * as Completeness from "../checker/Completeness.ts"
 import * as KafkaChecker from "../checker/kafka/Kafka.ts"
 import { highestOffsets } from "../checker/kafka/LogOrder.ts"
+import * as SharedLogs from "../checker/kafka/SharedLogs.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { key as canonical, Value } from "../../node/protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
@@ -323,5 +325,6 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
       replay: (state, { client }, request) =>
         request.type === "poll" ? { type: "poll", offsets: positionsOf(state, client) } : request
     },
-    check: ({ operations }) => KafkaChecker.check(operations)
+    neverBlocks: true,
+    check: (history) => Completeness.add(KafkaChecker.check(history.operations), SharedLogs.find(history))
   })

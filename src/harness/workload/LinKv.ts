@@ -12,8 +12,7 @@
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import type * as Random from "effect/Random"
-import * as Linearizability from "../checker/linearizable/Linearizability.ts"
-import * as LostKeys from "../checker/linearizable/LostKeys.ts"
+import * as Registers from "../checker/linearizable/Registers.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value } from "../../node/protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
@@ -126,7 +125,7 @@ const next = (
 
 /**
  * Maelstrom's `lin-kv`: valid if every key is linearizable, that is, if each of its operations can have taken effect at
- * one instant between its request and its reply. Complete if no key is missing after an acknowledged write.
+ * one instant between its request and its reply. Complete if that also explains the errors 20 and 22.
  *
  * @category workloads
  * @since 0.2.0
@@ -146,6 +145,6 @@ export const linKv = Workload.make({
   },
   // When shrinking, try a write in place of a `cas`. A write succeeds even if the earlier requests are removed.
   simplify: (request) => (request.type === "cas" ? [{ type: "write", key: request.key, value: request.to }] : []),
-  check: ({ operations }) => Linearizability.check(operations),
-  findIncomplete: ({ operations }) => LostKeys.find(operations)
+  neverBlocks: true,
+  check: Registers.check
 })

@@ -398,6 +398,7 @@ export const map = (options?: MapChecker.Options) =>
     // is that message.
     topology: true,
     takesLateAnswers: true,
+    neverBlocks: true,
     timeout: (latency) => Math.max(1000, 10 * latency),
     check: (history) => MapChecker.check(history, options)
   })

@@ -2,7 +2,12 @@
  * The generator and checker that the two transaction workloads share.
  */
 import * as Schema from "effect/Schema"
+import * as Completeness from "../checker/Completeness.ts"
+import * as FinalReads from "../checker/txn/FinalReads.ts"
 import * as Models from "../checker/txn/Models.ts"
+import * as Reads from "../checker/txn/Reads.ts"
+import * as SharedKeys from "../checker/txn/SharedKeys.ts"
+import type { Transaction } from "../checker/txn/Steps.ts"
 import * as TxnChecker from "../checker/txn/Transactions.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value } from "../../node/protocol/Value.ts"
@@ -54,7 +59,7 @@ export const make =
   <const Write extends string>(
     name: string,
     write: Write,
-    analyze: (transactions: ReadonlyArray<TxnChecker.Transaction>) => TxnChecker.Analysis
+    analyze: (transactions: ReadonlyArray<Transaction>) => TxnChecker.Analysis
   ) =>
   ({
     consistencyModels = ["strict-serializable"],
@@ -63,6 +68,7 @@ export const make =
     maxWritesPerKey = 16
   }: TransactionsOptions = {}) => {
     const { Txn, TxnOk } = messages(write)
+    const isStrict = consistencyModels.includes("strict-serializable")
     return Workload.make({
       name,
       calls: [Workload.update(Txn, TxnOk)],
@@ -81,6 +87,23 @@ export const make =
       },
       simplify: ({ txn, type }) =>
         txn.length < 2 ? [] : txn.map((_, index) => ({ type, txn: txn.toSpliced(index, 1) })),
-      check: ({ operations }) => TxnChecker.check(operations, analyze(operations), consistencyModels)
+      neverBlocks: true,
+      // Under strict serializability every read must already show the latest writes.
+      replicaReads: isStrict
+        ? undefined
+        : (operations) =>
+            FinalReads.choose(operations, maxTxnLength).map(({ countWrong, keys }) => ({
+              request: { type: "txn" as const, txn: keys.map((key) => ["r", key, null] as const) },
+              countWrong
+            })),
+      check: (history) => {
+        const analysis = analyze(history.operations)
+        const result = TxnChecker.check(history.operations, analysis, consistencyModels)
+        return Completeness.add(result, [
+          ...Reads.find(analysis, result, isStrict && write === "w"),
+          ...FinalReads.find(history, analysis.writes),
+          ...SharedKeys.find(history)
+        ])
+      }
     })
   }

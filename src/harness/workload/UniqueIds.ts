@@ -40,5 +40,7 @@ export const uniqueIds = Workload.make({
   requests: function* () {
     for (;;) yield { type: "generate" }
   },
+  neverBlocks: true,
+  answersAll: true,
   check: IdsChecker.check
 })

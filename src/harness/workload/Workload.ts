@@ -24,7 +24,7 @@ import {
 } from "../history/History.ts"
 import type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 import * as Aborted from "../checker/Aborted.ts"
-import type { Checker, Finding, Judgement } from "../checker/Verdict.ts"
+import type { Checker, Judgement } from "../checker/Verdict.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Message from "../../node/protocol/Message.ts"
@@ -70,15 +70,55 @@ export interface Saved extends Circumstances {
 }
 
 /**
+ * A read that every node gets after the run, again and again until the replies are right.
+ *
+ * @category models
+ * @since 0.14.0
+ */
+export interface ReplicaRead<Op extends Operation> {
+  readonly request: Op["request"]
+  /** How much is wrong with these successful reads, one from each node, such as the number of keys that differ. */
+  readonly countWrong: (reads: ReadonlyArray<Op>) => number
+}
+
+/**
+ * What a workload asks of the nodes after its run has ended as Maelstrom ends it.
+ *
+ * @category models
+ * @since 0.14.0
+ */
+export interface EpilogueRules<Op extends Operation> {
+  /**
+   * Whether no request blocks. The nodes are then probed if a node's last request of some type got no answer. Default:
+   * false, so they are probed only if the scenario has a `liveness_timeout`.
+   *
+   * @since 0.14.0
+   */
+  readonly neverBlocks?: boolean | undefined
+  /**
+   * Whether a run without faults must answer every request. Such a run waits for late replies, and `check` gets them
+   * as the history's `lateOutcomes`. Default: false.
+   *
+   * @since 0.14.0
+   */
+  readonly answersAll?: boolean | undefined
+  /**
+   * Chooses reads on which all nodes must agree after the run. They are not among the history's `operations`: `check`
+   * gets them as `epilogue.reads`. Default: none.
+   *
+   * @since 0.14.0
+   */
+  readonly replicaReads?: ((operations: ReadonlyArray<Op>) => ReadonlyArray<ReplicaRead<Op>>) | undefined
+}
+
+/**
  * A workload. {@link make} makes one.
  *
  * @category models
  * @since 0.1.0
  */
-export interface Workload<Op extends Operation = Operation, Judged extends Judgement = Judgement> extends Checker<
-  Op,
-  Judged
-> {
+export interface Workload<Op extends Operation = Operation, Judged extends Judgement = Judgement>
+  extends Checker<Op, Judged>, EpilogueRules<Op> {
   /**
    * An infinite generator of requests that depends only on `random`. If requests depend on replies, it yields the
    * requests of a client that never gets a reply.
@@ -403,62 +443,60 @@ const trackFirstTurns = (): ((turn: Turn) => boolean) => {
  * @category constructors
  * @since 0.1.0
  */
-export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends Judgement, State = never>(options: {
-  /** Names the workload in reports. */
-  readonly name: string
-  /** Every RPC that clients make. */
-  readonly calls: { readonly [Index in keyof Ops]: Call<Ops[Index]> }
-  /**
-   * An infinite generator of requests, or a stateful generator if requests depend on replies. Use no source of
-   * randomness other than `random`, so that a seed always gives the same requests.
-   */
-  readonly requests: ((random: Random.Random) => Iterator<Ops[number]["request"], never>) | Learning<State, Ops[number]>
-  /**
-   * The final request of every client. A stateful generator with `last` does not send it. One without `last` sends it
-   * once, even if the scenario has a `convergence_timeout`. Default: none.
-   */
-  readonly final?: Ops[number]["request"]
-  /** Whether clients send every node a `topology` message before they start. Default: false. */
-  readonly topology?: boolean
-  /**
-   * Whether a node may reply to a client that has timed out. Default: false, so after such a reply all further output
-   * of the node is ignored, as in Maelstrom.
-   */
-  readonly takesLateAnswers?: boolean
-  /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
-  readonly timeout?: (latency: number) => number
-  /**
-   * The number of clients in a pool. In runs of executables, clients are scheduled as in Jepsen: each request goes to a
-   * random pool, and then to an idle client of that pool. Default: all clients form one pool.
-   *
-   * @since 0.3.0
-   */
-  readonly poolSize?: (run: Run) => number
-  /**
-   * Returns simpler requests to try in place of `request` when a failing run is shrunk. Default: none.
-   *
-   * @since 0.3.0
-   */
-  readonly simplify?: (request: Ops[number]["request"]) => ReadonlyArray<Ops[number]["request"]>
-  /**
-   * Whether every node must serve every request, because no request has a precondition or needs a leader. If false, an
-   * error such as "key does not exist" counts as a sign that the node works. If true, no error does. Default: false.
-   *
-   * @since 0.5.0
-   */
-  readonly mustSucceed?: boolean
-  /**
-   * Checks the history. The requests that were open when a run was aborted are among its `operations`. The workload's
-   * own `check` drops the findings that more time could have cleared, such as a lost value that was still on its way.
-   */
-  readonly check: (history: History<Ops[number]>) => Judged
-  /**
-   * Applies rules whose findings make the verdict not complete, and do not change whether it is valid. Default: none.
-   *
-   * @since 0.13.0
-   */
-  readonly findIncomplete?: (history: History<Ops[number]>) => ReadonlyArray<Finding>
-}): Workload<Ops[number], Judged> => {
+export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends Judgement, State = never>(
+  options: {
+    /** Names the workload in reports. */
+    readonly name: string
+    /** Every RPC that clients make. */
+    readonly calls: { readonly [Index in keyof Ops]: Call<Ops[Index]> }
+    /**
+     * An infinite generator of requests, or a stateful generator if requests depend on replies. Use no source of
+     * randomness other than `random`, so that a seed always gives the same requests.
+     */
+    readonly requests:
+      | ((random: Random.Random) => Iterator<Ops[number]["request"], never>)
+      | Learning<State, Ops[number]>
+    /**
+     * The final request of every client. A stateful generator with `last` does not send it. One without `last` sends it
+     * once, even if the scenario has a `convergence_timeout`. Default: none.
+     */
+    readonly final?: Ops[number]["request"]
+    /** Whether clients send every node a `topology` message before they start. Default: false. */
+    readonly topology?: boolean
+    /**
+     * Whether a node may reply to a client that has timed out. Default: false, so after such a reply all further output
+     * of the node is ignored, as in Maelstrom.
+     */
+    readonly takesLateAnswers?: boolean
+    /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
+    readonly timeout?: (latency: number) => number
+    /**
+     * The number of clients in a pool. In runs of executables, clients are scheduled as in Jepsen: each request goes to a
+     * random pool, and then to an idle client of that pool. Default: all clients form one pool.
+     *
+     * @since 0.3.0
+     */
+    readonly poolSize?: (run: Run) => number
+    /**
+     * Returns simpler requests to try in place of `request` when a failing run is shrunk. Default: none.
+     *
+     * @since 0.3.0
+     */
+    readonly simplify?: (request: Ops[number]["request"]) => ReadonlyArray<Ops[number]["request"]>
+    /**
+     * Whether every node must serve every request, because no request has a precondition or needs a leader. If false, an
+     * error such as "key does not exist" counts as a sign that the node works. If true, no error does. Default: false.
+     *
+     * @since 0.5.0
+     */
+    readonly mustSucceed?: boolean
+    /**
+     * Checks the history. The requests that were open when a run was aborted are among its `operations`. The workload's
+     * own `check` drops the findings that more time could have cleared, such as a lost value that was still on its way.
+     */
+    readonly check: (history: History<Ops[number]>) => Judged
+  } & EpilogueRules<Ops[number]>
+): Workload<Ops[number], Judged> => {
   const { calls, check, final, name, poolSize, requests, takesLateAnswers = false, timeout, topology = false } = options
   const ask = (request: Ops[number]["request"]): Asked<Ops[number]> => {
     for (const one of calls) {
@@ -488,7 +526,9 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     ...(timeout === undefined ? {} : { timeout }),
     ...(poolSize === undefined ? {} : { poolSize }),
     ...(options.simplify === undefined ? {} : { simplify: options.simplify }),
-    ...(options.findIncomplete === undefined ? {} : { findIncomplete: options.findIncomplete }),
+    neverBlocks: options.neverBlocks,
+    answersAll: options.answersAll,
+    replicaReads: options.replicaReads,
     topology,
     check(history: History<Ops[number]>): Judged {
       // A user's `check` may be a method that reads the workload as `this`.

@@ -51,3 +51,6 @@ export type Name = keyof typeof workloads
 
 /** The names of all workloads. */
 export const names = Record.keys(workloads)
+
+/** Whether a workload has final requests. As in Maelstrom, only such a workload has a quiet period. */
+export const asksLast = (name: Name): boolean => workloads[name]((make) => make().asksLast === true)

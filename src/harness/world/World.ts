@@ -9,7 +9,7 @@ import { constVoid } from "effect/Function"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Startable } from "../../node/kv/Services.ts"
 import { Broker } from "./broker/Broker.ts"
-import { Clients, type Issued, type SlotRequest } from "./clients/Clients.ts"
+import { type AskedWithin, Clients, type Issued, type SlotRequest } from "./clients/Clients.ts"
 import { complete, descriptorOf, survivors } from "../faults/Fault.ts"
 import { healthy, make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
 import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/History.ts"
@@ -24,7 +24,7 @@ import { Nodes } from "./nodes/Nodes.ts"
 import type { Start } from "./nodes/Process.ts"
 import * as Scatter from "./network/Scatter.ts"
 import * as Services from "./Services.ts"
-import type { Asked, Session } from "./clients/Session.ts"
+import type { Session } from "./clients/Session.ts"
 import { Setup, type Options as SetupOptions, type Unready } from "./nodes/Setup.ts"
 import type { Time } from "./time/Time.ts"
 import type * as Topology from "./network/Topology.ts"
@@ -87,7 +87,11 @@ export interface World<Op extends Operation> {
   /** The operations that are open now. The history lacks them. */
   readonly pending: () => ReadonlyArray<Op>
   /** Makes this request now, from a temporary client. */
-  readonly ask: (node: NodeId, id: Cause, asked: Asked<Op>) => void
+  readonly ask: (node: NodeId, id: Cause, asked: AskedWithin<Op>, done?: (operation: Op) => void) => void
+  /** From now on, a reply to a client that has timed out never silences its node. */
+  readonly acceptAllReplies: () => void
+  /** Whether a fault has been injected, and has not been healed yet. */
+  readonly hasActiveFault: () => boolean
   /** Injects a fault, and returns a function that heals it. */
   readonly inflict: (fault: Fault) => Undo
   /** The number of messages delivered so far. */
@@ -235,7 +239,9 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     },
     hasFinished: () => hasFinished,
     pending: () => clients.pending(),
-    ask: (node, id, asked) => clients.performOnce(node, id, asked),
+    ask: (node, id, asked, done) => clients.performOnce(node, id, asked, done),
+    acceptAllReplies: () => clients.acceptAllReplies(),
+    hasActiveFault: () => active.size > 0,
     inflict: (given) => {
       const fault = complete(given, names)
       const undo = descriptorOf(fault).inflict(injector)

@@ -32,6 +32,34 @@ const saved = (workload: string, name: string): string => {
 }
 
 describe("judge", () => {
+  it.live(
+    "a history alone keeps Maelstrom's verdict, and a stale read is a warning that costs it the strictest model",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const steps = [
+            ["w", 0, 1],
+            ["w", 0, 2],
+            ["r", 0, 1]
+          ]
+          const history = steps.map((step, index) =>
+            echo({
+              f: "txn",
+              request: { txn: [step] },
+              reply: { txn: [step] },
+              invoked: 10 * index,
+              completed: 10 * index + 1
+            })
+          )
+          const { exitCode, stdout } = yield* judge("", history.join("\n"))
+          assertMentions(stdout, "stale-read", "valid", "satisfies", "serializable")
+          assert.notInclude(stdout.slice(stdout.indexOf("satisfies")), "strict")
+          const verdict = JSON.parse((yield* judge("--json", history.join("\n"))).stdout)
+          assert.deepInclude({ ...verdict, exitCode }, { valid: true, complete: true, signature: [], exitCode: 0 })
+        })
+      )
+  )
+
   it.live("judge refuses a history of the map workload, and points to simulate", () =>
     live(
       Effect.gen(function* () {

@@ -62,6 +62,19 @@ describe("search and --shrink", () => {
     )
   )
 
+  it.live("a script has the settings of simulate's nodes, and flags override them", () =>
+    live(
+      Effect.gen(function* () {
+        const out = yield* emptyFolder
+        const first = yield* simulate(`--profile plain --fanout 0 --time-limit 2 --out ${out}`)
+        const replay = (flags: string) =>
+          Effect.map(simulate(`--script ${out}/script.json${flags}`), (one) => one.exitCode)
+        const replays = yield* Effect.forEach(["", " --fanout 4", " --profile default"], replay)
+        assert.deepStrictEqual([first.exitCode, replays], [1, [1, 0, 0]])
+      })
+    )
+  )
+
   it.live.each(["--fanout 3", "--peers topology"])("search --bin refuses %s", (flag) =>
     live(
       Effect.gen(function* () {

@@ -5,14 +5,14 @@ import { assertMentions } from "../../Mentions.ts"
 import { emptyFolder, file, live, run as execute } from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
 
-it.live("a bare number runs all parts, and a missed limit fails its row, but not the verdict or judge", () =>
+it.live("a bare number runs all parts, and a missed limit fails its row, and judge, but not the verdict", () =>
   live(
     Effect.gen(function* () {
       const out = yield* emptyFolder
       const { exitCode, stderr, stdout } = yield* simulate(`--challenge 3 --profile frugal --out ${out}`)
       const rows = [...stdout.matchAll(/^(3\w) +1\/1 +1\/1 +(\d)\/1/gm)].map(([, name, passed]) => `${name} ${passed}`)
       assert.deepStrictEqual([exitCode, rows], [1, ["3a 1", "3b 1", "3c 1", "3d 0", "3e 1"]])
-      assertMentions(stdout, "warning", "3d", "median", "400 ms")
+      assertMentions(stdout, "limits of 3e", "below 20", "warning", "3d", "median", "400 ms")
       assertMentions(stderr, "1 of 5", "simulate --challenge 3d --profile frugal --seed 1")
       assertMentions(yield* file(out, "index.html"), "4 of 5 passed")
 
@@ -23,7 +23,10 @@ it.live("a bare number runs all parts, and a missed limit fails its row, but not
       assert.deepInclude(challenge.limits[0], messages)
       const [section] = /<section id="challenge">.*?<\/section>/s.exec(yield* file(folder, "index.html")) ?? []
       assertMentions(section, "below 30", "not below 400", "not below 600", "3d", "not passed")
-      assert.strictEqual((yield* run(["judge", folder])).exitCode, 0)
+      assert.match(yield* file(folder, "index.html"), /<h1>.*challenge not passed.*<\/h1>/)
+      const judged = yield* run(["judge", folder])
+      assertMentions(judged.stdout, "valid, complete", "NOT BELOW 400", "3d NOT PASSED")
+      assert.deepStrictEqual([judged.exitCode, (yield* run(["judge", `${out}/variant-5`])).exitCode], [1, 0])
     })
   )
 )
@@ -35,6 +38,23 @@ it.live("an executable passes a challenge in virtual time", () =>
       const { exitCode, stdout } = yield* execute("", { args })
       assertMentions(stdout, "echo: 1 node", "valid, complete", "challenge 1 passed")
       assert.strictEqual(exitCode, 0)
+    })
+  )
+)
+
+it.live("3d passes only if a second run under partitions does, which is shown and saved only if it fails", () =>
+  live(
+    Effect.gen(function* () {
+      const resultsOf = Effect.fnUntraced(function* (flags: string) {
+        const out = yield* emptyFolder
+        const { exitCode } = yield* simulate(`--challenge 3d ${flags} --out ${out}`)
+        const { challenge, scenario } = JSON.parse(yield* file(out, "results.json"))
+        return [exitCode, scenario.nemesis, challenge.limits.length, challenge.under_partitions]
+      })
+      assert.deepStrictEqual(yield* resultsOf("--seed 1"), [0, [], 3, true])
+      assert.deepStrictEqual(yield* resultsOf("--nemesis partition"), [0, ["partition"], 0, true])
+      const fragile = "--fanout 0 --rounds 1 --repair-interval-ms 0"
+      assert.deepStrictEqual(yield* resultsOf(fragile), [1, ["partition"], 0, false])
     })
   )
 )

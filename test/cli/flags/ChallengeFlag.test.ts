@@ -80,3 +80,45 @@ it.live("each row of a table, of an overview and of the CSV says whether its run
     })
   )
 )
+
+it.live("with a flag that may change the test, the run is made, but its challenge is not judged", () =>
+  live(
+    Effect.gen(function* () {
+      const { exitCode, stdout } = yield* simulate("--challenge 3b --scatter 0")
+      assertMentions(stdout, "valid, complete", "--scatter", "3b not judged")
+      const { lines } = yield* simulate("--challenge 3b --vary timer-lateness=0,1 --fanout 3 --json")
+      const challenge = { name: "3b", limits: [], passed: null, changed_by: ["--timer-lateness"] }
+      assert.deepStrictEqual([exitCode, JSON.parse(lines[0] ?? "").challenge], [0, challenge])
+    })
+  )
+)
+
+it.live("a list runs each of its challenges once, whatever their workloads", () =>
+  live(
+    Effect.gen(function* () {
+      const { exitCode, stdout } = yield* simulate("--challenge 1,3a,3b,3a")
+      const names = [...stdout.matchAll(/^(\w+) +1\/1 +1\/1 +1\/1/gm)].map(([, name]) => name)
+      assert.deepStrictEqual([exitCode, names], [0, ["1", "3a", "3b"]])
+    })
+  )
+)
+
+it.live("the name of the challenge replaces {challenge} in the program and in its arguments", () =>
+  live(
+    Effect.map(run("test --challenge 3a --bin ./{challenge}.py -- --part={challenge}".split(" ")), ({ stderr }) =>
+      assertMentions(stderr, "./3a.py", "--part=3a")
+    )
+  )
+)
+
+it.live("under a challenge, no advice names a flag that would be refused", () =>
+  live(
+    Effect.gen(function* () {
+      const plain = "--node-count 3 --rate 1000 --time-limit 1 --nemesis partition --nemesis-interval 0.2"
+      assertMentions((yield* simulate(`-w unique-ids ${plain}`)).stdout, "no effect", "--nemesis pause")
+      const { stdout } = yield* simulate("--challenge 2")
+      assertMentions(stdout, "no effect")
+      assert.notMatch(stdout + (yield* simulate("--challenge 3b")).stdout, /--nemesis|--latency/)
+    })
+  )
+)

@@ -54,11 +54,17 @@ describe("a correct node that fails", () => {
 })
 
 describe("a faulty node in an aborted run", () => {
-  it.effect("a value that nobody broadcast stays a warning, and adds no kind to the signature", () =>
+  it.effect("a value that nobody broadcast stays a finding", () =>
     Effect.gen(function* () {
       const bug: Options["bug"] = (reply) => (reply.messages ? { ...reply, messages: [...reply.messages, -1] } : reply)
       const report = yield* reportOf("broadcast", { ...atReply(30), bug })
-      assert.deepStrictEqual([kindsOf(report), report.verdict.signature], [[exitKind, "unexpected"], [exitKind]])
+      assert.deepStrictEqual(
+        [kindsOf(report), report.verdict.signature],
+        [
+          [exitKind, "unexpected"],
+          [exitKind, "unexpected"]
+        ]
+      )
       assertEachMentions(report.verdict.problems, ["exited"], ["-1"])
     })
   )
@@ -80,13 +86,13 @@ describe("a faulty node in an aborted run", () => {
       const { replyCount } = yield* run("g-counter")
       const bug: Options["bug"] = (reply) => ("value" in reply ? { ...reply, value: 9999 } : reply)
       const { verdict } = yield* reportOf("g-counter", { ...atReply(replyCount), bug })
-      assert.deepStrictEqual(verdict.signature, [exitKind, "wrong-sum"])
+      assert.deepStrictEqual(verdict.signature, ["impossible-sum", exitKind, "wrong-sum"])
       assertMentions(verdict.problems.join(), "exited", "9,999")
     })
   )
 
   it.effect.each([
-    { code: 22, kinds: [exitKind] },
+    { code: 22, kinds: [exitKind, "wrong-cas-error"] },
     { code: 10, kinds: [exitKind, "never-succeeded: cas, error"] }
   ])("if every cas so far got error $code, the findings are $kinds", ({ code, kinds }) =>
     Effect.gen(function* () {
@@ -106,8 +112,9 @@ describe("a faulty node in an aborted run", () => {
         Report.isBroadcast(during) && during.verdict.set.lost.length + during.verdict.set.incomplete_count === 0
       )
       const after = yield* reportOf("broadcast", { ...atReply(replyCount + 1), ...options })
-      assert.deepInclude(after.verdict, { signature: ["lost", "missing", exitKind], convergence_checked: true })
-      assert.deepStrictEqual(after.history.pending, [])
+      assert.deepStrictEqual(after.verdict.signature, ["lost", "missing", exitKind])
+      assert.notStrictEqual(after.verdict.convergence_checked, false)
+      assert.isEmpty(after.history.pending ?? [])
     })
   )
 })

@@ -87,7 +87,7 @@ describe("the table of several runs", () => {
 
   it("the table of several runs names the warnings of the runs that passed", () => {
     const madeUp = (seed: number) => {
-      const operations = [broadcast(1, [0, 0]), ...nodes.map((node) => read([1, 77, 78], 9, { node, final: true }))]
+      const operations = [broadcast(1, [0, 0]), ...nodes.map((node) => read([1, "x", "y"], 9, { node, final: true }))]
       return runOf(assess(history(operations, { nodes }), { ...Scenario.defaults, seed }))
     }
     const footer = inOneLine(RunTable.footer([first, madeUp(8), madeUp(9)], 3).join("\n"))

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { explainCause } from "../../../src/harness/search/CauseText.ts"
-import { challenges } from "../../../src/harness/search/Challenges.ts"
+import { challenges } from "../../../src/harness/challenge/Table.ts"
 import { type Condition, valuesOf } from "../../../src/harness/search/Conditions.ts"
 import type { Script } from "../../../src/harness/search/Script.ts"
 import { assertMentions } from "../../Mentions.ts"

@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import { Fault } from "../../../src/harness/faults/Fault.ts"
 import { flagsOf } from "../../../src/harness/search/CauseText.ts"
-import { candidatesFor, challenges, toScript } from "../../../src/harness/search/Challenges.ts"
+import { challenges } from "../../../src/harness/challenge/Table.ts"
+import { candidatesFor, toScript } from "../../../src/harness/search/Challenges.ts"
 import type { Script } from "../../../src/harness/search/Script.ts"
 import { failure, script } from "./Outcomes.ts"
 
@@ -25,9 +26,9 @@ it("the Gossip Glomers challenges that a search knows have the same flags as in 
 })
 
 it("a challenge's script has its rate, length, clients and faults, but not the extra time that a search allows", () => {
-  const scripts = challenges.filter(({ name }) => name === "6b").map((one) => toScript(one, 0))
+  const scripts = challenges.filter(({ name }) => name === "6b").map((one) => toScript(one))
   const load = { rate: 1000, time_limit: 20_000, concurrency: 4, nemesis: ["partition"], availability: 1 } as const
-  const rest = { seed: 1, quiet: 0, requests: [], faults: [], fates: [] }
+  const rest = { seed: 1, quiet: 0, forbid_sharing: true, requests: [], faults: [], fates: [] }
   assert.deepStrictEqual(scripts, [{ workload: "txn-rw-register", nodes: ["n0", "n1"], ...load, ...rest }])
 })
 

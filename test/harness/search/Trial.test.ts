@@ -34,11 +34,11 @@ it("a search shows every warning that test shows", () => {
 it("a run that passes keeps its warnings", () => {
   const report = new Script()
     .ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [10, 11])
-    .ask("n0", { type: "read" }, { type: "read_ok", value: [7, -1] }, [900, 901])
+    .ask("n0", { type: "read" }, { type: "read_ok", value: [7, "own"] }, [900, 901])
     .report(gSet, { nodes: ["n0"] })
   const { failure, warnings = [] } = outcomeOf(report)
   assert.isUndefined(failure)
-  assertMentions([...warnings].join(), "warning", "-1")
+  assertMentions([...warnings].join(), "warning", "own")
 })
 
 it("a passing run keeps its warnings of overload and of faults without effect, even for scripted faults", () => {

@@ -86,8 +86,8 @@ describe("g-set", () => {
       // Without a final read, nothing is known of the elements of n1.
       ["2", "missing at n0"],
       ["3", "more than once"],
-      ["3", "never added"],
-      ["n1", "never made"]
+      ["n1", "never made"],
+      ["3", "never added"]
     )
   })
 

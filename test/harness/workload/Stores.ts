@@ -1,7 +1,7 @@
 /**
  * In-memory stores that reply at once, and correctly unless a fault is injected.
  */
-import type { TxnStep } from "../../../src/harness/checker/txn/Transactions.ts"
+import type { TxnStep } from "../../../src/harness/checker/txn/Steps.ts"
 import type * as Random from "effect/Random"
 import { key as identity, type Value } from "../../../src/node/protocol/Value.ts"
 import type { RawBody } from "../../../src/node/protocol/Wire.ts"

@@ -29,14 +29,18 @@ export interface Context<E, R> extends Pick<Options, "folder" | "isJson" | "neme
 }
 
 const writeScript = Effect.fnUntraced(
-  function* (script: Script.Script, out: string | undefined) {
+  function* (
+    script: Script.Script,
+    { scriptFields }: Pick<Subject<never, never>, "scriptFields">,
+    out: string | undefined
+  ) {
     const fs = yield* FileSystem.FileSystem
     const folder = out ?? (yield* fs.makeTempDirectory({ prefix: "maelstrom-gossip-search-" }))
     const file = (yield* Path.Path).join(folder, RunFiles.scriptFile)
-    yield* fs.writeFileString(file, Script.format(script))
+    yield* fs.writeFileString(file, Script.format({ ...script, ...scriptFields }))
     return file
   },
-  (effect, _script, out) => Effect.mapError(effect, (error) => Folder.notWritten(out ?? "", error))
+  (effect, _script, _subject, out) => Effect.mapError(effect, (error) => Folder.notWritten(out ?? "", error))
 )
 
 const formatFound = (
@@ -96,7 +100,9 @@ const formatOther = ({ failure, index }: FailedRun): string =>
 
 /** Saves the script of the shrunk run, and returns the command that replays it. */
 const saveShrunk = <E, R>({ folder, subject }: Context<E, R>, { found: { shrunk } }: Confirmed) =>
-  Effect.map(writeScript(shrunk.smallest.script, folder), (file) => subject.replayCommand(file, shrunk.repeats))
+  Effect.map(writeScript(shrunk.smallest.script, subject, folder), (file) =>
+    subject.replayCommand(file, shrunk.repeats)
+  )
 
 const printConfirmed = Effect.fnUntraced(function* (
   { isJson }: Pick<Options, "isJson">,
@@ -123,7 +129,10 @@ const printWithoutFinding = Effect.fnUntraced(function* <E, R>(
   for (const warning of SearchText.formatWarnings(state, nemesis)) yield* Console.error(warning)
   yield* printTally?.(state) ?? Effect.void
   if (doubted === undefined) return undefined
-  return formatDoubted(doubted, subject.replayCommand(yield* writeScript(doubted.failure.script, folder), undefined))
+  return formatDoubted(
+    doubted,
+    subject.replayCommand(yield* writeScript(doubted.failure.script, subject, folder), undefined)
+  )
 })
 
 /** Reports what a search knew when it was interrupted. It makes no further run. */
@@ -198,7 +207,7 @@ const writeFiles = Effect.fnUntraced(function* <E, R>(
   const { script } = found.shrunk.smallest
   // `writeRun` overwrites script.json with its own recording, which may list default settings. Restore the shrunk
   // script.
-  const restoreScript = writeScript(script, folder)
+  const restoreScript = writeScript(script, subject, folder)
   yield* Effect.onInterrupt(Effect.interruptible(subject.writeRun(script, folder, command)), () =>
     Effect.ignore(restoreScript)
   )

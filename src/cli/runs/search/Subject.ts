@@ -4,7 +4,7 @@
 import type * as Effect from "effect/Effect"
 import type * as Scope from "effect/Scope"
 import type { Unsupported } from "../../../harness/drivers/lockstep/Unsupported.ts"
-import type { Challenge } from "../../../harness/search/Challenges.ts"
+import type { Challenge } from "../../../harness/challenge/Table.ts"
 import type * as Conditions from "../../../harness/search/Conditions.ts"
 import type * as Exploration from "../../../harness/search/Exploration.ts"
 import type { Guard } from "../../../harness/search/LoadGuard.ts"
@@ -36,6 +36,8 @@ export interface Subject<E, R> {
   /** Runs the command of a challenge as `test` does; undefined if it cannot. Default: no challenge is run. */
   readonly runChallenge?: (challenge: Challenge) => Effect.Effect<Outcome | undefined, never, R>
   readonly simplify: Shrinker.Simplify
+  /** What a saved script must also have to replay its run. Default: nothing. */
+  readonly scriptFields?: Pick<Script.Script, "node_settings">
   /** A hint for nodes that do not start, if there is one. */
   readonly adviseOnStart?: Effect.Effect<string | undefined, never, R>
   /** Writes the files of a script's run into a folder. */

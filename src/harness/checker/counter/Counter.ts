@@ -6,16 +6,16 @@ import * as Arr from "effect/Array"
 import type * as Message from "../../../node/protocol/Message.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { survivors } from "../../faults/Fault.ts"
+import * as Completeness from "../Completeness.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Failures from "../Failures.ts"
 import * as Finding from "../Finding.ts"
 import * as Problems from "../Problems.ts"
 import type { Judgement } from "../Verdict.ts"
+import * as SharedState from "../SharedState.ts"
+import * as Bounds from "./Bounds.ts"
+import type { CounterOperation } from "./Bounds.ts"
 import * as Sums from "./Sums.ts"
-
-type CounterOperation =
-  | Operation<{ readonly type: "add"; readonly delta: number }>
-  | Operation<{ readonly type: "read" }, { readonly type: "read_ok"; readonly value: number }>
 
 /**
  * The result of a node's final read.
@@ -30,7 +30,7 @@ export interface LastRead {
 
 /**
  * The counter checker's result: valid if every final read shows a possible sum, unknown if none succeeded; complete if
- * the final read of every node succeeded and all agree.
+ * the final read of every node succeeded, all agree, and no read shows an impossible sum.
  *
  * @category models
  * @since 0.1.0
@@ -121,7 +121,8 @@ const finalReadsOf = (operations: ReadonlyArray<CounterOperation>): ReadonlyArra
 }
 
 /** Checks the history of a counter. */
-export const check = ({ faults, nodes, operations }: History<CounterOperation>): CounterJudgement => {
+export const check = (history: History<CounterOperation>): CounterJudgement => {
+  const { faults, nodes, operations } = history
   const additions = operations.filter((operation) => operation.f === "add")
   const deltas = (ending: Operation["ending"]) =>
     additions.filter((addition) => addition.ending === ending).map(({ request }) => request.delta)
@@ -141,7 +142,7 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
       ? ""
       : `, and with ${Words.number(indeterminate.length)} in doubt the sum may be ${formatSums(possible)}`
   const expected = `the acknowledged additions make ${Words.number(sum)}${inDoubt}`
-  return Problems.derive({
+  const result = Problems.derive({
     valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
     ...(isUnknown && {
       unknown_reason:
@@ -174,4 +175,12 @@ export const check = ({ faults, nodes, operations }: History<CounterOperation>):
       last_reads: finalReads.map(({ node, value }): LastRead => ({ node, value }))
     }
   })
+  const reported = new Set(wrong.map(({ read }) => read.operation))
+  return Completeness.add(result, [
+    ...Bounds.find(
+      operations.filter((one) => !reported.has(one)),
+      operations
+    ),
+    ...SharedState.find(history, Bounds.findLeaks)
+  ])
 }

@@ -4,8 +4,10 @@
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
+import * as Completeness from "../Completeness.ts"
 import * as Finding from "../Finding.ts"
 import * as Problems from "../Problems.ts"
+import * as Unanswered from "../Unanswered.ts"
 import type { Judgement } from "../Verdict.ts"
 
 type EchoOperation = Operation<
@@ -18,12 +20,13 @@ const formatWrong = ({ invoked, node, reason, reply, request }: EchoOperation): 
   (reply === undefined ? `with an error: ${reason}` : key(reply.echo))
 
 /** Checks the history of an echo workload. A definite error counts as a wrong reply. */
-export const check = ({ operations }: History<EchoOperation>): Judgement => {
+export const check = (history: History<EchoOperation>): Judgement => {
+  const { operations } = history
   const answered = operations.filter((operation) => operation.ending === "ok")
   const wrong = operations.filter(
     ({ ending, reply, request }) => ending === "fail" || (reply !== undefined && key(reply.echo) !== key(request.echo))
   )
-  return Problems.derive({
+  const result = Problems.derive({
     valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
     ...(wrong.length + answered.length === 0 && {
       unknown_reason: "no echo was answered, so there was nothing to check"
@@ -36,4 +39,8 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
     ),
     figures: { answered: answered.length, wrong: wrong.length }
   })
+  return Completeness.add(
+    result,
+    Unanswered.find(history, ({ ending }) => ending === "fail")
+  )
 }

@@ -7,6 +7,8 @@ import type * as Message from "../../../node/protocol/Message.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
+import * as Completeness from "../Completeness.ts"
+import * as Unanswered from "../Unanswered.ts"
 import * as Finding from "../Finding.ts"
 import * as Problems from "../Problems.ts"
 import type { Judgement } from "../Verdict.ts"
@@ -52,7 +54,8 @@ const isBelow = (a: Value, b: Value): boolean => {
 }
 
 /** Checks the history of a unique-ids workload. */
-export const check = ({ operations }: History<GenerateOperation>): IdsJudgement => {
+export const check = (history: History<GenerateOperation>): IdsJudgement => {
+  const { operations } = history
   const generated = operations.flatMap((operation) =>
     operation.ending === "ok" ? [{ id: operation.reply.id, node: operation.node, operation }] : []
   )
@@ -60,7 +63,7 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
   const duplicated = repeated.map((group): Duplicate => ({ id: group[0].id, nodes: group.map(({ node }) => node) }))
   const occurrences = repeated.map((group) => ({ value: group[0].id, group }))
   const [first] = generated
-  return Problems.derive({
+  const result = Problems.derive({
     valid: duplicated.length > 0 ? false : generated.length === 0 ? "unknown" : true,
     ...(generated.length === 0 && { unknown_reason: "no id was generated, so there was nothing to check" }),
     complete: true,
@@ -91,4 +94,5 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
             )
     }
   })
+  return Completeness.add(result, Unanswered.find(history))
 }

@@ -1,12 +1,12 @@
 /**
- * Checks the committed offsets that nodes list. Jepsen does not look at them, so a node that forgets every commit is
- * valid, and this module only warns.
+ * Checks the committed offsets that nodes list. Jepsen does not look at them. An offset that no client can have
+ * committed makes a run not complete (see CommitBounds.ts). One that is only below an acknowledged commit is a warning.
  *
  * A poll succeeds only if the commit of its highest offsets has succeeded too. So the polls show which commits were
  * acknowledged, and by when.
  */
-import { key as canonical } from "../../../node/protocol/Value.ts"
 import * as Finding from "../Finding.ts"
+import * as CommitBounds from "./CommitBounds.ts"
 import { type Assign, highestOffsets, type LogOperation, type Poll } from "./LogOrder.ts"
 
 /** An offset of one key that a poll has committed. */
@@ -70,18 +70,28 @@ const findLowerCommit = (
   return commits.findLast(({ offset, poll }) => offset === listed && poll.completed >= lastBegin)?.poll
 }
 
-/** Warns of listed offsets that are below an acknowledged commit. */
-export const check = (operations: ReadonlyArray<LogOperation>): ReadonlyArray<Finding.Finding> =>
-  Finding.report("stale-committed-offset", findStaleOffsets(operations), (stale) => {
-    const { commit, key, listed, listing } = stale
+const warnOfStale = (
+  operations: ReadonlyArray<LogOperation>,
+  all: ReadonlyArray<StaleOffset>
+): ReadonlyArray<Finding.Finding> =>
+  Finding.report("stale-committed-offset", all, (stale) => {
+    const { commit, listed, listing } = stale
     const lower = findLowerCommit(operations, stale)
     const when = lower !== undefined && lower.invoked > commit.poll.completed ? "later" : "concurrently"
     return {
       text:
-        `#1 lists ${listed === undefined ? "no offset" : `offset ${listed}`} for key ${canonical(key)}, although the ` +
+        `${CommitBounds.describeListing(stale)}, although the ` +
         `commit of offset ${commit.offset} after the poll #2 had been acknowledged; ` +
         (lower === undefined ? "" : `a client ${when} committed the lower offset ${listed}, after the poll #3; `) +
         "a node should keep the highest offset",
       operations: [listing, commit.poll, ...(lower === undefined ? [] : [lower])]
     }
   }).map(Finding.asWarning)
+
+/** Checks the offsets that nodes list. */
+export const check = (operations: ReadonlyArray<LogOperation>): ReadonlyArray<Finding.Finding> => {
+  const violations = CommitBounds.findViolations(operations)
+  const reported = new Set(violations.map(({ listing }) => listing))
+  const stale = findStaleOffsets(operations).filter(({ listing }) => !reported.has(listing))
+  return [...CommitBounds.report(violations), ...warnOfStale(operations, stale)]
+}

@@ -6,6 +6,7 @@ import { key as canonical } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
+import * as Completeness from "../Completeness.ts"
 import * as Problems from "../Problems.ts"
 import * as Commits from "./Commits.ts"
 import * as FinalPolls from "./FinalPolls.ts"
@@ -280,7 +281,7 @@ const findEmptyGraph = (
 
 /**
  * Checks each log independently: valid if every acknowledged message is polled in log order; unknown if a poll returns
- * a message that was never sent; complete if no message is unseen.
+ * a message that was never sent; complete if no message is unseen, and no node lists an impossible offset.
  */
 export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
   const logs = groupByLog(operations)
@@ -300,7 +301,7 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
   const ofFinalPolls = obstacle === undefined ? [] : FinalPolls.report(obstacle, unreached, operations)
   const has = (name: string) => anomalies.some((anomaly) => anomaly.name === name)
   const sum = (figure: "messages" | "acknowledged" | "polled") => found.reduce((all, one) => all + one[figure], 0)
-  return Problems.derive({
+  const result = Problems.derive({
     valid: has("no-writer-of-value") ? "unknown" : anomalies.length === 0,
     ...(has("no-writer-of-value") && {
       unknown_reason: "a poll shows a message that nobody sent, and Jepsen's checker gives up on such a history"
@@ -313,6 +314,7 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
       anomalies: anomalies.length
     },
     anomalies: Anomaly.summarize(anomalies).anomalies,
-    findings: [...Anomaly.toFindings(proven, "safety"), ...ofFinalPolls, ...Commits.check(operations)]
+    findings: [...Anomaly.toFindings(proven, "safety"), ...ofFinalPolls]
   })
+  return Completeness.add(result, Commits.check(operations))
 }

@@ -18,18 +18,18 @@ export type RegisterOperation =
   | Operation<{ readonly type: "cas"; readonly key: Value; readonly from: Value; readonly to: Value }>
 
 /** A step of the search, with the operation that it models. */
-interface RequestStep extends Search.RegisterStep {
+export interface RequestStep extends Search.RegisterStep {
   readonly request: RegisterOperation
 }
 
 /** The initial value of a register. */
-const missing = canonical(null)
+export const missing = canonical(null)
 
 /**
  * Converts an operation to at most one step. Failed operations constrain nothing, and neither do reads of a missing
  * key, which Jepsen accepts at any time.
  */
-const toSteps = (request: RegisterOperation): ReadonlyArray<RequestStep> => {
+export const toSteps = (request: RegisterOperation): ReadonlyArray<RequestStep> => {
   const { completed, ending, invoked } = request
   const step = (from: Value | undefined, to: Value): ReadonlyArray<RequestStep> => [
     {
@@ -100,7 +100,10 @@ const shrink = (
 }
 
 /** Finds a small set of steps that proves that `culprit` cannot be linearized. */
-const findCounterexample = (all: ReadonlyArray<RequestStep>, culprit: RequestStep): ReadonlyArray<RequestStep> => {
+export const findCounterexample = (
+  all: ReadonlyArray<RequestStep>,
+  culprit: RequestStep
+): ReadonlyArray<RequestStep> => {
   const steps = all.filter(({ begin }) => begin <= culprit.end)
   const anyValue = ["", ...new Set(steps.flatMap(({ from }) => from ?? []))]
   const required = steps.filter(({ isDefinite }) => isDefinite)
@@ -156,7 +159,7 @@ const toAnomaly = (
  * The first step that cannot be linearized; undefined if the steps are linearizable, and unknown if the budget runs
  * out.
  */
-const findCulprit = (steps: ReadonlyArray<RequestStep>): RequestStep | "unknown" | undefined =>
+export const findCulprit = (steps: ReadonlyArray<RequestStep>): RequestStep | "unknown" | undefined =>
   Search.findsLinearization(steps, missing, { left: 20 * steps.length })
     ? undefined
     : Search.findNonlinearizable(steps, [missing], { left: maxBudget })

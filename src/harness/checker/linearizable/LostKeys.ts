@@ -17,14 +17,18 @@ interface Loss {
   readonly miss: RegisterOperation
 }
 
-const isRefusedAsMissing = ({ errorCode, f }: RegisterOperation): boolean =>
+/** Whether a `read` or a `cas` got error 20. */
+export const isRefusedAsMissing = ({ errorCode, f }: RegisterOperation): boolean =>
   f !== "write" && errorCode === ErrorCode.keyDoesNotExist
 
 const readsNull = (operation: RegisterOperation): boolean =>
   operation.f === "read" && operation.ending === "ok" && operation.reply.value === null
 
-/** The first operation that missed a key after a write. The operations are those of one key, in order of invocation. */
-const findLoss = (operations: ReadonlyArray<RegisterOperation>): ReadonlyArray<Loss> => {
+/**
+ * The first `read` or `cas` that missed a key, although it began after a write was acknowledged. The operations are
+ * those of one key, in order of invocation.
+ */
+export const findLoss = (operations: ReadonlyArray<RegisterOperation>): ReadonlyArray<Loss> => {
   const writes = operations
     .filter(({ ending, f }) => f !== "read" && ending === "ok")
     .toSorted((a, b) => a.completed - b.completed)
@@ -46,8 +50,6 @@ const describe = ({ miss, write }: Loss): Finding.Occurrence => ({
   operations: [write, miss]
 })
 
-/** Finds the keys that a `read` or a `cas` missed, although it began after a write of the key was acknowledged. */
-export const find = (operations: ReadonlyArray<RegisterOperation>): ReadonlyArray<Finding.Finding> => {
-  const byKey = Map.groupBy(operations, ({ request }) => canonical(request.key))
-  return Finding.report(kind, [...byKey.values()].flatMap(findLoss), describe)
-}
+/** Reports these losses. */
+export const report = (losses: ReadonlyArray<Loss>): ReadonlyArray<Finding.Finding> =>
+  Finding.report(kind, losses, describe)

@@ -21,6 +21,8 @@ export interface RegisterStep {
   readonly end: number
   /** Whether it definitely took effect. Otherwise the search may skip it. */
   readonly isDefinite: boolean
+  /** For a read: the register must have any value but `from`. This models a compare-and-set that was refused. */
+  readonly isNegated?: boolean
 }
 
 const isWrite = ({ from }: RegisterStep): boolean => from === undefined
@@ -29,8 +31,8 @@ const isWrite = ({ from }: RegisterStep): boolean => from === undefined
 export const isRead = ({ from, to }: RegisterStep): boolean => from === to
 
 /** Whether a step can be linearized without changing a register that has this value. */
-const isNoOp = ({ from = "", to }: RegisterStep, value: string): boolean =>
-  to === value && (from === "" || from === value)
+const isNoOp = ({ from = "", isNegated = false, to }: RegisterStep, value: string): boolean =>
+  isNegated ? from !== value : to === value && (from === "" || from === value)
 
 /** A pending step, which has begun and not ended, with the masks of its two bits in a {@link State}. */
 interface Pending {
@@ -85,11 +87,18 @@ const makeSuccessors = (pending: Iterable<Pending>): ((state: State) => Readonly
   // For each value, the pending steps that are no-ops once the register has it. A write also linearizes every other
   // pending write, as overwritten just before it.
   const noOps = new Map<string, bigint>()
+  // The negated reads: all of them, and for each value those that rule it out.
+  let negated = 0n
+  const rulingOut = new Map<string, bigint>()
   let writes = 0n
   for (const entry of Arr.sortWith(pending, ({ step }) => step.end, Order.Number)) {
     const { owed, step } = entry
     const { from, to } = step
     if (isWrite(step)) writes |= owed
+    if (step.isNegated === true) {
+      negated |= owed
+      rulingOut.set(to, (rulingOut.get(to) ?? 0n) | owed)
+    }
     if (isNoOp(step, to)) noOps.set(to, (noOps.get(to) ?? 0n) | owed)
     if (isRead(step)) continue
     // An optional step must not substitute for a definite one that ends later.
@@ -102,7 +111,8 @@ const makeSuccessors = (pending: Iterable<Pending>): ((state: State) => Readonly
       const next = same.find(({ applied }) => (bits & applied) === 0n)
       if (next === undefined || (next.step.from !== undefined && next.step.from !== value)) return []
       const { to } = next.step
-      const linearized = (noOps.get(to) ?? 0n) | (isWrite(next.step) ? writes : 0n)
+      const satisfied = (noOps.get(to) ?? 0n) | (negated & ~(rulingOut.get(to) ?? 0n))
+      const linearized = satisfied | (isWrite(next.step) ? writes : 0n)
       return [{ value: to, bits: (bits | next.applied) & ~(linearized | next.owed) }]
     }).flat()
 }

@@ -10,10 +10,9 @@ import { key, type Value } from "../../../node/protocol/Value.ts"
 import { shorten } from "../../../node/text/Untrusted.ts"
 import type { History } from "../../history/History.ts"
 import { type BroadcastOperation, lastReads } from "./LastReads.ts"
+import type { Finding } from "../Finding.ts"
+import * as SharedState from "../SharedState.ts"
 import { carriages, type Courses } from "./Propagation.ts"
-
-/** The kind of the finding that nodes got values without a message. set/SharedState.ts makes it. */
-export const sharedStateKind = "shared-state"
 
 /** A broadcast run, with the trace of its messages. */
 interface Run {
@@ -21,7 +20,7 @@ interface Run {
   readonly history: History<BroadcastOperation>
   readonly verdict: {
     readonly set: { readonly unexpected: ReadonlyArray<Value> }
-    readonly signature?: ReadonlyArray<string>
+    readonly findings?: ReadonlyArray<Finding>
   }
 }
 
@@ -67,8 +66,6 @@ const hasRefused = (history: History, node: string, id: string): boolean =>
 
 /** The reason if a node's last read shows a value that no message has delivered to that node. */
 const checkReads = ({ courses, history, verdict }: Run): string | undefined => {
-  // Advice on the fields of messages would mislead.
-  if (verdict.signature?.includes(sharedStateKind) === true) return "nodes got values without a message"
   const partial = [...courses.byKey].filter(([, { lessons }]) => lessons.size < history.nodes.length)
   // A single node has no gossip that the trace could miss.
   if (history.nodes.length === 1 || partial.length === 0) return undefined
@@ -76,6 +73,9 @@ const checkReads = ({ courses, history, verdict }: Run): string | undefined => {
     const node = history.nodes[index] ?? ""
     const undelivered = partial.find(([id, { lessons }]) => shown.has(id) && !lessons.has(node))
     if (undelivered === undefined) continue
+    // Advice on the fields of messages would mislead.
+    if (verdict.findings?.some(({ kind }) => kind === SharedState.kind) === true)
+      return "nodes got values without a message"
     const [id, { value }] = undelivered
     return hasRefused(history, node, id)
       ? `${node} has ${describe(value)}, although it answered the message with a definite error; ` +

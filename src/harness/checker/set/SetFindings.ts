@@ -61,12 +61,8 @@ const narrate = (
   }
 }
 
-/** Reports the first wrong values of each kind. */
-export const find = <Op extends Operation>(
-  operations: ReadonlyArray<Op>,
-  { added, shown }: Accessors<Op>,
-  { duplicated, isFinalReadDuplicated, lost, missing, unexpected }: Violations<Op>
-): ReadonlyArray<Finding.Finding> => {
+/** Makes the functions that look for a value among the operations. */
+const makeLookups = <Op extends Operation>(operations: ReadonlyArray<Op>, { added, shown }: Accessors<Op>) => {
   const additionOf = (value: Value): Op | undefined => {
     const id = key(value)
     return operations.find((operation) => {
@@ -84,6 +80,40 @@ export const find = <Op extends Operation>(
     const count = countIn(operation, value)
     return count === undefined ? undefined : count > 0
   }
+  return { additionOf, countIn, shows }
+}
+
+/** Reports the values that a read shows although no client had begun to add them. `known` is when that read ended. */
+export const findUnwritten = <Op extends Operation>(
+  operations: ReadonlyArray<Op>,
+  set: Accessors<Op>,
+  unwritten: ReadonlyArray<{ readonly value: Value; readonly known: number; readonly addedAt: number }>
+): ReadonlyArray<Finding.Finding> => {
+  const { additionOf, shows } = makeLookups(operations, set)
+  const firstReadOf = (value: Value, known: number): Op | undefined =>
+    operations.find((operation) => operation.completed === known && shows(operation, value) === true)
+  const neverAdded = unwritten.filter(({ addedAt }) => addedAt === Infinity)
+  const addedLater = unwritten.filter(({ addedAt }) => addedAt < Infinity)
+  return [
+    ...Finding.reportValues("unexpected", "were never added", neverAdded, ({ known, value }) =>
+      narrate("safety", value, "was never added", [[firstReadOf(value, known), "shows it"]])
+    ),
+    ...Finding.reportValues("read-before-add", "were read before they were added", addedLater, ({ known, value }) =>
+      narrate("safety", value, "was read before it was added", [
+        [firstReadOf(value, known), "shows it"],
+        [additionOf(value), "added it only later"]
+      ])
+    )
+  ]
+}
+
+/** Reports the first wrong values of each kind. */
+export const find = <Op extends Operation>(
+  operations: ReadonlyArray<Op>,
+  set: Accessors<Op>,
+  { duplicated, isFinalReadDuplicated, lost, missing, unexpected }: Violations<Op>
+): ReadonlyArray<Finding.Finding> => {
+  const { additionOf, countIn, shows } = makeLookups(operations, set)
   const readAt = (invoked: number, value: Value, isShown: boolean): Op | undefined =>
     operations.find((operation) => operation.invoked === invoked && shows(operation, value) === isShown)
   const finalReadOf = (value: Value, node: NodeId | undefined): Op | undefined =>

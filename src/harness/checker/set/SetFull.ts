@@ -17,6 +17,7 @@
  */
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as Completeness from "../Completeness.ts"
 import * as Failures from "../Failures.ts"
 import * as Problems from "../Problems.ts"
 import * as SetFindings from "./SetFindings.ts"
@@ -72,7 +73,7 @@ export interface SetFigures {
 /**
  * The set checker's result. `valid` is false if a value is lost. Otherwise it is true if some value is stable, and
  * `"unknown"` if none is. `complete` is true if the final read of every node succeeded and shows every known value
- * exactly once.
+ * exactly once, and no read shows a number or `null` that no client had begun to add.
  *
  * @category models
  * @since 0.1.0
@@ -97,8 +98,8 @@ export interface SetOperations<Op extends Operation> {
 /** The checker's state for one value that was added or read. Times in ms since the start. */
 interface Element {
   readonly value: Value
-  /** Whether a client added it. */
-  readonly isAdded: boolean
+  /** When a client first began to add it; infinite if no client did. */
+  addedAt: number
   acknowledged: boolean
   /** When it became known; infinite if it never did. */
   known: number
@@ -133,6 +134,8 @@ interface Scan<Op = Operation> {
   readonly finalReads: ReadonlyMap<NodeId, ReadonlyArray<Element>>
 }
 
+const isAdded = ({ addedAt }: Element): boolean => addedAt < Infinity
+
 /** The invocation time of the last of these reads, which are sorted by invocation. */
 const lastInvoked = (reads: ReadonlyArray<Read>): number => reads.at(-1)?.invoked ?? -Infinity
 
@@ -156,16 +159,24 @@ const scanHistory = <Op extends Operation>(
   { added: addedBy, shown: shownBy }: SetOperations<Op>
 ): Scan<Op> => {
   const elements = new Map<number | string, Element>()
-  const nothing = { acknowledged: false, known: Infinity, shown: -Infinity, missed: -Infinity, lastList: -1 }
-  const elementOf = (value: Value, isAdded: boolean): Element =>
-    elements.getOrInsertComputed(mapKey(value), () => ({ value, isAdded, ...nothing }))
+  const nothing = {
+    addedAt: Infinity,
+    acknowledged: false,
+    known: Infinity,
+    shown: -Infinity,
+    missed: -Infinity,
+    lastList: -1
+  }
+  const elementOf = (value: Value): Element =>
+    elements.getOrInsertComputed(mapKey(value), () => ({ value, ...nothing }))
 
   let attempts = 0
   for (const operation of operations) {
     const value = addedBy(operation)
     if (value === undefined) continue
     attempts++
-    const element = elementOf(value, true)
+    const element = elementOf(value)
+    element.addedAt = Math.min(element.addedAt, operation.invoked)
     if (operation.ending !== "ok") continue
     element.acknowledged = true
     element.known = Math.min(element.known, operation.completed)
@@ -196,7 +207,7 @@ const scanHistory = <Op extends Operation>(
   for (const reads of [...lists.values()].toSorted((a, b) => lastInvoked(a) - lastInvoked(b))) {
     listIndex++
     const byLength = reads.toSorted((a, b) => a.shown.length - b.shown.length)
-    const listed = (byLength.at(-1)?.shown.get() ?? []).map((value) => elementOf(value, false))
+    const listed = (byLength.at(-1)?.shown.get() ?? []).map((value) => elementOf(value))
     const bounds = suffixBounds(byLength)
     let from = 0
     let missed = -Infinity
@@ -228,8 +239,8 @@ const scanHistory = <Op extends Operation>(
   const all = [...elements.values()]
   for (const element of all)
     if (element.lastList !== listIndex) element.missed = Math.max(element.missed, previousInvoked)
-  const added = all.filter(({ isAdded }) => isAdded)
-  return { attempts, added, unexpected: all.filter(({ isAdded }) => !isAdded), duplicated, finalReads }
+  const added = all.filter(isAdded)
+  return { attempts, added, unexpected: all.filter((element) => !isAdded(element)), duplicated, finalReads }
 }
 
 const isStable = ({ missed, shown }: Element): boolean => shown > missed
@@ -274,6 +285,12 @@ const explainUnknown = (added: ReadonlyArray<Element>): string => {
     ? "no value was acknowledged or read, so there was nothing to check"
     : "no read that succeeded began after a value had been acknowledged, so there was nothing to check"
 }
+
+/**
+ * Whether a value is a number, as the clients of Maelstrom's workloads add, or `null`, as a missing field gives. A node
+ * may add other values itself, such as an announcement of its name.
+ */
+const isLikeAdded = ({ value }: Element): boolean => typeof value === "number" || value === null
 
 const valueOf = ({ value }: Element): Value => value
 
@@ -323,14 +340,14 @@ export const check = <Op extends Operation>(
   }
   const provenLost = SetFindings.provenLost({ nodes, operations }, lost)
   const missing = incomplete.length === 0 ? [] : absentFrom(nodes, finalReads, added)
-  return Problems.derive({
+  const result = Problems.derive({
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     ...(lost.length + stable.length === 0 && { unknown_reason: explainUnknown(added) }),
     complete: incomplete.length === 0 && unread.length === 0,
     findings: [
       ...SetFindings.find(operations, set, {
         lost: provenLost,
-        unexpected,
+        unexpected: unexpected.filter((element) => !isLikeAdded(element)),
         duplicated: [...duplicated].map(([{ value }, read]) => ({ value, read })),
         missing,
         isFinalReadDuplicated: [...finalReads].some(([node, { length }]) => shownLast.get(node)?.size !== length)
@@ -346,4 +363,6 @@ export const check = <Op extends Operation>(
     },
     set: figures
   })
+  const unwritten = [...unexpected, ...added.filter(({ addedAt, known }) => known < addedAt)].filter(isLikeAdded)
+  return Completeness.add(result, SetFindings.findUnwritten(operations, set, unwritten))
 }

@@ -3,7 +3,7 @@
  */
 import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
-import { steps, type Transaction } from "./Transactions.ts"
+import { steps, type Transaction } from "./Steps.ts"
 
 /** A transaction's external read and final write of one key. */
 export interface Access {

@@ -7,7 +7,8 @@
 import { isComposite, key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import { findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
-import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"
+import { steps, type Transaction } from "./Steps.ts"
+import type { Analysis, Version } from "./Transactions.ts"
 import { VersionIndex } from "./VersionIndex.ts"
 
 type List = ReadonlyArray<Value>
@@ -217,6 +218,7 @@ export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
   }
   return {
     included,
+    writes,
     versions: buildVersions(included, orders),
     futureReaders: [],
     anomalies: [...anomalies, ...findLostUpdates(transactions)],

@@ -8,7 +8,8 @@
 import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import { accesses, findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
-import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"
+import { steps, type Transaction } from "./Steps.ts"
+import type { Analysis, Version } from "./Transactions.ts"
 import { VersionIndex } from "./VersionIndex.ts"
 
 /**
@@ -110,6 +111,7 @@ export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
         ]
   return {
     included,
+    writes,
     versions:
       first === undefined
         ? versions

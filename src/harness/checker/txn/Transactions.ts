@@ -10,38 +10,14 @@
  */
 import * as Arr from "effect/Array"
 import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
-import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
-import * as Finding from "../Finding.ts"
 import * as Problems from "../Problems.ts"
+import type { WriteIndex } from "./Access.ts"
 import * as Cycles from "./Cycles.ts"
 import * as Models from "./Models.ts"
+import { steps, type Transaction, type TxnStep } from "./Steps.ts"
 import type { Judgement } from "../Verdict.ts"
-
-/**
- * A micro-operation of a transaction: `["r", key, value read]`, `["w", key, value]` or `["append", key, element]`.
- *
- * @category models
- * @since 0.2.0
- */
-export type TxnStep = readonly [f: string, key: Value, value: Value]
-
-/**
- * A transaction and its outcome. Its steps are those of the reply, which include the values read, or of the request if
- * there is no reply.
- *
- * @category models
- * @since 0.2.0
- */
-export type Transaction = Operation<
-  { readonly type: "txn"; readonly txn: ReadonlyArray<TxnStep> },
-  { readonly type: "txn_ok"; readonly txn: ReadonlyArray<TxnStep> }
->
-
-/** The steps of a transaction. */
-export const steps = (transaction: Transaction): ReadonlyArray<TxnStep> =>
-  transaction.ending === "ok" ? transaction.reply.txn : transaction.request.txn
 
 /** A version of a key and the transactions that touched it, as indices into {@link Analysis.included}. */
 export interface Version {
@@ -58,6 +34,7 @@ export interface Version {
 export interface Analysis {
   /** The transactions that committed or may have. Their indices are their vertices in the graph. */
   readonly included: ReadonlyArray<Transaction>
+  readonly writes: WriteIndex
   readonly versions: ReadonlyArray<Version>
   /** The transactions that read a value that they wrote only later. */
   readonly futureReaders: ReadonlyArray<number>
@@ -284,14 +261,6 @@ const distinct = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<Anom
   return [...new Map(anomalies.map((anomaly) => [keyOf(anomaly), anomaly])).values()]
 }
 
-const garbageReadNames: ReadonlySet<string> = new Set(["no-writer-of-value", "unexpected-element"])
-
-const isGarbageRead = ({ name }: Anomaly.Anomaly): boolean => garbageReadNames.has(name)
-
-/** Whether a transaction has read a value that nobody wrote, even if the checked models let that pass. */
-export const hasGarbageRead = ({ findings = [] }: Judgement): boolean =>
-  findings.some(({ kind }) => garbageReadNames.has(kind))
-
 /**
  * Checks transactions against consistency models: valid if none is violated, unknown if the version order cannot be
  * inferred; complete if some transaction committed.
@@ -311,18 +280,12 @@ export const check = (
   const violations = distinct([...wrongSteps, ...modelViolations])
   const anomalies = [...(unknown === undefined ? [] : [unknown]), ...violations]
   const isUnknown = unknown !== undefined && wrongSteps.length === 0
-  const summary = Anomaly.summarize(anomalies, "safety")
-  // Elle ignores such a read under the weaker models, so the verdict must too. But no database may make up a value.
-  // If replies have wrong steps, the write of the value may only be missing from its reply.
-  const warns = wrongSteps.length === 0 && !anomalies.some(isGarbageRead)
-  const warnings = Anomaly.toFindings(warns ? others.filter(isGarbageRead) : []).map(Finding.asWarning)
   return Problems.derive({
     valid: isUnknown ? "unknown" : violations.length === 0,
     ...(isUnknown && { unknown_reason: "the order of the versions of a key cannot be inferred from the reads" }),
     complete: succeeded > 0,
     consistency_models: models,
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
-    ...summary,
-    findings: [...summary.findings, ...warnings]
+    ...Anomaly.summarize(anomalies, "safety")
   })
 }

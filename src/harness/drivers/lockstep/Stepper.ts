@@ -134,7 +134,7 @@ export class Stepper {
     if (++this.#instant.steps > maxStepsPerInstant) {
       return this.#giveUp(
         `never waits: it got ${number(maxStepsPerInstant)} messages in one instant`,
-        "give the network a --latency"
+        "let it wait between messages, or give the network a latency"
       )
     }
     this.#state = "idle"

@@ -55,7 +55,7 @@ export const explainOverload = ({ stallMs, wasCrowded }: Load): string | undefin
   return signs.length === 0
     ? undefined
     : `the machine was overloaded during this run, by the nodes or by other programs: ${list(signs)}. ` +
-        "That may explain timeouts and high latencies; try an idle machine, a lower --rate, or virtual time"
+        "That may explain timeouts and high latencies; try an idle machine or virtual time; or try a lower --rate"
 }
 
 /** The state of the machine. */

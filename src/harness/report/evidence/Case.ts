@@ -3,6 +3,7 @@
  * relevant, and says in a note what they show.
  */
 import * as Arr from "effect/Array"
+import { constFalse } from "effect/Function"
 import * as Defects from "../../checker/Defects.ts"
 import * as Finding from "../../checker/Finding.ts"
 import * as Calls from "../../history/Calls.ts"
@@ -15,6 +16,8 @@ import * as Stores from "./Stores.ts"
 /** A history with its indexes. Each is built on first use, because it takes a pass over all messages. */
 export interface Run {
   readonly history: History
+  /** Whether the report traces the values of the run through the fields `message` and `messages`. */
+  readonly isTraced: () => boolean
   readonly calls: () => Calls.Calls
   readonly errorReplies: () => ErrorReplies.ErrorReplies
   readonly attribution: () => Attribution
@@ -22,7 +25,7 @@ export interface Run {
 }
 
 /** Wraps a history with lazy indexes of its messages, which the analyses use to look up evidence. */
-export const index = (history: History): Run => {
+export const index = (history: History, isTraced: Run["isTraced"] = constFalse): Run => {
   let found: Calls.Calls | undefined
   const calls = () => (found ??= Calls.find(history))
   let errors: ErrorReplies.ErrorReplies | undefined
@@ -30,6 +33,7 @@ export const index = (history: History): Run => {
   let accesses: Stores.Accesses | undefined
   return {
     history,
+    isTraced,
     calls,
     errorReplies: () => (errors ??= ErrorReplies.find(history, calls())),
     attribution: () => (attribution ??= attribute(history, calls())),

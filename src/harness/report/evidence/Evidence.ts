@@ -11,6 +11,7 @@ import * as Anomaly from "../../checker/Anomaly.ts"
 import * as Finding from "../../checker/Finding.ts"
 import { isWrongValue } from "../../checker/set/SetFindings.ts"
 import * as StormWarning from "../../checker/storm/StormWarning.ts"
+import * as Epilogue from "../../history/Epilogue.ts"
 import type { Defect, History, Operation } from "../../history/History.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
@@ -130,17 +131,25 @@ const withoutRepeats = (findings: ReadonlyArray<Finding.Finding>): ReadonlyArray
 
 /**
  * Gathers the evidence for the first findings of a run, grouped by kind. `maxCount` limits the total, except that each
- * kind keeps its first finding.
+ * kind keeps its first finding. If `isTraced`, the notes on a value agree with its trace.
  */
 export const collect = (
   history: History,
   findings: ReadonlyArray<Finding.Finding>,
-  maxCount = Infinity
+  maxCount = Infinity,
+  isTraced?: () => boolean
 ): ReadonlyArray<Evidence> => {
-  const run = index({
-    ...history,
-    operations: [...Pending.allOperations(history), ...(history.recovery?.hanging ?? [])]
-  })
+  const run = index(
+    {
+      ...Epilogue.include(history),
+      operations: [
+        ...Pending.allOperations(history),
+        ...(history.epilogue?.reads ?? []),
+        ...(history.recovery?.hanging ?? [])
+      ]
+    },
+    isTraced
+  )
   const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).filter(
     ([{ kind }], position) => position < maxKinds || kind === StormWarning.kind
   )

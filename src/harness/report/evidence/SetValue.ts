@@ -4,6 +4,7 @@
  *
  * A message carries a value if some field holds it, at any depth. Small integers also occur as sequence numbers and the
  * like. So a field is ignored if, early in the run, a node sent something in it that the node had never received.
+ * If the report traces the values of the run, only the fields of that trace count, so that the two agree.
  */
 import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
@@ -11,6 +12,7 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
 import { formatErrorReply } from "../../../node/text/Untrusted.ts"
 import { abbreviate, number, plural } from "../../../node/text/Words.ts"
+import { valuesOf } from "../../checker/propagation/Propagation.ts"
 import { trace } from "../../checker/propagation/Trace.ts"
 import {
   betweenServers,
@@ -364,7 +366,9 @@ export const analyze = (found: Case, value: Value): void => {
   }
   if (addition === undefined || history.transmissions.length === 0) return
   found.show(found.clientMessagesOf(addition))
-  const carries = carrying(value, findOtherFields(history))
+  const carries = found.run.isTraced()
+    ? (message: Transmission): boolean => valuesOf(message).some((one) => key(one) === id)
+    : carrying(value, findOtherFields(history))
   if (found.finding.kind === "duplicated") return reads[0] && noteRepeatedDelivery(found, id, reads[0], carries)
 
   const [request] = found.clientMessagesOf(addition)

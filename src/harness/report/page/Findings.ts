@@ -7,7 +7,7 @@ import type { Evidence } from "../evidence/Evidence.ts"
 import { logTail, shortenSentence } from "../PlainText.ts"
 import { introduce } from "../recording/Headline.ts"
 import { escape, sentence } from "./Html.ts"
-import * as Kinds from "../Kinds.ts"
+import * as Kinds from "../../checker/Kinds.ts"
 import type { PageData } from "./PageData.ts"
 import * as Sequence from "./Sequence.ts"
 

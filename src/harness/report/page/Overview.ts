@@ -5,7 +5,7 @@
  */
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../node/text/Words.ts"
-import { formatVerdict, hasPassed } from "../Challenge.ts"
+import { formatVerdict, hasPassed, isJudged } from "../ChallengeText.ts"
 import type { Column } from "../Figure.ts"
 import * as RunWarnings from "../RunWarnings.ts"
 import * as RunTable from "../RunTable.ts"
@@ -82,10 +82,10 @@ export const warningParagraphs = (warnings: ReadonlyArray<string>): string =>
   warnings.map((warning) => `<p><strong>Warning:</strong> ${escape(warning)}.</p>`).join("")
 
 const row = (run: Run, { columns, pageOf }: OverviewData): ReadonlyArray<string> => {
-  const { challenge, complete, seed, valid } = run.outline
+  const { complete, seed, valid } = run.outline
   const isGood = hasPassed(run.outline)
   const verdict = `${valid === true ? "valid" : valid === false ? "not valid" : "validity unknown"}, ${complete ? "complete" : "not complete"}`
-  const outcome = challenge === undefined ? verdict : formatVerdict(run.outline).toLowerCase()
+  const outcome = isJudged(run.outline) ? formatVerdict(run.outline).toLowerCase() : verdict
   const cells = columns.map((column) => {
     const value = RunTable.valueOf(run, column)
     return sortableCell(value === undefined ? "—" : RunTable.formatCell(column, value), value)
@@ -101,7 +101,7 @@ export const overview = (data: OverviewData): string => {
   const figures = measures(runs)
   const good = outlines.filter(hasPassed).length
   const all = runs.length
-  const challenge = outlines[0]?.challenge
+  const challenge = outlines.find(isJudged)?.challenge
   const goal = challenge === undefined ? "valid and complete" : `passed challenge ${challenge.name}`
   const hasStar = columns.some(({ key }) => isStarred(figures[key], all))
   return document(

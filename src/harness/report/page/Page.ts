@@ -8,7 +8,7 @@ import * as Challenge from "./Challenge.ts"
 import { chartCredit } from "./Credit.ts"
 import { format, formatLatency } from "../Figure.ts"
 import type { Entry } from "../Figures.ts"
-import * as Kinds from "../Kinds.ts"
+import * as Kinds from "../../checker/Kinds.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { formatLocation } from "../../checker/Defects.ts"
 import { nameOf } from "../../checker/Finding.ts"
@@ -28,9 +28,10 @@ import { formatFate } from "../ScenarioText.ts"
 
 const { number, seconds } = Words
 
-const verdictLine = ({ verdict: { complete, valid } }: PageData): string =>
+const verdictLine = ({ challenge, verdict: { complete, valid } }: PageData): string =>
   badge(valid === true, valid === true ? "valid" : valid === false ? "not valid" : "validity unknown") +
-  badge(complete, complete ? "complete" : "not complete")
+  badge(complete, complete ? "complete" : "not complete") +
+  (challenge?.passed === false ? badge(false, "challenge not passed") : "")
 
 /** The main figure of an entry, with its caption. */
 const tile = ({ figures: [main], text, caption = text }: Entry): ReadonlyArray<string> =>
@@ -100,7 +101,7 @@ const whyIncomplete = ({ findings = [], valid }: PageData["verdict"]): string =>
     findings.filter(({ fails }) => fails),
     (a, b) => nameOf(a) === nameOf(b)
   )
-    .filter((finding) => valid === true || Kinds.makesIncomplete(nameOf(finding)))
+    .filter((finding) => valid === true || finding.leaves_valid === true || Kinds.makesIncomplete(nameOf(finding)))
     .map((finding) => Kinds.meaning(nameOf(finding)) ?? introduce(finding.text))
   const subject = valid === true ? "The run passes Maelstrom's rules, but is" : "The run is"
   return reasons.length === 0 ? "" : `<p>${subject} not complete: ${sentence(reasons.join("; "))}.</p>`
@@ -120,10 +121,12 @@ const terms = ({ hasFinalRequests, values, verdict }: PageData): string => {
 /** The page's budget for compressed message texts. */
 const maxTextBytes = 2_000_000
 
+const shorterRun = "A shorter one, by <code>--time-limit</code>, has them."
+
 /** The viewer's container, and the data from which it draws. */
-const viewer = ({ diagrams }: PageData): string =>
+const viewer = ({ challenge, diagrams }: PageData): string =>
   diagrams === undefined
-    ? "<section><p>This run has too many messages for diagrams. A shorter one, by <code>--time-limit</code>, has them.</p></section>"
+    ? `<section><p>This run has too many messages for diagrams.${challenge === undefined ? ` ${shorterRun}` : ""}</p></section>`
     : `<div id="viewer"></div>
 <script type="text/plain" id="recording">${Embedded.zip(diagrams.columns)}</script>
 <script type="application/json" id="texts">${JSON.stringify(Embedded.toChunks(diagrams.texts, maxTextBytes))}</script>`

@@ -16,10 +16,11 @@ import type { Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
-import type * as Challenge from "../Challenge.ts"
+import type * as Challenge from "../ChallengeText.ts"
 import * as ErrorSummary from "../ErrorSummary.ts"
 import * as Evidence from "../evidence/Evidence.ts"
 import * as Figures from "../Figures.ts"
+import * as Traced from "../Traced.ts"
 import * as LastReads from "../LastReads.ts"
 import * as ProblemText from "../ProblemText.ts"
 import { appliedFates, describeScenario } from "../ScenarioText.ts"
@@ -294,7 +295,7 @@ const diagrams = (recording: Recording.Recording, { transmissions }: History): D
 export const pageData = (report: Report.Report<Told>, command: string): PageData => {
   const { history, scenario, verdict, workload } = report
   const charts = { traffic: traffic(history), faults: faultRows(history) }
-  const evidence = Evidence.collect(history, verdict.findings ?? [])
+  const evidence = Evidence.collect(history, verdict.findings ?? [], Infinity, () => Traced.hasCarriers(report))
   const recording = record(report, evidence)
   const hasValues = isListed(report)
   const general = {

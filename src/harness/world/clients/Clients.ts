@@ -100,6 +100,7 @@ export class Clients<Op extends Operation> {
   readonly #backlogs = new Map<number, MutableList.MutableList<SlotRequest<Op>>>()
   readonly #replies = new Replies()
   #clientCount = 0
+  #isEveryClientAddressable = false
 
   constructor(options: {
     readonly nodes: ReadonlyArray<Message.NodeId>
@@ -124,7 +125,9 @@ export class Clients<Op extends Operation> {
   }
 
   /** Whether a client of this name is currently addressable. */
-  readonly has = (name: Message.NodeId): boolean => this.#clients.has(name)
+  readonly has = (name: Message.NodeId): boolean =>
+    this.#clients.has(name) ||
+    (this.#isEveryClientAddressable && Number(/^c(\d+)$/.exec(name)?.[1]) < this.#clientCount)
 
   /** The operations that are open now, in order of invocation. Their outcome is unknown. */
   pending(): ReadonlyArray<Op> {
@@ -166,6 +169,11 @@ export class Clients<Op extends Operation> {
   /** From now on, lets nodes reply to clients that time out. */
   acceptLateReplies(): void {
     this.#acceptsLateReplies = true
+  }
+
+  /** From now on, lets nodes reply to every client that there has been, even to one that has timed out already. */
+  acceptAllReplies(): void {
+    this.#isEveryClientAddressable = true
   }
 
   /** Lets a node reply to this client even after the client has timed out. Does nothing if there is no such client. */

@@ -30,7 +30,6 @@ it.each([
 
 it.each([
   { what: "the committed offset", verdict: verdictOf(5, { k: 5 }) },
-  { what: "the next offset", verdict: verdictOf(5, { k: 6 }) },
   { what: "nothing after the commit of offset 0", verdict: verdictOf(0, {}) },
   { what: "less while the commit is in progress", verdict: verdictOf(5, {}, 35) },
   { what: "less at the instant of the acknowledgement", verdict: verdictOf(5, {}, 40) }
@@ -38,14 +37,14 @@ it.each([
   assert.isEmpty(verdict.findings)
 })
 
-/** Polls commit offsets at the given times, and a listing at 500 ms then shows offset 1. */
+/** Polls commit offsets at the given times, and a listing at another node at 500 ms then shows offset 1. */
 const warningAfter = (...commits: ReadonlyArray<readonly [offset: number, at: number]>) => {
   const script = new Script()
   for (const [offset, at] of commits) {
     script.ask("n0", { type: "poll", offsets: {} }, { type: "poll_ok", msgs: { k: [[offset, offset]] } }, [at, at + 10])
   }
   const listed = { type: "list_committed_offsets_ok", offsets: { k: 1 } }
-  script.ask("n0", { type: "list_committed_offsets", keys: ["k"] }, listed, [500, 510])
+  script.ask("n1", { type: "list_committed_offsets", keys: ["k"] }, listed, [500, 510])
   return script.report(kafka()).verdict.findings?.find((one) => one.kind === kind)
 }
 

@@ -23,12 +23,17 @@ const judge = (
   const { findings = [], valid } = Workloads.workloads[name](
     (make) => script.report(make({ consistencyModels })).verdict
   )
-  return [valid, ...findings.flatMap(({ fails, kind }) => (kind === "unresponsive-node" ? [] : [`${kind} ${fails}`]))]
+  return [
+    valid,
+    ...findings.flatMap(({ fails, kind }) =>
+      ["unresponsive-node", "shared-state"].includes(kind) ? [] : [`${kind} ${fails}`]
+    )
+  ]
 }
 
-it("under a weak model, a made-up value of a register is a warning, and under a strong one a failure", () => {
+it("under a weak model, a made-up value of a register leaves a run valid, but not under a strong one", () => {
   const history: Array<Steps> = [[["r", 6, 0]]]
-  assert.deepStrictEqual(judge("txn-rw-register", ["read-committed"], history), [true, "no-writer-of-value false"])
+  assert.deepStrictEqual(judge("txn-rw-register", ["read-committed"], history), [true, "no-writer-of-value true"])
   assert.deepStrictEqual(judge("txn-rw-register", ["read-committed", "serializable"], history), [
     false,
     "no-writer-of-value true"
@@ -40,9 +45,9 @@ it("a missing key, and a value whose write timed out, get no warning", () => {
   assert.deepStrictEqual(judge("txn-rw-register", ["read-committed"], reads, [[["w", 6, 1]]]), [true])
 })
 
-it("a made-up element in a list that is not the longest is a warning under read-uncommitted", () => {
+it("a made-up element in a list that is not the longest leaves a run valid under read-uncommitted", () => {
   const history: Array<Steps> = [[["append", 1, 1]], [["append", 1, 2]], [["r", 1, [1, 2]]], [["r", 1, [0]]]]
-  assert.deepStrictEqual(judge("txn-list-append", ["read-uncommitted"], history), [true, "unexpected-element false"])
+  assert.deepStrictEqual(judge("txn-list-append", ["read-uncommitted"], history), [true, "unexpected-element true"])
 })
 
 it("a cycle that two of the checked models forbid is reported once", () => {
@@ -56,7 +61,11 @@ it("a cycle that two of the checked models forbid is reported once", () => {
       ["r", 1, 1]
     ]
   ]
-  assert.deepStrictEqual(judge("txn-rw-register", ["read-committed", "serializable"], history), [false, "G1c true"])
+  assert.deepStrictEqual(judge("txn-rw-register", ["read-committed", "serializable"], history), [
+    false,
+    "G1c true",
+    "no-writer-of-value true"
+  ])
 })
 
 it.each([0, null])("if a new register is read as %j, the page says that the rules were kept only for null", (read) => {

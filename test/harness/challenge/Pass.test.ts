@@ -1,7 +1,8 @@
 /** A run passes its challenge if it is valid and complete, and each figure is below its limit. */
 import { assert, it } from "@effect/vitest"
-import * as Challenge from "../../../src/harness/report/Challenge.ts"
-import { named } from "../../../src/harness/search/Challenges.ts"
+import * as Challenge from "../../../src/harness/report/ChallengeText.ts"
+import * as Pass from "../../../src/harness/challenge/Pass.ts"
+import { named } from "../../../src/harness/challenge/Table.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { assess, broadcast, history, read } from "../checker/Histories.ts"
 
@@ -10,7 +11,7 @@ const runWith = (latencyMs: number, { final = true } = {}) =>
   assess(history([broadcast(1, [0, 1]), read([], 1 + latencyMs), read([1], 5000, { final })]))
 
 const outcomeOf = (name: string, report: ReturnType<typeof assess>) =>
-  Challenge.assess(named(name)[0] ?? assert.fail(name), report)
+  Pass.assess(named(name)[0] ?? assert.fail(name), report)
 
 it.each([
   { name: "3d", latencyMs: 399, met: [true, true, true] },

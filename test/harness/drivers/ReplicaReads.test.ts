@@ -1,0 +1,109 @@
+/** After transactions under a weak model, all nodes must come to show the same value for each written key. */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import type * as Report from "../../../src/harness/checker/Report.ts"
+import { txnRwRegister } from "../../../src/harness/workload/TxnRwRegister.ts"
+import * as Stubs from "./Stubs.ts"
+
+type Step = [f: string, key: number, value: number | null]
+
+interface Traits {
+  /** How long a node holds a write back from its peers. */
+  readonly lagMs?: number
+  /** What a node does in place of a transaction after the workload; `count` counts those. Default: it executes it. */
+  readonly later?: (node: string, count: number, txn: Array<Step>) => object | "drop" | undefined
+}
+
+const timeLimitMs = 2000
+
+/** Registers in which the largest value wins. The workload writes growing values. */
+const store =
+  ({ lagMs = 0, later }: Traits): Stubs.Stub =>
+  ({ after, node, peers, reply, send }) => {
+    const values = new Map<number, number>()
+    const write = (key: number, value: number) => values.set(key, Math.max(value, values.get(key) ?? value))
+    let count = -1
+    after(timeLimitMs + 500, () => (count = 0))
+    return (request) => {
+      const { key, msg_id, type, value } = request.body
+      if (type === "init") return reply(request)
+      if (type === "copy") return void write(Number(key), Number(value))
+      const asked = request.body["txn"] as Array<Step>
+      const other = count < 0 ? undefined : later?.(node, count++, asked)
+      if (other === "drop") return
+      if (other !== undefined) return send(request.src, { ...other, in_reply_to: msg_id })
+      const own = new Map<number, number>()
+      const txn = asked.map(([f, name, written]) => {
+        if (written === null) return [f, name, own.get(name) ?? values.get(name) ?? null]
+        own.set(name, written)
+        return [f, name, written]
+      })
+      for (const [name, written] of own) {
+        write(name, written)
+        for (const peer of peers) after(lagMs, () => send(peer, { type: "copy", key: name, value: written }))
+      }
+      reply(request, { txn })
+    }
+  }
+
+const weak = txnRwRegister({ consistencyModels: ["read-uncommitted"] })
+const run = (traits: Traits, workload = weak, rate = 50) =>
+  Stubs.run(workload, store(traits), { time_limit: timeLimitMs, quiet: 1000, rate })
+const error = (code: number) => ({ type: "error", code })
+const showing = (value: unknown) => (_node: string, _count: number, txn: Array<Step>) => ({
+  type: "txn_ok",
+  txn: txn.map(([f, key]) => [f, key, value])
+})
+
+it.effect.each<{ readonly what: string; readonly traits: Traits; readonly signature: ReadonlyArray<string> }>([
+  { what: "replicate at once", traits: {}, signature: [] },
+  { what: "replicate 15 s late", traits: { lagMs: 15_000 }, signature: [] },
+  { what: "never replicate", traits: { lagMs: 1e9 }, signature: ["divergent-key"] },
+  { what: "forget all keys", traits: { later: showing(null) }, signature: ["lost-key"] },
+  { what: "make up a value", traits: { later: showing(-1) }, signature: ["no-writer-of-value"] },
+  {
+    what: "abort their first reads",
+    traits: { later: (_, count) => (count < 9 ? error(30) : undefined) },
+    signature: []
+  },
+  { what: "drop every other read", traits: { later: (_, count) => (count % 2 ? "drop" : undefined) }, signature: [] },
+  { what: "abort every read", traits: { later: () => error(30) }, signature: ["final-read-failed: error"] },
+  {
+    what: "leave reads to one leader",
+    traits: { later: (node) => (node === "n0" ? undefined : error(11)) },
+    signature: []
+  },
+  {
+    what: "refuse reads at one node of three",
+    traits: { later: (node) => (node === "n0" ? error(11) : undefined) },
+    signature: ["final-read-failed: error"]
+  }
+])("nodes that $what are valid, with the findings $signature", ({ signature, traits }) =>
+  Effect.map(run(traits), ({ verdict }) =>
+    assert.deepInclude(verdict, { valid: true, complete: signature.length === 0, signature })
+  )
+)
+
+const keysOf = (operations: Report.Report["history"]["operations"], f: string) =>
+  new Set(
+    operations
+      .flatMap(({ request }) => (request as { txn?: Array<Step> }).txn ?? [])
+      .flatMap((step) => (step[0] === f ? [step[1]] : []))
+  )
+
+it.effect("each node reads 200 keys from all parts of a long run, in transactions of the usual length", () =>
+  Effect.gen(function* () {
+    const workload = txnRwRegister({ consistencyModels: ["read-uncommitted"], maxWritesPerKey: 1, maxTxnLength: 3 })
+    const { history } = yield* run({}, workload, 500)
+    const written = [...keysOf(history.operations, "w")]
+    const reads = (history.epilogue?.reads ?? []).filter(({ node }) => node === "n1")
+    const read = keysOf(reads, "r")
+    assert.isAbove(written.length, 400)
+    assert.deepStrictEqual([read.size, reads.length], [200, 67])
+    assert.includeMembers([...read], [written[0], written.at(-1)])
+  })
+)
+
+it.effect("under strict serializability there are no final reads", () =>
+  Effect.map(run({}, txnRwRegister()), ({ history }) => assert.isUndefined(history.epilogue))
+)
