@@ -106,18 +106,26 @@ export interface Bodies<Body extends Tagged = Tagged> extends BodySchema<Body> {
   readonly cases: { readonly [Type in Body["type"]]: BodySchema }
 }
 
+/** One function for each type of body. */
+type MatchCases<Body extends Tagged, Result> = {
+  readonly [Type in Body["type"]]: (body: Extract<Body, { readonly type: Type }>) => Result
+}
+
 /**
  * A `match` whose cases all return the type that its context expects. With Effect's own signature, a case that returns
  * `[state, outputs]` has no context, and so would be an array instead of a pair.
+ *
+ * `Result` carries the context to the cases. Without a context it is only their common supertype, so `Cases` keeps what
+ * each of them returns.
  *
  * @category models
  * @since 0.13.0
  */
 export interface Matching<Body extends Tagged> {
-  readonly match: <Result>(
+  readonly match: <Result, Cases extends MatchCases<Body, Result> = MatchCases<Body, Result>>(
     body: Body,
-    cases: { readonly [One in Body as One["type"]]: (body: One) => Result }
-  ) => Result
+    cases: Cases & MatchCases<Body, Result>
+  ) => ReturnType<Cases[Body["type"]]> & Result
 }
 
 /**

@@ -124,3 +124,12 @@ it("each case of a union's match has the type that its context expects, so a pai
   assert.throws(() => Request.match({ type: "read" }, { add: () => 0 }))
   assert.strictEqual<number | string>(Request.match({ type: "read" }, { add: () => 0, read: () => "none" }), "none")
 })
+
+it("without a context, a union's match returns the union of its cases' results", () => {
+  const Request = Message.union(Message.body("add", { delta: Schema.Int }), Message.body("read", {}))
+  const request: typeof Request.Type = { type: "add", delta: 2 }
+  const access = Request.match(request, { read: () => ({ key: "sum" }), add: ({ delta }) => ({ key: "sum", delta }) })
+  assert.strictEqual<number>("delta" in access ? access.delta : 0, 2)
+  const pair = Request.match<readonly [number, string]>(request, { add: () => [1, "add"], read: () => [0, "read"] })
+  assert.deepStrictEqual(pair, [1, "add"])
+})
