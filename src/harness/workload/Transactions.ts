@@ -41,13 +41,13 @@ export interface TransactionsOptions {
 }
 
 /** The message schemas of a workload whose write micro-operation is named `write`. */
-const messages = <const Write extends string>(write: Write) => {
+export const messages = <const Write extends string>(write: Write) => {
   const step = Schema.Tuple([Schema.Literals(["r", write]), Value, Value])
   const readsList = Schema.makeFilter(
     ([f, , value]: typeof step.Type) =>
       f !== "r" || value === null || Array.isArray(value) || "a read must show a list or null"
   )
-  const completed = nullAsEmpty(Schema.Array(write === "append" ? step.check(readsList) : step))
+  const completed = Schema.Array(write === "append" ? step.check(readsList) : step)
   return { Txn: Message.body("txn", { txn: Schema.Array(step) }), TxnOk: Message.body("txn_ok", { txn: completed }) }
 }
 
@@ -71,7 +71,7 @@ export const make =
     const isStrict = consistencyModels.includes("strict-serializable")
     return Workload.make({
       name,
-      calls: [Workload.update(Txn, TxnOk)],
+      calls: [Workload.update(Txn, Message.body("txn_ok", { txn: nullAsEmpty(TxnOk.fields.txn) }))],
       takesLateAnswers: true,
       requests: function* (random) {
         let keys = Keys.make(keyCount)
