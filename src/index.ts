@@ -8,7 +8,7 @@
  * - a node: `Node.run`, given its parts as layers, and `StdioRuntime.runMain`, which runs it as a process
  * - the parts of a node: `Gossip.Gossip.layer`, `ReplicatedMap.ReplicatedMap.layer`; for messages of your own,
  *   `Handler.layer` or `Component.layer`
- * - calls to other nodes and to services: `Rpc.call`, which fails with a `CallError`
+ * - calls to other nodes and to services: `Rpc.call`, which fails with a `CallError`, and `Rpc.send`
  * - the messages themselves: `Message.body`, `Message.union`; the messages of Maelstrom's broadcast workload are in
  *   `Broadcast`
  * - Maelstrom's services: `SeqKv.SeqKv.layer`, `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` gives their keys and values

@@ -14,7 +14,6 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
-import type * as Scope from "effect/Scope"
 import * as Handler from "maelstrom-gossip/node/Handler"
 import * as Node from "maelstrom-gossip/node/Node"
 import * as Message from "maelstrom-gossip/protocol/Message"
@@ -87,21 +86,18 @@ const archiveOldest = Effect.fnUntraced(function* ({ recent }: typeof Root.Type)
   yield* transact([], new Map(oldest.map(([key, list]) => [key, list.length])))
 })
 
-const handler = (scope: Scope.Scope) =>
-  Handler.layer({
-    request: Message.body("txn", { txn: Steps }),
-    sends: [Message.body("txn_ok", { txn: Steps })],
-    handle: Effect.fnUntraced(function* ({ txn }, { reply }) {
-      const { committed, done } = yield* transact(txn)
-      if (committed !== undefined && committed.version % archiveInterval === 0) {
-        // The client need not wait. If the service is unreachable, the lists stay in the root until the next time.
-        yield* Effect.forkIn(Effect.ignore(archiveOldest(committed)), scope)
-      }
-      return [reply({ type: "txn_ok", txn: done })]
-    })
+const Txn = Handler.layer({
+  request: Message.body("txn", { txn: Steps }),
+  sends: [Message.body("txn_ok", { txn: Steps })],
+  handle: Effect.fnUntraced(function* ({ txn }, { reply }) {
+    const { committed, done } = yield* transact(txn)
+    if (committed !== undefined && committed.version % archiveInterval === 0) {
+      // The client need not wait. If the service is unreachable, the lists stay in the root until the next time.
+      yield* Effect.forkScoped(Effect.ignore(archiveOldest(committed)))
+    }
+    return [reply({ type: "txn_ok", txn: done })]
   })
-
-const Txn = Layer.unwrap(Effect.map(Effect.scope, handler))
+})
 
 const replyDeadline = Layer.succeed(Node.LatestReply, "4 seconds")
 

@@ -9,6 +9,7 @@ import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { LocalNode } from "../../../src/node/api/LocalNode.ts"
+import { InitOk } from "../../../src/node/protocol/Message.ts"
 import type { RawBody } from "../../../src/node/protocol/Wire.ts"
 import type * as Node from "../../../src/node/runtime/loop/Node.ts"
 import * as Rpc from "../../../src/node/runtime/loop/Rpc.ts"
@@ -59,7 +60,8 @@ it.effect("a layer that reads Gossip.known while it is being built fails if, and
 
 it.effect.each<[string, Effect.Effect<unknown, Error, Gossip | Rpc.Rpc>]>([
   ["broadcast", add],
-  ["a call of n2", Rpc.Rpc.use(({ ask }) => ask("n2", { type: "hi" }, 1))]
+  ["a call of n2", Rpc.Rpc.use(({ ask }) => ask("n2", { type: "hi" }, 1))],
+  ["a message to n2", Rpc.send("n2", { type: "init_ok" }, { sends: InitOk })]
 ])("a layer that waits for %s while it is being built fails instead of hanging", ([caller, work]) =>
   Effect.gen(function* () {
     assertMentions(yield* runWith(work), caller, "Effect.forkScoped")

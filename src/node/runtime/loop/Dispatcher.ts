@@ -85,6 +85,8 @@ export const make = Effect.fnUntraced(function* (
       () => (Applier.movesTickEarlier(taken) ? timer.restart : Effect.void)
     )
   const applySupervised = (taken: Taken): Effect.Effect<void> => supervise(Effect.suspend(() => apply(taken)))
+  /** Fibers that send in a loop would keep a node from ending if it waited for their messages. */
+  const forkFor = ({ _tag }: Step.Input) => (_tag === "Send" ? tasks.forkUnawaited : tasks.fork)
   /**
    * Takes a step, and applies its effects in a separate fiber. The new state already treats the step's messages as
    * sent. So they must be sent even if the caller is interrupted while they wait for the fsync.
@@ -92,7 +94,7 @@ export const make = Effect.fnUntraced(function* (
   const forkStep = (input: Step.Input, notBeforeMs?: number) =>
     Effect.uninterruptible(
       Effect.flatMap(step(input, notBeforeMs), (taken) =>
-        Effect.map(tasks.fork(hasCaller(input) ? applyForCaller(taken) : applySupervised(taken)), (fiber) => ({
+        Effect.map(forkFor(input)(hasCaller(input) ? applyForCaller(taken) : applySupervised(taken)), (fiber) => ({
           turn: taken.turn,
           awaitApplied: Fiber.join(fiber)
         }))

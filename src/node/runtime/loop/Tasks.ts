@@ -26,6 +26,8 @@ import type { Task } from "../step/Turn.ts"
 export interface Tasks {
   /** Starts a fiber that the node waits for when its input ends. */
   readonly fork: <A>(effect: Effect.Effect<A>) => Effect.Effect<Fiber.Fiber<A>>
+  /** Starts a fiber that the node interrupts when it ends. */
+  readonly forkUnawaited: Tasks["fork"]
   /** Starts a handler once it has a permit. Returns when the node may read on. */
   readonly start: (task: Task) => Effect.Effect<unknown>
   /** Waits until no handler runs, including handlers past their deadline. */
@@ -61,6 +63,7 @@ export const make = Effect.fnUntraced(function* (
   // interrupted handler can fork nothing.
   const handlers = yield* FiberSet.make()
   const fibers = yield* FiberSet.make()
+  const unawaited = yield* FiberSet.make()
   // When a node is killed, its fibers are interrupted one by one. A handler that waits for an already interrupted fiber
   // then fails too. `isClosed` keeps that failure from being reported as a defect.
   let isClosed = false
@@ -69,6 +72,7 @@ export const make = Effect.fnUntraced(function* (
   const isSyncing = (): boolean => Ref.getUnsafe(state).availability?.isInitialSyncDone === false
   const permits = Permits.make(isSyncing)
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
+  const forkUnawaited = <A>(effect: Effect.Effect<A>) => FiberSet.run(unawaited, effect, { startImmediately: true })
   const onHandler = yield* OnHandler
   const forkHandler = <A>(effect: Effect.Effect<A>) =>
     Effect.tap(fork(effect), (fiber) => {
@@ -77,9 +81,14 @@ export const make = Effect.fnUntraced(function* (
     })
   const report = (input: Done | Defect): Effect.Effect<void> => (isClosed ? Effect.void : dispatch(input))
 
+  /** A forked fiber may outlive its handler. There is then no permit that its waits could release. */
+  const waitingIn =
+    (handler: Fiber.Fiber<unknown, unknown>): Permits.Permits["whileReleased"] =>
+    (wait) =>
+      handler.pollUnsafe() === undefined ? permits.whileReleased(wait) : wait
+
   const run = (task: Task) =>
-    task.effect.pipe(
-      Effect.provideService(Rpc.Waiting, permits.whileReleased),
+    Effect.withFiber((handler) => Effect.provideService(task.effect, Rpc.Waiting, waitingIn(handler))).pipe(
       Effect.catchCause((cause) => Effect.fail(failureOf(task, cause))),
       Effect.result
     )
@@ -122,5 +131,11 @@ export const make = Effect.fnUntraced(function* (
   const stopping = (yield* Lifecycle.Current)?.stopping ?? Deferred.makeUnsafe<void>()
   const start = Backlog.make(permits, isSyncing, stopping, forkHandler, { handle, refuse })
 
-  return { fork, start, awaitHandlers: FiberSet.awaitEmpty(handlers), awaitEmpty: FiberSet.awaitEmpty(fibers) }
+  return {
+    fork,
+    forkUnawaited,
+    start,
+    awaitHandlers: FiberSet.awaitEmpty(handlers),
+    awaitEmpty: FiberSet.awaitEmpty(fibers)
+  }
 })

@@ -12,6 +12,7 @@
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
+import type { Scope } from "effect/Scope"
 import { type BodySchema, type MessageSchema, type Tagged, typeOf } from "../../protocol/Message.ts"
 import { encoder, type Received } from "../../protocol/Wire.ts"
 import * as DuplicateSends from "../setup/DuplicateSends.ts"
@@ -61,6 +62,9 @@ const warnOfUnreturnedOutput = (requestType: string): Effect.Effect<void> =>
  *   `reply` and `send` only make outputs, and send nothing themselves.
  * - With `override`, the handler replaces the component or handler that otherwise handles this type. Default: false.
  *
+ * A handler's `Scope` is that of its layer, which closes when the node ends. So `Effect.forkScoped` starts work that
+ * outlives the request. A fiber of `Effect.forkChild` ends with the handler.
+ *
  * If you provide a `Random` to this layer, the handler takes its random numbers from that `Random`. Otherwise the
  * handler uses the node's `Random`.
  *
@@ -103,7 +107,7 @@ export const layer = <
     request: Request,
     context: Context<Request, Sends[number]["Type"]>
   ) => Effect.Effect<ReadonlyArray<Output.Output<Sends[number]["Type"]>> | void, Refusal, R>
-}): Layer.Layer<never, never, Registry | R> =>
+}): Layer.Layer<never, never, Registry | Exclude<R, Scope>> =>
   Layer.effectDiscard(
     Effect.gen(function* () {
       const { handle, override = false, request, sends = [] } = options

@@ -73,6 +73,9 @@ export interface Ask {
   readonly waiter: Waiter
 }
 
+/** Sends a message that is no output of a part's step. The node must know its identity. */
+export type Send = Output.Send<WireBody>
+
 /** Cancels a pending call, after a timeout or an interruption. */
 export interface Forget {
   readonly _tag: "Forget"
@@ -105,6 +108,7 @@ export type Input =
   | Tick
   | Ended
   | Ask
+  | Send
   | Forget
   | LocalEvent
   | LocalEvents
@@ -427,6 +431,9 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       return onHandlerDone(next, input)
     case "Ask":
       return onAsk(next, input, env)
+    case "Send":
+      if (state.identity !== undefined) next.post(localHeader(state.identity.self), [input])
+      return
     case "Forget":
       return next.removeCall(input.id)
     case "LocalEvent":
