@@ -11,3 +11,7 @@ it("the table in the README of the examples lists all of them", () => {
     readdirSync(folder).filter((name) => name.endsWith(".ts"))
   )
 })
+
+it("the library needs at most 60 lines for a broadcast node with background retries", () => {
+  assert.isAtMost(readFileSync(`${folder}/retries.ts`, "utf8").trimEnd().split("\n").length, 60)
+})

@@ -15,6 +15,7 @@ import * as KvCounter from "../../docs/examples/kv-counter.ts"
 import * as LinKv from "../../docs/examples/lin-kv.ts"
 import * as Membership from "../../docs/examples/membership.ts"
 import * as Peers from "../../docs/examples/peers.ts"
+import * as Retries from "../../docs/examples/retries.ts"
 import * as Rounds from "../../docs/examples/rounds.ts"
 import * as TxnListAppend from "../../docs/examples/txn-list-append.ts"
 import * as TxnRwRegister from "../../docs/examples/txn-rw-register.ts"
@@ -110,6 +111,9 @@ describe("the examples survive the faults that they name", () => {
   it.effect("the example unique-ids survives every fault", () => survives(UniqueIds.parts, uniqueIds, Scenario.faults))
   it.effect("the example broadcast survives faults of the network and pauses", () =>
     survives(Broadcast.parts, broadcast, oneWay)
+  )
+  it.effect("the example retries survives faults of the network and pauses", () =>
+    survives(Retries.parts, broadcast, oneWay)
   )
   it.effect("the example g-set survives every fault but amnesia", () =>
     survives(GSet.parts, gSet, [...oneWay, "crash", "clock"])
