@@ -24,6 +24,14 @@ func reply(request message, body object) {
 	json.NewEncoder(os.Stdout).Encode(object{"src": request.Dest, "dest": request.Src, "body": body})
 }
 
+func readDevice(path string) []byte {
+	device, _ := os.Open(path)
+	defer device.Close()
+	drawn := make([]byte, 8)
+	device.Read(drawn)
+	return drawn
+}
+
 func echo(request message) {
 	for mode == "spins" {
 	}
@@ -47,7 +55,8 @@ func echo(request message) {
 		order += key
 	}
 	starts, _ := os.ReadFile(request.Dest)
-	seen["random"], seen["order"], seen["starts"] = [][]byte{drawn}, order, len(starts)
+	seen["random"] = [][]byte{drawn, readDevice("/dev/urandom"), readDevice("/dev/random")}
+	seen["order"], seen["starts"] = order, len(starts)
 	reply(request, object{"type": "echo_ok", "echo": seen})
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The probe of Conformance.ts, with a thread for each request."""
-import json, os, random, sys, threading, time, uuid
+import json, os, pathlib, random, sys, threading, time, uuid
 
 mode = "".join(sys.argv[1:])
 lock = threading.Lock()
@@ -12,6 +12,17 @@ def reply(request, **body):
         print(json.dumps({"src": request["dest"], "dest": request["src"], "body": body}), flush=True)
 
 
+def read_devices():
+    with open("/dev/urandom", "rb", buffering=0) as raw, pathlib.Path("/dev/random").open("rb") as buffered:
+        filled = [bytearray(8), bytearray(8)]
+        raw.readinto(filled[0])
+        os.readv(raw.fileno(), filled[1:])
+        drawn = [raw.read(8), buffered.read(8), os.read(raw.fileno(), 8), os.pread(raw.fileno(), 8, 0), *filled]
+    with open(os.open("/dev/urandom", os.O_RDONLY), encoding="latin-1") as text, open("/dev/zero", "rb") as zeros:
+        assert zeros.read(8) == bytes(8)
+        return [text.read(8), *(data.hex() for data in drawn)]
+
+
 def echo(request):
     while mode == "spins":
         pass
@@ -21,7 +32,7 @@ def echo(request):
     time.sleep(1)
     threading.Event().wait(2)
     seen = {"slept_ms": (time.monotonic() - before) * 1000, "wall_ms": time.time() * 1000}
-    drawn = [random.random(), str(uuid.uuid4()), os.urandom(8).hex()]
+    drawn = [random.random(), str(uuid.uuid4()), os.urandom(8).hex(), *read_devices()]
     order = list(set("abcdefgh"))
     reply(request, type="echo_ok", echo={**seen, "random": drawn, "order": order, "starts": os.path.getsize(request["dest"])})
 

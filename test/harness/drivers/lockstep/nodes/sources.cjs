@@ -2,12 +2,42 @@
 // Answers `echo` with a reading of every clock and source of randomness, and with the names of all other functions that
 // sound like one. A new version of Node.js may have more.
 const crypto = require("node:crypto")
+const fs = require("node:fs")
 const os = require("node:os")
+const { once } = require("node:events")
+const { promisify } = require("node:util")
 const { setTimeout: sleep } = require("node:timers/promises")
 
 const { Temporal } = globalThis
 const hex = (bytes) => Buffer.from(bytes).toString("hex")
+/** Reads a device into the middle of a buffer. `read` gets a `FileHandle`, and the buffer. */
+const fromDevice = (path, read) => async () => {
+  const handle = await fs.promises.open(path)
+  const bytes = Buffer.alloc(12)
+  const result = await read(handle, bytes)
+  await handle.close()
+  if (bytes.readUInt16BE(0) + bytes.readUInt16BE(10) > 0) throw new Error("a read has left its range")
+  return hex(result instanceof Uint8Array ? result : bytes)
+}
+const middle = { offset: 2, length: 8 }
+const deviceReads = {
+  readSync: ({ fd }, bytes) => fs.readSync(fd, bytes, 2, 8),
+  readSyncOptions: ({ fd }, bytes) => fs.readSync(fd, bytes, middle),
+  readvSync: ({ fd }, bytes) => fs.readvSync(fd, [bytes.subarray(2, 10)]),
+  read: ({ fd }, bytes) => promisify(fs.read)(fd, bytes, 2, 8, null),
+  readOptions: ({ fd }, buffer) => promisify(fs.read)(fd, { buffer, ...middle }),
+  readAllocating: async ({ fd }) => (await promisify(fs.read)(fd)).buffer.subarray(-8),
+  readv: ({ fd }, bytes) => promisify(fs.readv)(fd, [bytes.subarray(2, 10)]),
+  handleRead: (handle, bytes) => handle.read(bytes, middle),
+  handleReadv: (handle, bytes) => handle.readv([bytes.subarray(2, 10)]),
+  handleStream: async (handle) => (await once(handle.createReadStream({ end: 7 }), "data"))[0],
+  webStream: async (handle) => (await handle.readableWebStream().getReader().read()).value.subarray(0, 8)
+}
 const random = {
+  ...Object.fromEntries(Object.entries(deviceReads).map(([name, read]) => [name, fromDevice("/dev/urandom", read)])),
+  otherDevice: fromDevice("/dev/random", deviceReads.readSync),
+  deviceByUrl: fromDevice(new URL("file:///dev/urandom"), deviceReads.readSync),
+  deviceStream: async () => hex((await once(fs.createReadStream("/dev/urandom", { end: 7 }), "data"))[0]),
   random: Math.random,
   randomInt: () => crypto.randomInt(2 ** 40),
   randomUUID: () => [crypto.randomUUID(), crypto.webcrypto.randomUUID()],

@@ -1,8 +1,9 @@
 /**
- * Seeds what differs from one real process to the next: `Math.random`, the random functions of `crypto`, and the
- * process id.
+ * Seeds what differs from one real process to the next: `Math.random`, the random functions of `crypto`, the random
+ * devices, and the process id.
  */
 import crypto from "node:crypto"
+import * as RandomDevices from "./RandomDevices.ts"
 
 /** A source of random numbers. */
 interface Prng {
@@ -14,9 +15,12 @@ interface Prng {
 /** How many outputs are discarded, so that similar seeds give unrelated numbers. */
 const warmUpRounds = 12
 
-/** Makes a generator, PractRand's sfc32, from a safe integer that is not negative. */
-const makePrng = (seed: number): Prng => {
-  let a = 0
+/**
+ * Makes a generator, PractRand's sfc32, from a safe integer that is not negative. Each `stream` of a seed has other
+ * numbers.
+ */
+const makePrng = (seed: number, stream = 0): Prng => {
+  let a = stream
   let b = seed >>> 0
   let c = Math.floor(seed / 2 ** 32)
   let counter = 1
@@ -116,5 +120,7 @@ export const install = (seed: number): void => {
   const prng = makePrng(seed)
   Math.random = prng.nextDouble
   installCrypto(prng)
+  // An asynchronous read ends at a real time. With a shared generator, that time would decide who gets which numbers.
+  RandomDevices.install(makePrng(seed, 1).fill)
   installPid(pidOf(seed))
 }

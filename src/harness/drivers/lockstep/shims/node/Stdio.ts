@@ -65,7 +65,7 @@ const installSocketReads = (loop: EventLoop, channel: Channel): void => {
 }
 
 /** The part of a buffer that `fs.read` or `fs.readSync` is to fill, given the arguments that follow the buffer. */
-const targetOf = (buffer: NodeJS.ArrayBufferView, [first, second]: ReadonlyArray<unknown>): Uint8Array => {
+export const targetOf = (buffer: NodeJS.ArrayBufferView, [first, second]: ReadonlyArray<unknown>): Uint8Array => {
   const range: { readonly offset?: unknown; readonly length?: unknown } =
     typeof first === "object" && first !== null ? first : { offset: first, length: second }
   const offset = Number(range.offset ?? 0)

@@ -7,7 +7,7 @@ Built-in functions are replaced by bound methods, because a plain function would
 stored in a class, as time.localtime is in logging.Formatter.
 """
 
-from . import children, clocks, randomness, refusals, signals, sockets, sqlite, stdio, threads
+from . import children, clocks, random_devices, randomness, refusals, signals, sockets, sqlite, stdio, threads
 from .channel import Channel
 from .scheduler import Scheduler
 
@@ -24,4 +24,5 @@ def install(seed: int, max_wait_s: float) -> None:
     sqlite.install(scheduler.channel)
     refusals.install(scheduler.channel)
     randomness.install(seed)
+    random_devices.install()
     signals.install(scheduler)
