@@ -55,6 +55,12 @@ describe("Rpc.send", () => {
     }).pipe(Effect.provide(node(Layer.merge(inBackground(ping), onGo(Effect.void)))))
   )
 
+  it.effect("a node that handles no type of message is active from its init on", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(typesOf(yield* (yield* TestNode).send(init(2))), ["init_ok", "ping"])
+    }).pipe(Effect.provide(node(inBackground(ping))))
+  )
+
   it.effect("Rpc.send sends nothing until the journal has synced the earlier changes", () =>
     Effect.gen(function* () {
       const disk = slowDisk()

@@ -282,7 +282,7 @@ describe("Step: time", () => {
 
   it.effect("no component gets Tick or Ended before the node is awake", () =>
     Effect.gen(function* () {
-      const { after, initial, step } = yield* assemble(waiting("a", 1))
+      const { after, initial, step } = yield* assemble(Layer.merge(waiting("a", 1), fragile))
       for (const asleep of [initial, yield* after(initial, lines(init(2)))]) {
         for (const input of [tick, ended]) {
           const [state, turn] = yield* step(asleep, input)

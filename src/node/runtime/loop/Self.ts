@@ -3,7 +3,7 @@
  *
  * A node must send nothing but replies until it is **awake**. It wakes when it handles its first message other than
  * `init`, or when its transport first reports the members. A node that restarts from saved state, such as a journal
- * with at least one record, already wakes with its `init`.
+ * with at least one record, already wakes with its `init`, and so does a node that handles no type of message.
  *
  * When the node wakes, its loop completes the Deferred `awake`. The node starts only after its layers are built, so a
  * layer must wait for that in a forked fiber (`Effect.forkScoped`).

@@ -168,11 +168,17 @@ export const findInit = (lines: ReadonlyArray<Line>, { read }: Resolved): NodeId
 }
 
 /** Handles a message that arrives before the node knows its identity: accepts `init`, and refuses everything else. */
-const onMessageBeforeInit = (next: Draft, read: Received<Tagged> | Refused, lineNumber: number): void => {
+const onMessageBeforeInit = (
+  next: Draft,
+  read: Received<Tagged> | Refused,
+  lineNumber: number,
+  parts: Resolved
+): void => {
   if (read._tag === "Received" && isInit(read.message)) {
     const { node_id: self, node_ids: nodes } = read.message
     next.state.identity = { self, nodes }
-    if (next.state.awake !== undefined) next.state.awake = next.state.time
+    // No message can wake a node that handles none, such as one that only calls a service.
+    if (next.state.awake !== undefined || parts.byType.size === 0) next.state.awake = next.state.time
     next.post({ from: read.from, to: self, id: read.id, isReply: read.isReply }, [initOk])
     return
   }
@@ -255,7 +261,7 @@ const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void
     return skip(next, lineNumber, `it is for ${read.to}, and this is ${identity.self}`)
   }
   if (read._tag === "Answer") return next.completeCall(read) ? undefined : dropReply(next, read, env)
-  if (identity === undefined) return onMessageBeforeInit(next, read, lineNumber)
+  if (identity === undefined) return onMessageBeforeInit(next, read, lineNumber, env.parts)
   if (read._tag === "Refused") {
     if (read.code === ErrorCode.crash)
       return failWithDefect(next, read, new Defect(`schema of ${read.type}`, read.thrown, read.from))
