@@ -8,8 +8,9 @@
  * @module
  * @since 0.12.0
  */
+import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
+import type * as Layer from "effect/Layer"
 import * as EngineCheck from "../../node/runtime/setup/EngineCheck.ts"
 import type { Curve } from "../checker/propagation/Curve.ts"
 import * as Rows from "../comparison/Rows.ts"
@@ -120,7 +121,8 @@ export interface CompareOptions<E, R> extends Options {
 }
 
 /**
- * Runs {@link spread} with each layer, on the same seed and the same graph. `table`, `csv` and `page` show the result.
+ * Runs {@link spread} with each layer, on the same seed and the same graph. A layer is built just before its run, and
+ * released after it. `table`, `csv` and `page` show the result.
  *
  * @category running
  * @since 0.12.0
@@ -145,27 +147,27 @@ export const compare: <E = never, R = never>(
   if (variants[0] === undefined) {
     return yield* new InvalidOptions({ message: "layers: name the layers to compare, as in layers: { plain, mine }" })
   }
-  // All layers are built first, so that an invalid variant is refused before the first run.
-  const runs = yield* Effect.forEach(variants, ({ layer, variant }) =>
-    Layer.build(layer).pipe(
-      Effect.flatMap((services) => Effect.provideContext(plan(given), services)),
-      Effect.map((planned) => ({ ...planned, variant }))
-    )
-  )
-  yield* Memory.check(runs, { concurrentRunCount: runs.length })
-  const results = yield* Effect.forEach(runs, (one) =>
-    Effect.map(collect(one), ({ outcomes, ...totals }) => ({
-      summary: Summary.make(one.variant, outcomes, totals),
-      lines: toLines(one.variant, outcomes, chosen)
-    }))
-  )
+  // An invalid option is refused before any layer is built.
+  yield* resolve(given)
+  const runVariant = Effect.fnUntraced(function* (variant: Variant.Variant) {
+    const planned = yield* plan(given)
+    // The values of all variants are kept until the end.
+    yield* Memory.check(Arr.replicate(planned, variants.length), { concurrentRunCount: variants.length })
+    const { outcomes, ...totals } = yield* collect(planned)
+    return {
+      options: planned.options,
+      summary: Summary.make(variant, outcomes, totals),
+      lines: toLines(variant, outcomes, chosen)
+    }
+  })
+  const results = yield* Effect.forEach(variants, ({ layer, variant }) => Effect.provide(runVariant(variant), layer))
   const comparison = {
     ...Summary.toComparison(
-      runs.map(({ options }) => options),
+      results.map(({ options }) => options),
       results.map(({ summary }) => summary),
       chosen
     ),
     lines: [headerLine(variants[0].variant, chosen), ...results.flatMap(({ lines }) => lines)]
   }
   return Rows.withWarnings(comparison, Rows.findIneffective(comparison))
-}, Effect.scoped)
+})

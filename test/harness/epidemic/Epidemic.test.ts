@@ -362,3 +362,17 @@ it.effect("the median coverage is one that some value had, although half of the 
     }
   })
 )
+
+it.effect("a comparison builds each layer just before its run, and releases it before it builds the next", () =>
+  Effect.gen(function* () {
+    const events: Array<string> = []
+    const log = (event: string) => Effect.sync(() => void events.push(event))
+    const logging = (name: string) =>
+      Layer.merge(
+        Layer.effectDiscard(Effect.acquireRelease(log(`build ${name}`), () => log(`release ${name}`))),
+        Forwarding.layer({ forward: () => (events.push(`run ${name}`), { peers: 0 }) })
+      )
+    yield* compare({ values: 1, layers: { a: logging("a"), b: logging("b") } })
+    assert.deepStrictEqual(events, ["build a", "run a", "release a", "build b", "run b", "release b"])
+  })
+)
