@@ -57,6 +57,8 @@ export const spread = ({ messages, nodeCount, values }: Recording, value: number
   let everywhere = Infinity
   for (const delivery of deliveries) {
     const { ended = 0, to = 0 } = messages[delivery] ?? {}
+    // That was an earlier attempt, which every node has lost.
+    if (ended < start) continue
     had.add(to)
     if (had.size === nodeCount && missing.length === 0) everywhere = Math.min(everywhere, ended)
   }

@@ -69,7 +69,10 @@ export interface Value extends Outcome {
    * state may learn a value again.
    */
   readonly deliveries: ReadonlyArray<number>
-  /** When the first message that carries it was sent. */
+  /**
+   * When it was broadcast. If it was lost and a client sent it again, that is the latest broadcast that reached a node
+   * while no node had the value. If no broadcast did, it is when the first message that carries the value was sent.
+   */
   readonly sentAt: number
 }
 
@@ -140,6 +143,10 @@ export interface Recording extends Common {
 /** A recording without the deliveries, which are derived from the rest. */
 export type RawRecording = Omit<Recording, "values"> & { readonly values: ReadonlyArray<Outcome> }
 
+/** Whether a node has lost a value between these times, so that only a message can bring it back. */
+const isLostBetween = (losses: ReadonlyArray<Loss>, node: number, from: number, to: number): boolean =>
+  losses.some((loss) => loss.node === node && from <= loss.at && loss.at < to && loss.shownAt === undefined)
+
 /** Completes a recording by deriving the deliveries of each value from the messages. */
 export const withDeliveries = (raw: RawRecording): Recording => {
   const arrivals = raw.values.map((): Array<{ from: number; to: number; at: number; index: number }> => [])
@@ -152,18 +159,22 @@ export const withDeliveries = (raw: RawRecording): Recording => {
   }
   const deliveriesOf = (value: number, losses: ReadonlyArray<Loss>) =>
     trace(arrivals[value] ?? [], {
-      hasForgotten: (arrival, learnedAt) =>
-        losses.some(
-          ({ at, node, shownAt }) => node === arrival.to && learnedAt <= at && at < arrival.at && shownAt === undefined
-        )
+      hasForgotten: ({ at, to }, learnedAt) => isLostBetween(losses, to, learnedAt, at)
     }).map(({ arrival }) => arrival.index)
+  const startOf = (deliveries: ReadonlyArray<number>, losses: ReadonlyArray<Loss>): number | undefined => {
+    const delivered = deliveries.flatMap((index) => raw.messages[index] ?? [])
+    return delivered.findLast(
+      ({ ended, from }, position) =>
+        from >= raw.nodeCount &&
+        delivered.slice(0, position).every((earlier) => isLostBetween(losses, earlier.to, earlier.ended, ended))
+    )?.sent
+  }
   return {
     ...raw,
-    values: raw.values.map((value, index) => ({
-      ...value,
-      deliveries: deliveriesOf(index, value.losses),
-      sentAt: sentAt.get(index) ?? 0
-    }))
+    values: raw.values.map((value, index) => {
+      const deliveries = deliveriesOf(index, value.losses)
+      return { ...value, deliveries, sentAt: startOf(deliveries, value.losses) ?? sentAt.get(index) ?? 0 }
+    })
   }
 }
 

@@ -89,14 +89,17 @@ interface Note {
 }
 
 const notesOn = (recording: Recording, value: number): ReadonlyArray<Note> => {
-  const held = holdings(recording, value)
   const { missing: lacking, sentAt = 0 } = recording.values[value] ?? {}
+  const held = holdings(recording, value)
+  // The broadcast that counts may follow attempts that were lost.
+  const start = held.findIndex(({ from }) => from >= sentAt)
   const missing = new Set(lacking)
   return Array.from({ length: recording.nodeCount }, (_, node) => {
-    const first = held.findIndex((one) => one.node === node)
-    if (first === -1) return { text: recording.isAbortedEarly === true ? "not yet" : "never", isBad: true }
-    if (missing.has(node)) return { text: "lacks it", isBad: true }
-    return { text: first === 0 ? "broadcast" : `+${ms((held[first]?.from ?? 0) - sentAt)}`, isBad: false }
+    if (!held.some((one) => one.node === node))
+      return { text: recording.isAbortedEarly === true ? "not yet" : "never", isBad: true }
+    const first = held.findIndex((one, index) => one.node === node && index >= start)
+    if (first === -1 || missing.has(node)) return { text: "lacks it", isBad: true }
+    return { text: first === start ? "broadcast" : `+${ms((held[first]?.from ?? 0) - sentAt)}`, isBad: false }
   })
 }
 

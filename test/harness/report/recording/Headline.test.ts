@@ -7,6 +7,7 @@ import { applyScript } from "../../../../src/harness/drivers/ActionScript.ts"
 import { account } from "../../../../src/harness/report/TextReport.ts"
 import * as Report from "../../../../src/harness/checker/Report.ts"
 import { headline } from "../../../../src/harness/report/recording/Headline.ts"
+import { spread } from "../../../../src/harness/report/recording/Knowledge.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import { Fault, type FaultPeriod } from "../../../../src/harness/history/History.ts"
@@ -130,6 +131,29 @@ describe("the headline of a run", () => {
       }
     })
   )
+
+  it.effect.each([
+    { how: "sent to a node that was down", script: ["1000 crash n1", '1500 broadcast n1 "news"', "3000 heal n1"] },
+    { how: "not yet synced at a crash", script: ['1500 broadcast n1 "news"', "1501 crash n1", "3000 heal n1"] }
+  ])("a value that was $how, and was sent again after the fault, is timed from its second broadcast", ({ script }) =>
+    Effect.gen(function* () {
+      const idle = { ...Scenario.defaults, rate: 0.001, sync_time: 500 }
+      const run = yield* simulated(yield* applyScript(idle, [...script, '8000 broadcast n1 "news"']))
+      const { everywhere = Infinity, start = 0 } = spread(record(run), 0) ?? {}
+      const second = run.history.operations.findLast(({ f }) => f === "broadcast")
+      assert.closeTo(start / 1000, second?.invoked ?? NaN, 1)
+      assert.isAbove(everywhere, start)
+      assert.notInclude(headlineOf(run), "caught up")
+    })
+  )
+
+  it("a value that is broadcast again while a node has it is timed from its first broadcast", () => {
+    const run = happened({
+      operations: [broadcast(1, [0, 10]), ...["n0", "n1"].map((node) => read([1], 9000, { node, final: true }))],
+      transmissions: [message(0, ["c0", "n0"], "broadcast", 1), message(4990, ["c0", "n1"], "broadcast", 1)]
+    })
+    assertMentions(headlineOf(run), "5.0 s")
+  })
 
   it("the headline of a run says until when a wiped node lacked a value, not how soon it first had it", () => {
     const run = happened({
