@@ -5,6 +5,7 @@ import type * as Random from "effect/Random"
 import type { Curve } from "../checker/propagation/Curve.ts"
 import { FastRng } from "../world/Rng.ts"
 import { Forward } from "./Forward.ts"
+import { Frontier } from "./Frontier.ts"
 import * as Graph from "./Graph.ts"
 import { Infection } from "./Infection.ts"
 import { type Mode, PeerChoice } from "./Mode.ts"
@@ -48,7 +49,18 @@ const eventsPerSlice = 1_000_000
 /** Bounds the rows that a slow reader still has to take after Ctrl-C. */
 const valuesPerSlice = 2000
 
-const makeMode = (options: Resolved, adapter: Adapter | undefined, tally: Tally): Mode => {
+/**
+ * About a second of work in a small cluster. With a frontier, a run draws fewer random numbers, so a lower limit would
+ * change the results that a seed gives in ordinary runs.
+ */
+const eventsBeforeFrontierOf = ({ node_count }: Resolved): number => 100_000_000 + 100 * node_count
+
+const makeMode = (
+  options: Resolved,
+  adapter: Adapter | undefined,
+  tally: Tally,
+  eventsBeforeFrontier: number
+): Mode => {
   const { fanout, mode, node_count, rounds, seed, stop_after } = options
   const random = new FastRng(seed, "spread")
   const infection = new Infection(options, random, tally)
@@ -59,7 +71,15 @@ const makeMode = (options: Resolved, adapter: Adapter | undefined, tally: Tally)
   if (mode === "forward") return new Forward(infection, choice)
   const hasStopRule = rounds !== undefined || stop_after !== undefined
   const links = adapter?.followsGraph === false ? undefined : graph
-  return new Rounds(options, infection, choice, hasStopRule ? undefined : Reachable.make(options, links, infection))
+  // Every push may change a counter, and a user's `Peers` may change its state with every choice.
+  const hasFrontier = stop_after === undefined && adapter === undefined
+  return new Rounds(options, {
+    infection,
+    choice,
+    reachable: hasStopRule ? undefined : Reachable.make(options, links, infection),
+    makeFrontier: hasFrontier ? (statuses) => new Frontier(options, graph, infection, statuses) : undefined,
+    eventsBeforeFrontier
+  })
 }
 
 /** The cluster of a run. It is mutable, because it has up to ten million nodes. */
@@ -69,10 +89,10 @@ export class Cluster {
   readonly #mode: Mode
   #finishedCount = 0
 
-  constructor(options: Resolved, adapter?: Adapter) {
+  constructor(options: Resolved, adapter?: Adapter, eventsBeforeFrontier = eventsBeforeFrontierOf(options)) {
     this.#options = options
     this.#tally = new Tally(options.node_count - deadCountOf(options))
-    this.#mode = makeMode(options, adapter, this.#tally)
+    this.#mode = makeMode(options, adapter, this.#tally, eventsBeforeFrontier)
     this.#mode.begin()
   }
 

@@ -7,16 +7,10 @@
  */
 import { noIndex } from "../../node/gossip/data/Sample.ts"
 import type { PeerChoice } from "./Mode.ts"
+import type { StatusSet } from "./Status.ts"
 
 /** A block stays within the processor's cache. */
 const contactsPerBlock = 2048
-
-/** A set of statuses, which are small integers: bit s stands for the status s. */
-export type StatusSet = number
-
-/** The set of these statuses. */
-export const statusSetOf = (...statuses: ReadonlyArray<number>): StatusSet =>
-  statuses.reduce((set, status) => set | (1 << status), 0)
 
 /** A block of contacts, in the order in which they were chosen. */
 export class Contacts {
