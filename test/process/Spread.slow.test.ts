@@ -119,6 +119,8 @@ it.live("on a terminal, spread shows how much of long work is done", () =>
 it.live.each([
   ...["total", "line", "grid", "random"].map((topology) => `--topology ${topology} --values 1 --node-count 10000000`),
   "--values 1 --fanout 14 --latency-dist exponential --latency 100000 --node-count 10000000",
+  "--values 1 --fanout 300 --latency-dist exponential --latency 86400000 --node-count 10000000",
+  "--values 1 --mode pull --latency-dist uniform --latency 100000 --node-count 10000000",
   "--values 1 --mode push-pull --node-count 10000000",
   "--node-count 3 --vary fanout=1,2,3 --csv --values 1000000",
   "--node-count 10 --mode push --latency-dist uniform --latency 33.3 --vary fanout=1,2,3,4 --jobs 4 --values 1000000"
@@ -132,6 +134,18 @@ it.live.each([
       const fewer = flags.replace(/\d+$/, (count) => `${Math.floor((Number(count) * (64 - 17)) / (neededMb - 16))}`)
       const { exitCode, stderr } = yield* run("", { execArgv, args: spread(fewer) })
       assert.deepStrictEqual([exitCode, stderr], [0, ""])
+    })
+  )
+)
+
+it.live("spread counts the two billion messages of a million rounds in which all nodes have the value", () =>
+  live(
+    Effect.gen(function* () {
+      const { lines } = yield* run("", { args: spread("--mode push --rounds 1000000 --csv --show messages_per_node") })
+      assert.deepStrictEqual(
+        lines.slice(1),
+        Array.from({ length: 100 }, (_, value) => `${value},2000000`)
+      )
     })
   )
 )

@@ -10,7 +10,7 @@ import * as HeapLimit from "../../node/runtime/environment/HeapLimit.ts"
 import { number, plural, size } from "../../node/text/Words.ts"
 import { maxLatency } from "../history/Zones.ts"
 import type { InvalidOptions } from "../world/ClusterError.ts"
-import type { Resolved } from "./Resolved.ts"
+import { maxActiveRounds, type Resolved } from "./Resolved.ts"
 import type { Provided } from "./Provided.ts"
 import { refuse } from "./Validation.ts"
 
@@ -29,7 +29,9 @@ const bytesPer = {
   value: 400,
   /** A message in flight, and the queue's extra bytes for each distinct arrival time. */
   message: 16,
-  queueBucket: 250,
+  queueBucket: 122,
+  /** A peer in the lists of one choice. */
+  chosenPeer: 40,
   /** With a user's `Peers` or policy, and what a `Peers` adds on a graph. */
   namedNode: 150,
   nodeOnGraph: 440,
@@ -42,13 +44,28 @@ const countNeighbours = ({ degree, node_count, topology }: Resolved): number => 
   return node_count * Math.min(node_count - 1, topology === "random" ? degree : topology === "grid" ? 4 : 2)
 }
 
-/** With equal latencies, only a node's first message is queued. Otherwise, each one that overtakes it is queued too. */
-const estimateQueueBytes = (options: Resolved): number => {
-  const { latency_dist, node_count, zones } = options
+/** K, but at most a node's mean number of peers. A user's `Peers` may ignore the graph. */
+const effectiveFanoutOf = ({ options, provided }: Run): number => {
+  const { fanout, node_count, topology } = options
+  const isOnGraph = topology !== "total" && provided.peers?.hosts === undefined
+  const peerCount = isOnGraph ? countNeighbours(options) / node_count : node_count - 1
+  return fanout === "all" ? peerCount : Math.min(fanout, peerCount)
+}
+
+/**
+ * With equal latencies, only a node's first message is queued. Otherwise, each message that overtakes all earlier ones
+ * is queued too, and among m messages those are about ln m. The constants are fitted to measurements.
+ */
+const estimateQueueBytes = (run: Run): number => {
+  const { latency_dist, mode, node_count, round_ms, rounds = maxActiveRounds, zones } = run.options
   if (latency_dist === "constant") return node_count * bytesPer.message * (zones === undefined ? 1 : 2)
+  const latencyMs = maxLatency(run.options)
+  // The quickest of many messages ends the race, so its rounds grow only with the root of the latency.
+  const racingRounds = mode === "forward" ? 1 : Math.min(rounds, 1 + Math.sqrt(latencyMs / round_ms))
+  const queuedPerNode = Math.max(1, Math.log(effectiveFanoutOf(run) * racingRounds) - 0.5)
   // Few messages share their ms if the latencies are many ms apart.
-  const loneShare = Math.min(1, maxLatency(options) / 1000)
-  return node_count * (3 * bytesPer.message + loneShare * bytesPer.queueBucket)
+  const loneShare = Math.min(1, latencyMs / 1000)
+  return node_count * queuedPerNode * (bytesPer.message + loneShare * bytesPer.queueBucket)
 }
 
 /** A policy's headers, and the state of a user's own `Peers`, are not counted. */
@@ -59,7 +76,8 @@ const estimateNameBytes = ({ options, provided: { peers, policy } }: Run): numbe
     : bytesPer.nodeOnGraph * options.node_count + bytesPer.neighbour * countNeighbours(options)
 }
 
-const estimateClusterBytes = (run: Run): number => estimateQueueBytes(run.options) + estimateNameBytes(run)
+const estimateClusterBytes = (run: Run): number =>
+  estimateQueueBytes(run) + bytesPer.chosenPeer * effectiveFanoutOf(run) + estimateNameBytes(run)
 
 /** What {@link check} needs to know besides the runs. */
 export interface Options {
@@ -93,7 +111,7 @@ export const check: (runs: ReadonlyArray<Run>, options: Options) => Effect.Effec
     const values = plural(keptValues, "value", "values") + (variantCount > 1 ? ` of ${variantCount} variants` : "")
     return yield* refuse(
       valueBytes > neededBytes / 2 ? "values" : "node_count",
-      `${nodes} and ${values} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; use fewer ` +
-        `nodes or values, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
+      `${nodes} and ${values} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; lower the ` +
+        `nodes, the values or the fanout, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
     )
   })
