@@ -99,6 +99,55 @@ browse("the page of a comparison", (it) => {
     })
   )
 
+  it.effect("on a logarithmic axis, a curve with a long tail has its true share at an early time", () =>
+    Effect.gen(function* () {
+      // Two of the four nodes have the value after 10 ms, however slow the link to the other zone is.
+      const zones = "--node-count 4 --values 1 --fanout 3 --latency 10 --zones 2 --vary zone-latency=20,60000"
+      const { page } = yield* visit(`${yield* simulate(zones, "spread")}/index.html`)
+      yield* Effect.promise(() => page.locator("#curves .u-over").hover({ position: { x: 200, y: 50 } }))
+      yield* Effect.promise(() => page.locator("#curves .u-value").getByText("ms").waitFor())
+      const [time = "", ...shares] = yield* textsOf(page, "#curves .u-value")
+      assert.match(time, /^[2-9]\d ms$/)
+      assert.deepStrictEqual(shares, ["100.0 %", "50.0 %"])
+    })
+  )
+
+  it.effect.each([1200, 360])("at a width of %i px, a curve keeps labels on its axis at every zoom", (width) =>
+    Effect.gen(function* () {
+      const folder = yield* simulate("--values 3 --vary latency=10,1000", "spread")
+      const { page } = yield* visit(`${folder}/index.html`, { before, width })
+      const area = page.locator("#curves .u-over")
+      for (let zoom = 0; zoom < 3; zoom++) {
+        const { width: areaWidth = 0 } = (yield* Effect.promise(() => area.boundingBox())) ?? {}
+        const at = (share: number) => ({ x: share * areaWidth, y: 50 })
+        yield* Effect.promise(() => page.evaluate("drawn = []"))
+        yield* Effect.promise(() => area.dragTo(area, { sourcePosition: at(0.55), targetPosition: at(0.7) }))
+        yield* Effect.promise(() => page.waitForFunction("drawn.length > 0"))
+        assert.isNotEmpty((yield* drawnTexts(page)).filter(({ text }) => /\d ms$/.test(text)))
+      }
+    })
+  )
+
+  it.effect("each of 24 curves has its own marker, and on a phone the scrolled table keeps the names of its rows", () =>
+    Effect.gen(function* () {
+      const grid = "--node-count 20 --values 2 --vary fanout=1,2,3,4,5,6 --vary latency=10,20,30,40"
+      const { page } = yield* visit(`${yield* simulate(grid, "spread")}/index.html`, { width: 360 })
+      const markers = yield* Effect.promise(() =>
+        page.evaluate<Array<string>>(`[...document.querySelectorAll("#curves .u-marker")].map((m) => m.style.cssText)`)
+      )
+      assert.strictEqual(new Set(markers.slice(1)).size, 24)
+
+      yield* Effect.promise(() => page.evaluate(`document.querySelector(".rows").scrollLeft = 10_000`))
+      const boxOf = (selector: string) =>
+        Effect.promise(async () => (await page.locator(selector).boundingBox()) ?? assert.fail())
+      const fanout = yield* boxOf("#runs tbody tr:first-child td:nth-child(1)")
+      const latency = yield* boxOf("#runs tbody tr:first-child td:nth-child(2)")
+      assert.closeTo(fanout.x, (yield* boxOf(".rows")).x, 1)
+      assert.closeTo(latency.x, fanout.x + fanout.width, 1)
+      assert.isBelow((yield* boxOf("#runs tbody tr:first-child td:nth-child(3)")).x, 0)
+    })
+  )
+
   it.effect.each([1, 2])("with --runs %i, each page of a variant names it, and links back to the curves", (runs) =>
     Effect.gen(function* () {
       const folder = yield* simulate(`--time-limit 1 --latency 10 --runs ${runs} --vary fanout=1,2`)

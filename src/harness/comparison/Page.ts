@@ -91,7 +91,8 @@ const tableOf = (comparison: Rows.Comparison, columns: ReadonlyArray<Column>, pa
       const value = row.variant[name] ?? ""
       const text = escape(String(value))
       const isLink = pageOf !== undefined && at === 0
-      return sortableCell(isLink ? `<a href="${escape(pageOf(index))}">${text}</a>` : text, ranks[at]?.get(value))
+      const content = isLink ? `<a href="${escape(pageOf(index))}">${text}</a>` : text
+      return sortableCell(`<span class="row-name">${content}</span>`, ranks[at]?.get(value))
     }),
     ...counts.map((count) => {
       const text = Rows.formatCount(row, count)

@@ -1,5 +1,5 @@
 /**
- * Lays out the axes of a comparison's charts: when an axis is logarithmic, and how its labels are shortened.
+ * Lays out the axes of charts: when an axis is logarithmic, where its ticks are, and how its labels are shortened.
  */
 
 const maxOf = (numbers: ReadonlyArray<number>): number => numbers.reduce((most, one) => Math.max(most, one), -Infinity)
@@ -25,6 +25,13 @@ export const toLogPositions = (values: ReadonlyArray<number>): ReadonlyArray<num
   const zero = minPositiveOf(values) / 3
   const positions = values.map((value) => Math.log10(value || zero))
   return narrowestGapOf(positions) > narrowestGapOf(values) ? positions : undefined
+}
+
+/** Evenly spaced ticks at round numbers, about five of them. They suit a narrow range of a logarithmic axis. */
+export const evenTicks = (min: number, max: number): Array<number> => {
+  const power = 10 ** Math.floor(Math.log10((max - min) / 5))
+  const step = power * ([1, 2, 5].find((digit) => max - min <= 6 * digit * power) ?? 10)
+  return Array.from({ length: 7 }, (_, index) => (Math.ceil(min / step) + index) * step).filter((tick) => tick <= max)
 }
 
 /** At most `maxChars` characters of a label, which end `dropped` characters before its end. */

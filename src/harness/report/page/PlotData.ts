@@ -1,6 +1,7 @@
 /**
  * The data that the page of a comparison embeds for its charts.
  */
+import type { Curve } from "../../checker/propagation/Curve.ts"
 import type { Unit } from "../Figure.ts"
 
 /** A figure of one variant. */
@@ -19,11 +20,9 @@ export interface Plot {
   readonly lines: ReadonlyArray<{ readonly label: string; readonly points: ReadonlyArray<Point | null> }>
 }
 
-/** The infection curve of one variant. Its times are 0, `stepMs`, 2 × `stepMs`, … */
-export interface CurveLine {
+/** The infection curve of one variant. */
+export interface CurveLine extends Curve {
   readonly label: string
-  readonly stepMs: number
-  readonly shares: ReadonlyArray<number>
 }
 
 /** All charts. The plots share their horizontal axis, which is the first parameter of the comparison. */

@@ -1,5 +1,5 @@
 /**
- * The infection curve is exact at each of its times, however often its bins were widened.
+ * The infection curve is exact at each of its times, however late its last arrival is.
  */
 import { assert, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
@@ -16,15 +16,20 @@ const curveOf = (times: ReadonlyArray<number>) => {
 const shareAt = (times: ReadonlyArray<number>, ms: number) => times.filter((time) => time <= ms).length / times.length
 
 it.prop(
-  "the mean of two curves has, at each of its few hundred times, the mean share of the arrivals until then",
+  "the mean of two curves has, at each of its steps and of its fine points, the mean share of the arrivals until then",
   { one: Times, other: Times },
   ({ one, other: large }) => {
     const other = large.map((time) => time / 100)
-    const { shares, stepMs } = Curve.mean([curveOf(one), curveOf(other)]) ?? assert.fail()
+    const curve = Curve.mean([curveOf(one), curveOf(other)]) ?? assert.fail()
+    const { shares, stepMs } = curve
     assert.isAtMost(shares.length, 257)
     assert.strictEqual(shares.at(-1), 1)
     for (const [step, share] of shares.entries()) {
       assert.closeTo(share, (shareAt(one, step * stepMs) + shareAt(other, step * stepMs)) / 2, 1e-12)
+    }
+    for (const [index, share] of Curve.fineSharesOf(curve).entries()) {
+      const ms = Curve.fineTimeMsOf(index)
+      assert.closeTo(share, (shareAt(one, ms) + shareAt(other, ms)) / 2, 1e-12)
     }
   },
   { arbitrary: { runs: 100, seed: 1 } }

@@ -4,8 +4,9 @@
  * It draws all charts when their section is opened, and again when the window's width or the colour scheme changes.
  */
 import uPlot from "uplot"
+import { evenTicks } from "../Axes.ts"
 import type { Charts, Curves, Traffic } from "../PageData.ts"
-import { axis, colour, onChange, seriesColours } from "./Theme.ts"
+import { axis, colour, dashed, drawMarkers, onChange, styleOf } from "./Theme.ts"
 import * as Zoom from "./Zoom.ts"
 
 const chartHeight = 300
@@ -60,13 +61,6 @@ const ticks = [
 /** Whether a range of a logarithmic axis is so narrow that it may have none of the labelled {@link ticks}. */
 const isNarrow = (min: number, max: number): boolean => max < Math.max(20, 5 * min)
 
-/** Evenly spaced ticks at round numbers, about five of them. */
-const evenTicks = (min: number, max: number): Array<number> => {
-  const power = 10 ** Math.floor(Math.log10((max - min) / 5))
-  const step = power * ([1, 2, 5].find((digit) => max - min <= 6 * digit * power) ?? 10)
-  return Array.from({ length: 7 }, (_, index) => (Math.ceil(min / step) + index) * step).filter((tick) => tick <= max)
-}
-
 /** A logarithmic axis. It labels the powers of ten, and some ticks between them when zoomed in. */
 const logarithmic = (label: string): uPlot.Axis => ({
   ...axis(label),
@@ -118,8 +112,8 @@ const coverage = (curves: Curves, isContradicted = false): Chart =>
     `nodes that ${isContradicted ? "received" : "know"} the value`,
     [
       [share("mean of all values", colour("--series-0")), curves.mean],
-      [share("slowest 5 % of the values", colour("--series-0"), { width: 1, dash: [4, 4] }), curves.low],
-      [share("quickest 5 %", colour("--series-0"), { width: 1, dash: [2, 4] }), curves.high]
+      [share("slowest 5 % of the values", colour("--series-0"), { width: 1, ...dashed(4, 4) }), curves.low],
+      [share("quickest 5 %", colour("--series-0"), { width: 1, ...dashed(2, 4) }), curves.high]
     ],
     { bands: [{ series: [3, 2], fill: colour("--band") }] }
   )
@@ -172,13 +166,12 @@ const shade =
   }
 
 const traffic = ({ dropped, from, types }: Traffic, faults: Charts["faults"]): Chart => {
-  const series = (label: string, stroke: string, more: uPlot.Series = {}): uPlot.Series => ({
+  const series = (label: string, style: uPlot.Series): uPlot.Series => ({
     label,
-    stroke,
     width: 1.5,
     points: { show: false },
     value: legend(number, (counts) => `${number(total(counts))} in all`),
-    ...more
+    ...style
   })
   return [
     {
@@ -193,8 +186,8 @@ const traffic = ({ dropped, from, types }: Traffic, faults: Charts["faults"]): C
             () => "0 s on"
           )
         },
-        ...types.map(({ type }, index) => series(type, colour(`--series-${index % seriesColours}`))),
-        series("dropped", colour("--dropped"), { dash: [4, 4] })
+        ...types.map(({ type }, index) => series(type, styleOf(index))),
+        series("dropped", { stroke: colour("--dropped"), ...dashed(4, 4) })
       ],
       hooks: { drawClear: [shade(faults)] }
     },
@@ -230,7 +223,7 @@ const draw = (id: string, timeAxis: Zoom.Axis, [options, data]: Chart): void => 
   const publishDrag = ({ select: { left, width } }: uPlot): void => {
     if (width > 0) Zoom.publish(timeAxis, [timeAt(left), timeAt(left + width)])
   }
-  const hooks = { ...options.hooks, setSelect: [publishDrag] }
+  const hooks = { ...options.hooks, init: [drawMarkers], setSelect: [publishDrag] }
   const height = chartHeight + Number(options.padding?.[0] ?? 0)
   const plot = new uPlot({ ...options, hooks, width: container.clientWidth, height }, data, container)
   plot.over.addEventListener("dblclick", () => Zoom.publish(timeAxis, undefined))

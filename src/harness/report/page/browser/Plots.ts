@@ -4,24 +4,15 @@
  */
 import uPlot from "uplot"
 import { number } from "../../../../node/text/Words.ts"
+import { fineSharesOf, fineTimeMsOf } from "../../../checker/propagation/Curve.ts"
 import { format, type Unit } from "../../Figure.ts"
-import { minPositiveOf, shortenLabels, spansMagnitudes } from "../Axes.ts"
-import type { CurveLine, Plot, PlotData } from "../PlotData.ts"
-import { axis, colour, onChange, seriesColours } from "./Theme.ts"
+import { evenTicks, minPositiveOf, shortenLabels, spansMagnitudes } from "../Axes.ts"
+import type { Plot, PlotData } from "../PlotData.ts"
+import { axis, drawMarkers, onChange, strokeOf, styleOf } from "./Theme.ts"
 
 const { curves, labels, name, plots, positions, scale }: PlotData = JSON.parse(
   document.getElementById("data")?.textContent ?? ""
 )
-
-const strokeOf = (line: number): string => colour(`--series-${line % seriesColours}`)
-
-/** When the colours run out, dashes tell the lines apart. */
-const styleOf = (line: number): uPlot.Series => ({
-  stroke: strokeOf(line),
-  dash: line < seriesColours ? [] : [3 * Math.floor(line / seriesColours), 4]
-})
-
-const legend: uPlot.Legend = { markers: { dash: (_, series) => (series > seriesColours ? "dotted" : "solid") } }
 
 /** Draws the interval of each point as a vertical bar with two ends. */
 const drawBars =
@@ -50,17 +41,26 @@ const drawBars =
 
 const charWidth = 8
 
-/** The labels of the horizontal axis. A label is left out if it has no room. A shortened number would be another. */
-const fitLabels = ({ bbox, valToPos }: uPlot): Array<string | null> => {
-  const maxChars = Math.max(6, Math.floor(bbox.width / devicePixelRatio / positions.length / charWidth))
+/** Leaves out each label of the horizontal axis that would overlap the label before it. */
+const dropOverlaps = (
+  { valToPos }: uPlot,
+  ticks: ReadonlyArray<number>,
+  texts: ReadonlyArray<string>
+): Array<string | null> => {
   let freeFrom = -Infinity
-  return (scale === "named" ? shortenLabels(labels, maxChars) : labels).map((text, index) => {
-    const x = valToPos(positions[index] ?? 0, "x")
+  return texts.map((text, index) => {
+    const x = valToPos(ticks[index] ?? 0, "x")
     const halfWidth = (text.length * charWidth) / 2
     if (x - halfWidth < freeFrom) return null
     freeFrom = x + halfWidth + charWidth / 2
     return text
   })
+}
+
+/** The labels of the varied values. Only names are shortened, because a shortened number would be another. */
+const fitLabels = (chart: uPlot): Array<string | null> => {
+  const maxChars = Math.max(6, Math.floor(chart.bbox.width / devicePixelRatio / positions.length / charWidth))
+  return dropOverlaps(chart, positions, scale === "named" ? shortenLabels(labels, maxChars) : labels)
 }
 
 const suffixes: Readonly<Record<Unit, string>> = { count: "", ratio: "", share: " %", ms: " ms", bytes: " B" }
@@ -85,7 +85,10 @@ const valueAxis = (unit: Unit): uPlot.Axis => ({
     20 + charWidth * Math.max(0, ...(texts ?? []).map(({ length }) => length))
 })
 
-/** The options of an axis whose scale has `distr: logarithmic`. Its ticks are 10, 100, …, or 10, 30, 100, … */
+/**
+ * The options of an axis whose scale has `distr: logarithmic`. Its ticks are 10, 100, …, or 10, 30, 100, …, or evenly
+ * spaced if a zoom leaves too few of those.
+ */
 const logTicks = (label: string): uPlot.Axis => ({
   label: `${label} (logarithmic)`.trim(),
   labelSize: 20,
@@ -96,7 +99,8 @@ const logTicks = (label: string): uPlot.Axis => ({
     const first = Math.floor(Math.log10(min))
     const powers = Array.from({ length: Math.ceil(Math.log10(max)) - first + 1 }, (__, index) => 10 ** (first + index))
     const ticks = powers.flatMap((power) => factors.map((factor) => factor * power))
-    return ticks.filter((tick) => tick >= min && tick <= max)
+    const visible = ticks.filter((tick) => tick >= min && tick <= max)
+    return visible.length < 2 && axisIndex === 0 ? evenTicks(min, max) : visible
   }
 })
 
@@ -130,7 +134,6 @@ const drawPlot = (plot: Plot, container: HTMLElement): uPlot => {
   const options: uPlot.Options = {
     width: container.clientWidth,
     height: 240,
-    legend,
     cursor: { drag: { x: false } },
     scales: {
       x: { time: false, range: [first - margin, last + margin] },
@@ -155,7 +158,7 @@ const drawPlot = (plot: Plot, container: HTMLElement): uPlot => {
         value: (_, __, ___, index) => points[index ?? -1]?.text ?? ""
       }))
     ],
-    hooks: { draw: [drawBars(plot)] }
+    hooks: { init: [drawMarkers], draw: [drawBars(plot)] }
   }
   const means = lines.map(({ points }) => points.map((point) => point?.mean ?? null))
   return new uPlot(options, [[...positions], ...means], container)
@@ -166,36 +169,42 @@ const formatCursor =
   (_: uPlot, value: number | null): string =>
     value === null ? "" : format({ unit, value })
 
-/** The share of a curve at this time, which is that of its latest point until then. */
-const shareAt = ({ shares, stepMs }: CurveLine, ms: number): number =>
-  shares[Math.floor(ms / stepMs)] ?? shares.at(-1) ?? 0
-
-/** The time of a curve's last point before it first rises. */
-const riseMsOf = ({ shares, stepMs }: CurveLine): number =>
-  stepMs * Math.max(1, shares.findIndex((share) => share !== shares[0]) - 1)
+/** The time of a curve's last point before it first rises, and at least 1 ms. */
+const riseMsOf = (shares: ReadonlyArray<number>): number =>
+  fineTimeMsOf(Math.max(1, shares.findIndex((share) => share !== shares[0]) - 1))
 
 const drawCurves = (container: HTMLElement): uPlot => {
-  const isLog = spansMagnitudes(curves.map(({ shares, stepMs }) => (shares.length - 1) * stepMs))
-  const startMs = isLog ? minPositiveOf(curves.map(riseMsOf)) : 0
-  // All lines of a chart share their times, so it takes the times of all curves.
-  const allTimes = curves.flatMap(({ shares, stepMs }) => shares.map((_, step) => step * stepMs))
-  const times = [...new Set(allTimes)].filter((ms) => ms >= startMs).toSorted((a, b) => a - b)
+  // All lines of a chart share their times. Only at the fine points is the share of every curve known.
+  const lines = curves.map(fineSharesOf)
+  const isLog = spansMagnitudes(lines.map(({ length }) => fineTimeMsOf(length - 1)))
+  const startMs = isLog ? minPositiveOf(lines.map(riseMsOf)) : 0
+  const longest = lines.reduce((most, shares) => (shares.length > most.length ? shares : most), [])
+  const points = [...longest.keys()].filter((index) => fineTimeMsOf(index) >= startMs)
   const title = "time since the first node"
   const options: uPlot.Options = {
     width: container.clientWidth,
     height: 320,
-    legend,
     scales: {
       x: { time: false, ...(isLog && { distr: logarithmic, range: (_, min, max) => [min, max] }) },
       y: { range: (_, __, top) => [0, Math.min(1, 1.05 * top) || 1] }
     },
-    axes: [{ ...axis(title), space: 90, values: tickLabels("ms"), ...(isLog && logTicks(title)) }, valueAxis("share")],
+    axes: [
+      {
+        ...axis(title),
+        space: 90,
+        values: (chart, ticks) => dropOverlaps(chart, ticks, tickLabels("ms")(chart, ticks)),
+        ...(isLog && logTicks(title))
+      },
+      valueAxis("share")
+    ],
     series: [
       { label: "after", value: formatCursor("ms") },
       ...curves.map(({ label }, line) => ({ label, ...styleOf(line), width: 2, value: formatCursor("share") }))
-    ]
+    ],
+    hooks: { init: [drawMarkers] }
   }
-  return new uPlot(options, [times, ...curves.map((curve) => times.map((ms) => shareAt(curve, ms)))], container)
+  const data = lines.map((shares) => points.map((index) => shares[index] ?? shares.at(-1) ?? 0))
+  return new uPlot(options, [points.map(fineTimeMsOf), ...data], container)
 }
 
 const containers = document.querySelectorAll<HTMLElement>(".plot")

@@ -1,6 +1,6 @@
 /**
- * The browser script of the overview page: sorts the table by the column whose header is clicked, ascending first and
- * descending on the next click.
+ * The browser script of a table of runs or variants: sorts the table by the column whose header is clicked, ascending
+ * first and descending on the next click. It also keeps the names of the rows in sight while the table scrolls sideways.
  */
 const table = document.getElementById("runs")
 const body = table?.querySelector("tbody")
@@ -23,3 +23,23 @@ const sortBy = (column: number): void => {
 }
 
 heads.forEach((head, column) => head.addEventListener("click", () => sortBy(column)))
+
+const nameCount = body?.querySelectorAll("tr:first-child .row-name").length ?? 0
+const nameHeads = heads.slice(0, nameCount)
+
+/** Pins each column of names beside the one before it. A style sheet cannot know how wide that is. */
+const pinNames = (): void => {
+  let leftPx = 0
+  for (const [column, head] of nameHeads.entries()) {
+    for (const cell of table?.querySelectorAll<HTMLElement>(`tr > :nth-child(${column + 1})`) ?? []) {
+      cell.classList.add("pinned")
+      cell.style.left = `${leftPx}px`
+    }
+    leftPx += head.getBoundingClientRect().width
+  }
+}
+
+table?.style.setProperty("--name-count", `${nameCount}`)
+pinNames()
+const observer = new ResizeObserver(pinNames)
+for (const head of nameHeads) observer.observe(head)
