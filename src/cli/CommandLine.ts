@@ -51,15 +51,31 @@ const presenter = CliOutput.layerPresenter({
 
 const isShowHelp = (error: unknown): error is CliError.ShowHelp => error instanceof CliError.ShowHelp
 
+/** What `spread` has in place of these flags of other commands. The parser would suggest `--rounds` for `--runs`. */
+const spreadCounterparts = new Map([
+  ["--runs", "--values"],
+  ["--test-count", "--values"],
+  ["--node", "--node-count"],
+  ["--nodes", "--node-count"]
+])
+
+const suggestionsOf = (error: CliError.CliError): ReadonlyArray<string> => {
+  const isSpreadFlag = error._tag === "UnrecognizedOption" && error.command?.at(-1) === "spread"
+  const counterpart = isSpreadFlag ? spreadCounterparts.get(error.option) : undefined
+  if (counterpart !== undefined) return [counterpart]
+  return "suggestions" in error ? error.suggestions : []
+}
+
 /** Formats a parse error as one line. */
 const formatParseError = (error: CliError.CliError): string => {
   if (error._tag === "UnrecognizedOption" && error.option === "--bin") {
     return "--bin: only test and search take it, as in maelstrom-gossip test --bin FILE; other commands run built-in nodes"
   }
-  if (!("suggestions" in error) || error.suggestions.length === 0) return error.message
+  const suggestions = suggestionsOf(error)
+  if (suggestions.length === 0) return error.message
   // The parser puts its suggestions on lines of their own.
   const [what] = error.message.split("\n")
-  return `${what}; did you mean ${Words.list(error.suggestions, "or")}?`
+  return `${what}; did you mean ${Words.list(suggestions, "or")}?`
 }
 
 /**

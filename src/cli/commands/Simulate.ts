@@ -348,7 +348,7 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
   )
   yield* FaultFlags.checkVariants(vary, all)
   const { jobOf, note } = Arr.getUnsafe(all, 0)
-  if (folder !== undefined) yield* Folder.prepare(folder, force, Folder.dataFilesOf(all))
+  if (folder !== undefined) yield* Folder.prepare(folder, force)
   const { node, workload } = jobOf(0)
   if (shrink) {
     const subject = yield* SimulatedSubject.make(workload, node)

@@ -1,6 +1,7 @@
 /**
  * `spread`: follows values through a large cluster, by forwarding or in rounds.
  */
+import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -14,6 +15,7 @@ import * as Validation from "../../harness/epidemic/Validation.ts"
 import type { InvalidOptions } from "../../harness/world/ClusterError.ts"
 import { flagOf } from "../../node/text/FlagNames.ts"
 import * as Range from "../../node/text/Range.ts"
+import { list } from "../../node/text/Words.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as OutputFlags from "../flags/OutputFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
@@ -40,7 +42,7 @@ export const described = {
   ),
   fanout: ScenarioFlags.optionalNumeric(
     "fanout",
-    "K, the number of peers that a node chooses for a new value, or in each round. A fraction is a mean: with 2.3, K is 3 with a probability of 0.3, and else 2",
+    "K, the number of peers that a node chooses for a new value, or in each round. A fraction is a mean: with 2.3, K is 3 with a probability of 0.3, and otherwise 2",
     ranges.fanout,
     `${defaultFanout}; with forward on a graph, all neighbours`
   ),
@@ -127,8 +129,18 @@ const plan = Effect.fnUntraced(function* (given: ParsedFlags) {
     ...(given.fanout !== undefined && { fanout: given.fanout }),
     ...Object.fromEntries(used.map(({ name }) => [name, given[name]]))
   }).pipe(Effect.mapError(toUsageError))
-  return { options, provided: {}, unused: present.filter((flag) => !used.includes(flag)) }
+  return { given, options, provided: {}, unused: present.filter((flag) => !used.includes(flag)) }
 })
+
+/** The heading has only what all variants share, so it cannot show a flag that some of them ignore. */
+const warnOfIgnoredFlags = (all: ReadonlyArray<Effect.Success<ReturnType<typeof plan>>>): ReadonlyArray<string> =>
+  Validation.conditionals.flatMap((flag) => {
+    const using = all.filter(({ unused }) => !unused.includes(flag))
+    if (using.length === all.length) return []
+    const { dependsOn, name } = flag
+    const values = Arr.dedupe(using.map(({ given }) => given[dependsOn]))
+    return [`--${flagOf(name)} applies only to the variants whose ${dependsOn} is ${list(values, "or")}`]
+  })
 
 const docs = Object.values(described)
 
@@ -146,8 +158,8 @@ const execute = Effect.fnUntraced(function* (given: ParsedFlags) {
   const needless = Validation.conditionals.find((flag) => all.every(({ unused }) => unused.includes(flag)))
   if (needless !== undefined) return yield* toUsageError(Validation.refuse(needless.name, needless.reason))
   yield* Effect.mapError(Memory.check(all, { concurrentRunCount: jobs }), toUsageError)
-  if (folder !== undefined) yield* Folder.prepare(folder, force, [RunFiles.spreadFile, RunFiles.curveFile])
-  yield* Spreads.execute(all, { folder, format, jobs, origin, show })
+  if (folder !== undefined) yield* Folder.prepare(folder, force, [RunFiles.spreadFile])
+  yield* Spreads.execute(all, { folder, format, jobs, origin, show, warnings: warnOfIgnoredFlags(all) })
 })
 
 /** The subcommand. */

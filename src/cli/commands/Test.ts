@@ -364,7 +364,7 @@ const execute = Effect.fnUntraced(function* (
   yield* FaultFlags.checkVariants(vary, all)
   const programs = all.map(({ jobOf }) => jobOf(0).program)
   if (all[0]?.variant !== undefined) yield* Effect.forEach(programs, checkExists)
-  if (folder !== undefined) yield* Folder.prepare(folder, given.force, Folder.dataFilesOf(all))
+  if (folder !== undefined) yield* Folder.prepare(folder, given.force)
   if (given.shrink) yield* shrinkFirstFailure(given, Arr.getUnsafe(all, 0))
   let notStarted: Program.Program | undefined
   const run = (job: ProgramJob, progress: Job.OnProgress) =>

@@ -56,7 +56,7 @@ export const notWritten = (folder: string, { reason }: PlatformError.PlatformErr
 
 /**
  * Creates the folder if needed, and checks that it is writable. Earlier runs in it are an error, unless `isForced`
- * removes them. `dataFiles` are further files that the command may write beside its page.
+ * removes them. `dataFiles` are further files that the command would overwrite.
  */
 export const prepare = Effect.fnUntraced(function* (
   folder: string,
@@ -78,21 +78,9 @@ export const prepare = Effect.fnUntraced(function* (
       message: `--out ${folder}: holds ${found} already; --force replaces it and any earlier run`
     })
   }
-  const discardAll = Effect.andThen(discardRuns(folder, true), RunFiles.discardCurves(folder))
+  const discardAll = Effect.andThen(RunFiles.discardCurves(folder), discardRuns(folder, true))
   yield* Effect.mapError(discardAll, (error) => notWritten(folder, error))
 })
-
-/** The runs of one command line, or of one of its variants. */
-interface Series {
-  readonly variant?: object | undefined
-  readonly jobOf: (index: number) => { readonly workload: string }
-}
-
-/** The data files of `simulate` and `test` for these runs. Only a comparison of broadcasts has curves. */
-export const dataFilesOf = (all: ReadonlyArray<Series>): ReadonlyArray<string> =>
-  all.some(({ jobOf, variant }) => variant !== undefined && jobOf(0).workload === "broadcast")
-    ? [RunFiles.curveFile]
-    : []
 
 const sizeOf = (files: ReadonlyArray<Written>): string => Words.size(files.reduce((sum, { size }) => sum + size, 0n))
 

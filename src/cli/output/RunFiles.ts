@@ -3,6 +3,7 @@
  */
 import * as Zlib from "node:zlib"
 import * as NodeStream from "@effect/platform-node/NodeStream"
+import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
@@ -101,13 +102,15 @@ export const discard = Effect.fnUntraced(function* (folder: string, isOnly: bool
   if (!isOnly && (yield* fs.readDirectory(folder)).length === 0) yield* fs.remove(folder, { recursive: true })
 })
 
-/** Removes the curves of an earlier comparison, but not a user's own file of that name. */
+/** Removes the curves that were written with the folder's page, but not a user's own file of that name. */
 export const discardCurves = Effect.fnUntraced(function* (folder: string) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const file = path.join(folder, curveFile)
-  const text = yield* Effect.orElseSucceed(fs.readFileString(file), () => "")
-  if (CurveCsv.hasHeader(text)) yield* fs.remove(file)
+  const read = (name: string) => Effect.orElseSucceed(fs.readFileString(path.join(folder, name)), () => "")
+  const csv = yield* read(curveFile)
+  if (csv === "") return
+  const html = yield* read("index.html")
+  if (CurveCsv.belongsToPage(csv, html)) yield* fs.remove(path.join(folder, curveFile))
 })
 
 /** Removes the files of a run that was interrupted while they were written. */
@@ -136,6 +139,14 @@ export const writeComparison = Effect.fnUntraced(function* (
   yield* writeIndex(folder, ComparisonPage.render(comparison, origin))
   const curves = CurveCsv.format(comparison)
   if (curves === undefined) return ["index.html"]
-  yield* fs.writeFileString(path.join(folder, curveFile), curves)
+  const file = path.join(folder, curveFile)
+  // The curves of an earlier run are gone by now, so this file is the user's.
+  if (yield* fs.exists(file)) {
+    yield* Console.error(
+      `warning: ${file} is not from the folder's earlier run, so it is kept; move it to get the curves`
+    )
+    return ["index.html"]
+  }
+  yield* fs.writeFileString(file, curves)
   return ["index.html", curveFile]
 })

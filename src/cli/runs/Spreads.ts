@@ -8,8 +8,9 @@ import * as FileSystem from "effect/FileSystem"
 import * as Latch from "effect/Latch"
 import * as Num from "effect/Number"
 import * as Csv from "../../harness/comparison/Csv.ts"
+import * as Rows from "../../harness/comparison/Rows.ts"
 import type { Variant } from "../../harness/comparison/Variant.ts"
-import type { Slice } from "../../harness/epidemic/Cluster.ts"
+import type { Totals } from "../../harness/epidemic/Cluster.ts"
 import type { Definition } from "../../harness/epidemic/Figures.ts"
 import type { Resolved } from "../../harness/epidemic/Resolved.ts"
 import * as Outcome from "../../harness/epidemic/Outcome.ts"
@@ -41,11 +42,15 @@ export interface Options {
   /** The output folder; undefined if no files are wanted. */
   readonly folder: string | undefined
   readonly origin: Vary.Origin
+  /** The warnings about the command line, which are printed with those about the results. */
+  readonly warnings: ReadonlyArray<string>
 }
 
 /** A variant with its slices. Once all of them are printed, only their `summary` is kept. */
 interface Running extends Planned {
-  readonly slices: Array<Slice>
+  readonly slices: Array<ReadonlyArray<Outcome.Outcome>>
+  /** The totals of the latest slice. Earlier curves are not kept, because the check of the heap does not count them. */
+  totals?: Totals
   printedCount: number
   progress: number
   summary?: Summary.Summary
@@ -87,7 +92,7 @@ const printSlices = Effect.fnUntraced(function* (
   running: Running,
   pause: Effect.Effect<void>
 ) {
-  for (const { outcomes } of running.slices.slice(running.printedCount)) {
+  for (const outcomes of running.slices.slice(running.printedCount)) {
     const isFirst = all.every(({ printedCount }) => printedCount === 0)
     const count = Effect.sync(() => void running.printedCount++)
     yield* Effect.uninterruptible(Effect.andThen(writeLines(options, running.variant, outcomes, isFirst), count))
@@ -97,20 +102,19 @@ const printSlices = Effect.fnUntraced(function* (
 
 /** Replaces the slices of a variant by their summary. */
 const sumUp = (running: Running): void => {
-  const slices = running.slices.splice(0)
-  const last = slices.at(-1)
-  if (last === undefined) return
-  const outcomes = slices.flatMap((slice) => slice.outcomes)
-  running.summary = Summary.make(running.variant ?? {}, outcomes, last)
+  const outcomes = running.slices.splice(0).flat()
+  if (outcomes.length === 0 || running.totals === undefined) return
+  running.summary = Summary.make(running.variant ?? {}, outcomes, running.totals)
 }
 
 const printSummaries = Effect.fnUntraced(function* (options: Options, all: ReadonlyArray<Running>) {
-  const { folder, format, origin, show } = options
+  const { folder, format, origin, show, warnings } = options
   const summaries = all.flatMap(({ summary }) => summary ?? [])
   if (summaries.length === 0) return yield* Console.error("interrupted before the first value had finished")
   const planned = all.map((running) => running.options)
   const valueCount = Num.sumAll(planned.map(({ values }) => values))
-  const comparison = Printer.addWarnings(Summary.toComparison(planned, summaries, show), origin, valueCount)
+  const compared = Rows.withWarnings(Summary.toComparison(planned, summaries, show), warnings)
+  const comparison = Printer.addWarnings(compared, origin, valueCount)
   if (format === "json") {
     const toLine = ({ summary, variant }: Running): ReadonlyArray<string> =>
       summary === undefined ? [] : [JSON.stringify({ variant, summary: Summary.toJson(summary) })]
@@ -147,11 +151,12 @@ const runAll = Effect.fnUntraced(function* (options: Options, all: ReadonlyArray
   const runOne = Effect.fnUntraced(function* (running: Running, index: number) {
     const turn = all[index - 1]?.printed ?? Latch.makeUnsafe(true)
     const print = Effect.andThen(makeRoom, printSlices(options, all, running, PacedOutput.awaitReader))
-    yield* spread(running.options, (slice) =>
+    yield* spread(running.options, ({ outcomes, progress, ...totals }) =>
       Effect.suspend(() => {
-        running.progress = slice.progress
-        if (slice.outcomes.length === 0) return Effect.void
-        running.slices.push(slice)
+        running.progress = progress
+        if (outcomes.length === 0) return Effect.void
+        running.slices.push(outcomes)
+        running.totals = totals
         return turn.isOpen() ? print : Effect.void
       })
     )

@@ -39,7 +39,7 @@ export interface Options {
    */
   readonly mode?: (typeof modes)[number]
   /**
-   * K. A fraction is a mean: with 2.3, K is 3 with a probability of 0.3, and else 2. Default: the `fanout` of a
+   * K. A fraction is a mean: with 2.3, K is 3 with a probability of 0.3, and otherwise 2. Default: the `fanout` of a
    * provided `Settings`, or 2. But as in the node, `forward` takes all peers by default if they come from a `Peers`
    * without `hosts`, or from a graph and no `Peers`.
    */

@@ -35,12 +35,15 @@ export const refuse = (name: keyof Options, text: string): InvalidOptions =>
 export interface Conditional {
   readonly name: "degree" | "round_ms" | "rounds" | "stop_after"
   readonly isUsed: (options: Required<Pick<Options, "mode" | "topology">>) => boolean
+  /** The option whose value decides whether this one is used. */
+  readonly dependsOn: "mode" | "topology"
   /** Why the option is refused where it is not used. */
   readonly reason: string
 }
 
 const needsRounds: Omit<Conditional, "name"> = {
   isUsed: ({ mode }) => mode !== "forward",
+  dependsOn: "mode",
   reason: "is only for the modes push, pull and push-pull; choose one of them, or leave it out"
 }
 
@@ -49,6 +52,7 @@ export const conditionals: ReadonlyArray<Conditional> = [
   {
     name: "degree",
     isUsed: ({ topology }) => topology === "random",
+    dependsOn: "topology",
     reason: "is only for the topology random; choose that topology, or leave out the degree"
   },
   { name: "round_ms", ...needsRounds },
@@ -56,6 +60,7 @@ export const conditionals: ReadonlyArray<Conditional> = [
   {
     name: "stop_after",
     isUsed: ({ mode }) => mode === "push",
+    dependsOn: "mode",
     reason: "is only for the mode push; choose that mode, or leave it out"
   }
 ]

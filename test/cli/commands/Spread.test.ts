@@ -71,6 +71,21 @@ it.live("a flag of rounds applies to the variants that have rounds, whose figure
   )
 )
 
+it.live.each([
+  { flags: "--stop-after 1 --vary mode=push,pull", facts: ["--stop-after", "push"], ignoring: "pull" },
+  { flags: "--rounds 3 --vary mode=forward,push,pull", facts: ["--rounds", "push", "pull"], ignoring: "forward" },
+  { flags: "--vary degree=2,4 --vary topology=line,random", facts: ["--degree", "random"], ignoring: "line" }
+])("with $flags, the table and the CSV say to which variants the flag applies", ({ facts, flags, ignoring }) =>
+  live(
+    Effect.gen(function* () {
+      const { stderr } = yield* spread(`${small} ${flags} --csv`)
+      assertMentions(stderr, ...facts)
+      assert.notInclude(stderr, ignoring)
+      assert.include((yield* spread(`${small} ${flags}`)).stdout, stderr.trim())
+    })
+  )
+)
+
 it.live("--out writes each infection curve at its own resolution, whatever stands beside it", () =>
   live(
     Effect.gen(function* () {
@@ -135,6 +150,8 @@ it.live.each([
   ["--mode push --round-ms 0", "--round-ms"],
   ["--show residue", "to_99_ms"],
   ["--show hops --json", "--show"],
+  ["--mode push --runs 20", "--values"],
+  ["--nodes 20", "--node-count"],
   ["--zones 3", "--zone-latency"],
   ["--vary seed=1,2", "--seed"],
   ["--csv --json", "--csv"]

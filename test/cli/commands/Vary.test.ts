@@ -59,18 +59,30 @@ describe("simulate", () => {
     )
   )
 
-  it.live("a user's own curve.csv stops only a comparison, which would overwrite it", () =>
+  it.live("--force replaces the curves of an earlier comparison", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
-        const own = "time_ms,coverage\n0,0.2\n"
+        yield* simulate(`${brief} --vary fanout=1,2 --out ${folder}`)
+        yield* simulate(`${brief} --vary latency=1,2 --out ${folder} --force`)
+        assert.match(yield* file(folder, "curve.csv"), /^latency,/)
+      })
+    )
+  )
+
+  it.live("a user's own curve.csv outlasts every run, whatever its header, and a comparison says so", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* emptyFolder
+        const compare = simulate(`${plain} --vary fanout=6,7 --out ${folder} --force`)
+        yield* compare
+        const own = `${yield* file(folder, "curve.csv")}8,0,0.2\n`
         yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(`${folder}/curve.csv`, own))
-        const refused = yield* simulate(`${brief} --vary fanout=1,2 --out ${folder}`)
-        assert.strictEqual(refused.exitCode, 3)
-        assert.include(refused.stderr, "curve.csv")
-        assert.strictEqual((yield* simulate(`${brief} --out ${folder}`)).exitCode, 0)
+        const { exitCode, stderr } = yield* compare
+        assertMentions(stderr, "warning", "curve.csv")
+        assert.strictEqual(exitCode, 0)
         yield* simulate(`${brief} --out ${folder} --force`)
-        yield* simulate(`${brief} -w echo --vary latency=1,2 --out ${folder} --force`)
+        yield* simulate(`${brief} --out ${folder} --force`)
         assert.strictEqual(yield* file(folder, "curve.csv"), own)
       })
     )
