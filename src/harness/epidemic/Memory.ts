@@ -112,6 +112,7 @@ export const check: (runs: ReadonlyArray<Run>, options: Options) => Effect.Effec
     return yield* refuse(
       valueBytes > neededBytes / 2 ? "values" : "node_count",
       `${nodes} and ${values} need about ${size(neededBytes)}, but the heap limit is ${size(heapBytes)}; lower the ` +
-        `nodes, the values or the fanout, or raise the limit, as in NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
+        `nodes, the values or the fanout, or raise the limit, as in ` +
+        `NODE_OPTIONS=--max-old-space-size=${enoughMebibytes}`
     )
   })

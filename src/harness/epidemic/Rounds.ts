@@ -52,8 +52,8 @@ export class Rounds implements Mode {
 
   readonly #statuses: Uint8Array
   /**
-   * The active nodes, oldest first, from `#activeStart` up to `#activeEnd`. For each, at the same position: the round in
-   * which it stops, and its useless pushes in a row. With that counter, `#activeStart` stays 0.
+   * The active nodes, oldest first, from `#activeStart` up to `#activeEnd`. For each, at the same position: the round
+   * in which it stops, and its useless pushes in a row. With that counter, `#activeStart` stays 0.
    */
   readonly #activeNodes: Int32Array
   readonly #stopRounds: Float64Array
@@ -132,9 +132,12 @@ export class Rounds implements Mode {
   #sendRound(): number {
     const frontier = this.#frontier
     const messagesBefore = this.#messages
-    const activeNodes = this.#activeNodes.subarray(this.#activeStart, this.#activeEnd)
-    const pushers = frontier?.selectPushers() ?? (this.#options.mode === "pull" ? nobody : activeNodes)
-    const pullers = frontier?.selectPullers() ?? this.#pullers.subarray(0, this.#pullerCount)
+    const { mode } = this.#options
+    const pushers =
+      frontier?.selectPushers() ??
+      (mode === "pull" ? nobody : this.#activeNodes.subarray(this.#activeStart, this.#activeEnd))
+    const pullers =
+      frontier?.selectPullers() ?? (mode === "push" ? nobody : this.#pullers.subarray(0, this.#pullerCount))
     this.#push(pushers)
     this.#pull(pullers)
     const senderCount = pushers.length + pullers.length

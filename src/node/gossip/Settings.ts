@@ -9,7 +9,7 @@ import * as Range from "../text/Range.ts"
 
 /**
  * The names of the profiles: presets that trade message count against latency. Only `plain` can lose values.
- * docs/reference/MEASUREMENTS.md has the figures for the others.
+ * docs/reference/FIGURES.md has the figures for the others.
  *
  * @category constants
  * @since 0.1.0

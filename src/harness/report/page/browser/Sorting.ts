@@ -1,6 +1,7 @@
 /**
  * The browser script of a table of runs or variants: sorts the table by the column whose header is clicked, ascending
- * first and descending on the next click. It also keeps the names of the rows in sight while the table scrolls sideways.
+ * first and descending on the next click. It also keeps the names of the rows in sight while the table scrolls
+ * sideways.
  */
 const table = document.getElementById("runs")
 const body = table?.querySelector("tbody")
