@@ -58,12 +58,16 @@ const measure = Effect.fnUntraced(function* (plan: Sample.Plan, kind: (typeof ki
   return yield* Sample.measure({ ...plan, scenario: { ...scenario, faults }, seeds: [seed] }, figures)
 })
 
-const hostCounts = [1, 2]
+/** One host without a fault is the profile itself, which has its own table. */
+const cases = [
+  ...kinds.map((kind) => ({ hosts: 1, kind })),
+  ...[undefined, ...kinds].map((kind) => ({ hosts: 2, kind }))
+]
 
 /** The table for the profile `fast` with one node absent, with one host and with two. */
 export const table = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
-    hostCounts.flatMap((hosts) => [undefined, ...kinds].map((kind) => ({ hosts, kind }))),
+    cases,
     Effect.fnUntraced(function* ({ hosts, kind }) {
       yield* Console.error(`${hosts} hosts, ${kind ?? "no fault"}`)
       const plan: Sample.Plan = { profile: "fast", settings: { hosts }, seeds: runCount }

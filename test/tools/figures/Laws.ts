@@ -5,15 +5,14 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Forecast from "../../../src/harness/planning/Forecast.ts"
 import { profiles } from "../../../src/node/gossip/Settings.ts"
-import * as Markdown from "../tables/Markdown.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"
 import * as Picture from "./Picture.ts"
 import * as Sample from "./Sample.ts"
 
 const clusterSizes = [5, 10, 25, 50, 100, 200, 500]
 
-/** The profile `fast` at many cluster sizes, predicted and measured. */
-export const meetings = Effect.fnUntraced(function* (folder: string) {
+/** Plots the messages of the profile `fast` at many cluster sizes, predicted and measured. */
+export const draw = Effect.fnUntraced(function* (folder: string) {
   const compared = yield* Effect.forEach(
     clusterSizes,
     Effect.fnUntraced(function* (node_count) {
@@ -39,15 +38,4 @@ export const meetings = Effect.fnUntraced(function* (folder: string) {
       }
     ]
   })
-  const both = (predicted: number, measured: number, digits = 0) =>
-    `${predicted.toFixed(digits)}, ${measured.toFixed(digits)}`
-  return Markdown.table(
-    ["nodes", "msgs/op: formula, measured", "median ms", "max ms"],
-    compared.map(({ forecast, node_count, sample }) => [
-      String(node_count),
-      both(forecast.messages, sample.messages.mean, 2),
-      both(forecast.median, sample.median.mean),
-      both(forecast.maximum, sample.slowest.mean)
-    ])
-  )
 })

@@ -7,7 +7,6 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Sections from "../tables/Sections.ts"
 import * as Absence from "./Absence.ts"
-import * as FixedWait from "./FixedWait.ts"
 import * as Frontier from "./Frontier.ts"
 import * as Glomers from "./Glomers.ts"
 import * as Laws from "./Laws.ts"
@@ -25,16 +24,15 @@ const update = Effect.fnUntraced(function* (page: string, tables: Readonly<Recor
 
 const main = Effect.gen(function* () {
   const { rows, text: profiles } = yield* Profiles.standard
-  yield* update("reference/MEASUREMENTS.md", {
+  yield* update("reference/FIGURES.md", {
     profiles,
-    sizes: yield* Profiles.bySize(rows),
+    sizes: yield* Profiles.bySize,
     exponential: yield* Profiles.exponential,
-    waits: yield* FixedWait.table,
-    clocks: yield* Profiles.clocks(rows),
+    clocks: yield* Profiles.clocks,
     absence: yield* Absence.table,
-    intervals: yield* Frontier.draw(folder, rows),
-    formulas: yield* Laws.meetings(folder)
+    intervals: yield* Frontier.draw(folder, rows)
   })
+  yield* Laws.draw(folder)
   yield* Partitions.draw(folder)
   yield* update("tester/GLOMERS.md", { broadcasts: yield* Glomers.broadcastTable, others: yield* Glomers.otherTable })
 })

@@ -6,13 +6,12 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import { type Changes, type Profile, profiles } from "../../../src/node/gossip/Settings.ts"
 import * as Markdown from "../tables/Markdown.ts"
-import { standard as scenario } from "../../harness/drivers/simulation/Standard.ts"
 import { losslessProfiles } from "../../node/gossip/Profiles.ts"
 import * as Rows from "./Rows.ts"
 import * as Sample from "./Sample.ts"
 
 /** A profile in the standard run. */
-export interface Standard {
+interface Standard {
   readonly profile: Profile
   readonly sample: Sample.SampleWithCopies
 }
@@ -50,28 +49,22 @@ const sizes = [
   { node_count: 500, seeds: 2 }
 ]
 
-/** The profiles at several cluster sizes, including the standard one, as a table. */
-export const bySize = Effect.fnUntraced(function* (standards: ReadonlyArray<Standard>) {
-  const others = yield* Effect.forEach(
+/** The profiles at other cluster sizes than the standard one, as a table. */
+export const bySize = Effect.gen(function* () {
+  const rows = yield* Effect.forEach(
     losslessProfiles.flatMap((profile) => sizes.map((size) => ({ profile, ...size }))),
     Effect.fnUntraced(function* ({ node_count, profile, seeds }) {
       yield* Console.error(`profile ${profile}, ${node_count} nodes`)
-      return { profile, node_count, sample: yield* Sample.takeWithCopies({ profile, seeds, scenario: { node_count } }) }
-    })
-  )
-  const all = [...standards.map((row) => ({ ...row, node_count: scenario.node_count })), ...others]
-  const rows = losslessProfiles.flatMap((name) =>
-    all
-      .filter(({ profile }) => profile === name)
-      .toSorted((a, b) => a.node_count - b.node_count)
-      .map(({ node_count, profile, sample }) => [
+      const sample = yield* Sample.takeWithCopies({ profile, seeds, scenario: { node_count } })
+      return [
         profile,
         String(node_count),
         ...Rows.costsOf(sample),
         Rows.figure(sample.bytes),
         Rows.figure(sample.rmr, 2),
         Rows.verdictOf(sample)
-      ])
+      ]
+    })
   )
   return Markdown.table(["profile", "nodes", ...Rows.costs, "bytes/op", "RMR", Rows.verdict], rows)
 })
@@ -111,26 +104,15 @@ export const exponential = Effect.gen(function* () {
 /** The maximum clock skews to measure, in ms. */
 const skews = [50, 5000]
 
-/** The table of runs with and without clock skew. */
-export const clocks = Effect.fnUntraced(function* (standards: ReadonlyArray<Standard>) {
+/** The table of runs with clock skew. */
+export const clocks = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
-    standards,
-    Effect.fnUntraced(function* ({ profile, sample: right }) {
-      const wrong = yield* Effect.forEach(
-        skews,
-        Effect.fnUntraced(function* (clock_skew) {
-          yield* Console.error(`profile ${profile}, clocks off by ${clock_skew} ms`)
-          return { clock_skew, sample: yield* Sample.take({ profile, scenario: { clock_skew }, seeds: 20 }) }
-        })
-      )
-      return [{ clock_skew: 0, sample: right }, ...wrong].map(({ clock_skew, sample }) => [
-        profile,
-        `±${clock_skew}`,
-        ...Rows.costsOf(sample),
-        Rows.figure(sample.bytes),
-        Rows.verdictOf(sample)
-      ])
+    losslessProfiles.flatMap((profile) => skews.map((clock_skew) => ({ profile, clock_skew }))),
+    Effect.fnUntraced(function* ({ clock_skew, profile }) {
+      yield* Console.error(`profile ${profile}, clocks off by ${clock_skew} ms`)
+      const sample = yield* Sample.take({ profile, scenario: { clock_skew }, seeds: 20 })
+      return [profile, `±${clock_skew}`, ...Rows.costsOf(sample), Rows.figure(sample.bytes), Rows.verdictOf(sample)]
     })
   )
-  return Markdown.table(["profile", "clocks off by ms", ...Rows.costs, "bytes/op", Rows.verdict], rows.flat())
+  return Markdown.table(["profile", "clocks off by ms", ...Rows.costs, "bytes/op", Rows.verdict], rows)
 })

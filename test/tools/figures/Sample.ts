@@ -7,7 +7,6 @@ import { mean } from "../../../src/harness/checker/propagation/Spread.ts"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import { type Changes, type Profile, Settings } from "../../../src/node/api/Settings.ts"
-import type { Provided } from "../../../src/node/runtime/loop/Node.ts"
 import type * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"
@@ -21,19 +20,14 @@ export interface Plan {
   readonly scenario?: Partial<Scenario.Scenario>
   /** The seeds; a number n stands for 1 to n. */
   readonly seeds: number | ReadonlyArray<number>
-  /** The gossip layer. Default: the package's component. */
-  readonly gossip?: Layer.Layer<never, never, Provided | Peers | Settings>
 }
 
 /** Maps each run of a plan through `of`, seed by seed. The full results are not kept, because they can be large. */
-export const measure = <A>(
-  { gossip = Gossip.layerNoDeps, profile, scenario, seeds, settings }: Plan,
-  of: (result: Simulation.Result) => A
-) =>
+export const measure = <A>({ profile, scenario, seeds, settings }: Plan, of: (result: Simulation.Result) => A) =>
   Effect.forEach(typeof seeds === "number" ? Array.from({ length: seeds }, (_, index) => index + 1) : seeds, (seed) =>
     Simulation.simulate({
       scenario: { ...standard, ...scenario, seed },
-      parts: gossip.pipe(Layer.provide([Peers.layer, Settings.layer(settings, profile)]))
+      parts: Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.layer(settings, profile)]))
     }).pipe(Effect.map(of))
   )
 
