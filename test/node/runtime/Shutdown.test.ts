@@ -52,6 +52,8 @@ it.effect.each([
 interface Setup {
   readonly commitMs: number
   readonly peerHasDisk?: boolean
+  /** Whether the transport has `endIncoming`. Default: true. */
+  readonly canEndInput?: boolean
   readonly keeper?: Partial<Journal.Keeper>
   readonly parts?: Parameters<typeof runNode>[1]
   /** A further source of lines, which a program has merged into `incoming`. */
@@ -62,7 +64,7 @@ interface Setup {
 
 /** A node whose commits take `commitMs`, on a transport that can end its input. It reads one line at a time. */
 const startWithInbox = Effect.fnUntraced(function* (setup: Setup) {
-  const { commitMs, keeper, other, parts, peerHasDisk = false, wrap = identity } = setup
+  const { canEndInput = true, commitMs, keeper, other, parts, peerHasDisk = false, wrap = identity } = setup
   const log: Array<string> = []
   const records: Array<Journal.Entry> = []
   let syncedCount = 0
@@ -101,7 +103,7 @@ const startWithInbox = Effect.fnUntraced(function* (setup: Setup) {
   const incoming = Stream.onEnd(Stream.fromPull(Effect.succeed(pull)), ended.open)
   const running = runNode(journal, parts, {
     incoming: other === undefined ? wrap(incoming) : Stream.merge(incoming, other),
-    endIncoming: Effect.andThen(Queue.end(inbox), ended.await),
+    ...(canEndInput && { endIncoming: Effect.andThen(Queue.end(inbox), ended.await) }),
     members: Stream.fromQueue(identities),
     batches: true,
     farewell: 450
@@ -150,6 +152,22 @@ it.effect.each([0, 300, 5000])(
     })
 )
 
+it.effect.each([
+  { commitMs: 0, canEndInput: true },
+  { commitMs: 5000, canEndInput: true },
+  { commitMs: 5000, canEndInput: false }
+])(
+  "among disks, with commits of $commitMs ms, a leaving node answers the write that it stores (endIncoming: $canEndInput)",
+  (setup) =>
+    Effect.gen(function* () {
+      const { isStored, receive, sent, stop } = yield* startWithInbox({ ...setup, peerHasDisk: true })
+      yield* receive({ type: "broadcast", message: "of a client", msg_id: 7 })
+      assert.isAtMost(yield* stop, 500 + 2 * setup.commitMs)
+      assert.isTrue(isStored("of a client"))
+      assert.strictEqual((yield* sent).find(({ in_reply_to }) => in_reply_to === 7)?.body.type, "broadcast_ok")
+    })
+)
+
 it.effect("a leaving node also waits for the commit of a last write that asks for no acknowledgement", () =>
   Effect.gen(function* () {
     const { isStored, stop, write } = yield* startWithInbox({ commitMs: 5000 })
@@ -185,7 +203,6 @@ it.effect.each([0, 5000])(
 )
 
 it.effect.each<Omit<Setup, "commitMs"> & { when: string; stopMs: number }>([
-  { when: "all its peers have disks", peerHasDisk: true, stopMs: 900 },
   { when: "its journal has failed", keeper: { awaitFailed: Effect.void }, stopMs: 900 },
   { when: "its journal fails meanwhile", keeper: { awaitFailed: Effect.sleep(2000) }, stopMs: 2900 },
   { when: "its journal reports no failures", keeper: { awaitFailed: undefined as never }, stopMs: 1350 }
@@ -233,6 +250,26 @@ it.effect("a leaving node stores a backlog of 100 chunks with a few commits, and
   })
 )
 
+it.effect("a leaving node sends the messages of its steps in order, even if a later step's wait for the disk ends first", () =>
+  Effect.gen(function* () {
+    const delaysMs: Array<number> = []
+    const keeper = { synced: Effect.interruptible(Effect.suspend(() => Effect.sleep(delaysMs.shift() ?? 0))) }
+    const { sent, stop, write } = yield* startWithInbox({ commitMs: 0, keeper })
+    const writes = Effect.gen(function* () {
+      yield* Effect.sleep(100)
+      delaysMs.push(200, 100)
+      for (const id of numbered(2)) yield* write(`v${id}`, id)
+    })
+    yield* Effect.forkChild(writes)
+    yield* stop
+    const acks = (yield* sent).filter(({ body }) => body.type === "gossip_ack").map(({ body }) => body["id"])
+    assert.deepStrictEqual(
+      acks.filter((id) => id !== 0),
+      [1, 2]
+    )
+  })
+)
+
 it.effect("a leaving node acknowledges no write, and reads only about 16 MB ahead, while its commit hangs", () =>
   Effect.gen(function* () {
     const keeper = { awaitFailed: Effect.sleep(2000) }
@@ -261,7 +298,7 @@ it.effect.each([
   { commitMs: 300, lineCount: 0 },
   { commitMs: 5000, lineCount: 1 }
 ])(
-  "with commits of $commitMs ms, a node logs $lineCount lines on storing its peers' writes",
+  "with commits of $commitMs ms, a node logs $lineCount lines on storing its last writes",
   ({ commitMs, lineCount }) =>
     Effect.gen(function* () {
       const { log, stop, write } = yield* startWithInbox({ commitMs })

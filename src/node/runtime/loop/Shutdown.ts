@@ -52,9 +52,9 @@ const noticeDelayMs = 1000
 /**
  * Runs `reading` until the input ends. If it is interrupted first, the node drains and then takes its last step, and
  * each of these may take up to `grace`. For a node without a disk, `grace` does not limit the drain: its parts stop
- * draining by themselves once they make no progress. If a peer may have no disk, or a former peer had none, the unread
- * input may hold the only copy of a write. A node with a disk then stores that input before its last step, however long
- * its commits take. A node that fails stops at once, also during the shutdown.
+ * draining by themselves once they make no progress. Before its last step, a node with a disk stores the rest of its
+ * input and answers what it has stored, however long its commits take: clients wait for these answers, and the input
+ * may hold the only copy of a peer's write. A node that fails stops at once, also during the shutdown.
  */
 export const gracefully = Effect.fnUntraced(function* <E>(
   reading: Effect.Effect<void, E>,
@@ -77,19 +77,20 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     Effect.flatMap(Effect.forkDetach(untilFailure(supervise(Effect.asVoid(phase)))), (fiber) =>
       Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
     )
-  const takeLastStep = (reader: Fiber.Fiber<void, E>, limit: Effect.Effect<unknown>) =>
-    Effect.andThen(Fiber.interrupt(reader), runPhase(EndOfInput.finishWithoutTicks(dispatcher), limit))
-  const storeAndFinish = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>, endInput: Effect.Effect<void>) {
-    const notice = Effect.logInfo("shutting down: this node is still storing its peers' writes")
-    yield* Effect.forkScoped(Effect.delay(notice, noticeDelayMs))
+  const finish = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
+    const notice = Effect.logInfo("shutting down: this node is still storing the writes that it has received")
+    if (isDurable) yield* Effect.forkScoped(Effect.delay(notice, noticeDelayMs))
     // It ends when the journal fails, or after `grace` if the journal cannot report a failure.
     const storeDeadline = yield* Effect.forkScoped(journal.awaitFailed ?? Effect.sleep(grace))
     const awaitGrace = RemainingInput.sleepBetweenCommits(grace, journal)
-    const readRest = Effect.raceFirst(Fiber.await(reader), RemainingInput.endAndAwaitIdle(endInput, awaitGrace, state))
-    yield* runPhase(readRest, Fiber.await(storeDeadline))
+    // The reader may hold replies that wait for a commit, and they would be lost with its interruption.
+    const readRest =
+      endIncoming === undefined ? journal.synced : RemainingInput.endAndAwaitIdle(endIncoming, awaitGrace, state)
+    if (isDurable) yield* runPhase(Effect.raceFirst(Fiber.await(reader), readRest), Fiber.await(storeDeadline))
+    yield* Fiber.interrupt(reader)
     // The last step waits for the commit of all that was read. Its messages tell the peers what the disk has.
-    yield* takeLastStep(
-      reader,
+    yield* runPhase(
+      EndOfInput.finishWithoutTicks(dispatcher),
       Effect.raceFirst(awaitGrace, Effect.andThen(Fiber.await(storeDeadline), Effect.sleep(grace)))
     )
   }, Effect.scoped)
@@ -98,10 +99,7 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     const waitsForPeersInMemory = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
     const drainLimit = isDurable ? Effect.sleep(grace) : Fiber.await(reader)
     yield* runPhase(drain(waitsForPeersInMemory ? beganMs + lingerMs : -Infinity), drainLimit)
-    const mustStoreRemainingInput =
-      waitsForPeersInMemory || (isDurable && (yield* Ref.get(state)).hasHadPeerInMemory === true)
-    if (mustStoreRemainingInput && endIncoming !== undefined) yield* storeAndFinish(reader, endIncoming)
-    else yield* takeLastStep(reader, Effect.sleep(grace))
+    yield* finish(reader)
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)

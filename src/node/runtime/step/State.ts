@@ -130,12 +130,6 @@ export interface State {
    * @since 0.13.0
    */
   readonly hasHadPeer?: boolean
-  /**
-   * Whether this process has had a peer without a disk. The unread input may then hold the only copy of a write.
-   *
-   * @since 0.13.0
-   */
-  readonly hasHadPeerInMemory?: boolean
 }
 
 /**
@@ -161,8 +155,7 @@ export const initial: State = {
   availability: undefined,
   initialSync: undefined,
   earlyReads: undefined,
-  hasHadPeer: false,
-  hasHadPeerInMemory: false
+  hasHadPeer: false
 }
 
 /** New values for some fields of a state. No field can be reset to undefined. */

@@ -28,7 +28,6 @@ import * as Output from "../contract/Output.ts"
 import type { Ended, Env, Outcome, Part, Resolved, Stepped, Tick } from "../contract/Registry.ts"
 import type { RequestError } from "../contract/RequestError.ts"
 import type { Slices } from "../contract/Slices.ts"
-import { peersOf } from "../transport/Identity.ts"
 import type { Identity, State, Waiter } from "./State.ts"
 import { Draft, type PerStepRecords, type Task, type Turn, wantsNoError } from "./Turn.ts"
 import * as UnhandledErrors from "./UnhandledErrors.ts"
@@ -369,7 +368,6 @@ const onMembers = (next: Draft, input: Members, env: StepEnv): void => {
   state.awake = awakeSince(state) ?? env.now
   state.identity = identity
   state.hasHadPeer ||= identity.link !== undefined && identity.nodes.length > 1
-  state.hasHadPeerInMemory ||= peersOf(identity).some(({ isDurable }) => isDurable === false)
   notifyComponents(next, input, env)
 }
 

@@ -108,16 +108,16 @@ export class Transport extends Context.Service<
     /**
      * The grace period of a shutdown. An interrupted node first hands its writes to peers (it drains), and then sends
      * its last messages. Each of the two phases may take this long, except that the drain of a node without a journal
-     * has no time limit. The node waits for the drain only if the updates in `members` have a `link`.
+     * has no time limit, and that the second phase also waits for the journal's commits. The node waits for the drain
+     * only if the updates in `members` have a `link`.
      *
      * Default: none; the node stops as if it had been killed.
      */
     readonly farewell?: Duration.Input
     /**
      * Ends `incoming` after the peers' lines that have arrived so far, and waits until the stream has been read to that
-     * end. A node with a journal runs it after its drain if a peer may have no disk, or a former peer had none. It
-     * stores these lines even if that outlasts `farewell`, but gives up if its disk is idle and no line comes for twice
-     * `farewell`. Default: the node drops unread lines.
+     * end. A node with a journal runs it after its drain. It stores these lines even if that outlasts `farewell`, but
+     * gives up if its disk is idle and no line comes for twice `farewell`. Default: the node drops unread lines.
      *
      * @since 0.12.0
      */
