@@ -69,7 +69,7 @@ describe("the manual of backups", () => {
   )
 })
 
-it.live("list and read at a node that has lost its peer print all that it has, and exit with 3", () =>
+it.live("at a node that has lost its peer, the commands show what it has, and exit with 3 for what it may lack", () =>
   live(
     Effect.gen(function* () {
       const { url } = yield* server()
@@ -82,12 +82,18 @@ it.live("list and read at a node that has lost its peer print all that it has, a
       yield* requests.add(7, "m1")
       yield* peer.kill
       yield* requests.joined("m1", "m1")
+      const file = `${yield* emptyFolder}/keys.jsonl`
+      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, '{"key": "other", "value": 2}'))
       const overHttp = (...args: ReadonlyArray<string>) => ask(`http://127.0.0.1:${port}`, args)
       const overNats = (command: string, ...args: ReadonlyArray<string>) => run(url, command, ...args)
       for (const command of [overHttp, overNats]) {
         assert.deepInclude(yield* command("list", "--keys"), { exitCode: 3, stdout: "k\n" })
         assert.deepInclude(yield* command("read"), { exitCode: 3, stdout: "7\n" })
         assert.deepInclude(yield* command("get", "k"), { exitCode: 0, stdout: "1\n" })
+        assert.strictEqual((yield* command("import", "--keep-existing", file)).exitCode, 3)
+        assert.strictEqual((yield* command("get", "other")).exitCode, 3)
+        assert.strictEqual((yield* command("remove", "other")).exitCode, 3)
+        assert.strictEqual((yield* command("remove", "--prefix", "other")).exitCode, 3)
       }
       const { exitCode, stderr, stdout } = yield* overHttp("list")
       assert.deepStrictEqual([exitCode, JSON.parse(stdout).key], [3, "k"])

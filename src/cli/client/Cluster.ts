@@ -6,7 +6,7 @@ import * as Logger from "effect/Logger"
 import * as Predicate from "effect/Predicate"
 import * as Flag from "effect/cli/Flag"
 import * as Terminal from "../../harness/report/Terminal.ts"
-import type { Client, Failure } from "../../service/client/Client.ts"
+import { type Client, type Failure, NotCurrent } from "../../service/client/Client.ts"
 import * as HttpClient from "../../service/client/http/HttpClient.ts"
 import * as NatsClient from "../../service/client/nats/NatsClient.ts"
 import { givenOrVariable } from "../../service/nats/Options.ts"
@@ -86,7 +86,8 @@ const connect = Effect.fnUntraced(function* (options: Options) {
 const toProcessError = (error: Failure) => {
   const fields = { message: Terminal.line(error.message) }
   if (error instanceof Process.UsageError) return new Process.UsageError(fields)
-  return error instanceof Process.NoResult ? new Process.NoResult(fields) : new Process.Failed(fields)
+  const hasNoResult = error instanceof Process.NoResult || error instanceof NotCurrent
+  return hasNoResult ? new Process.NoResult(fields) : new Process.Failed(fields)
 }
 
 const escaping = (logger: Logger.Logger<unknown, unknown>) =>

@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import * as Command from "effect/cli/Command"
 import * as Words from "../../node/text/Words.ts"
+import * as Absence from "../client/Absence.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Input from "../client/Input.ts"
 import * as Output from "../client/Output.ts"
@@ -27,15 +28,16 @@ export const get = Command.make(
     if (isRaw && withConflicts) {
       return yield* Process.usage("--raw: prints one value; leave out either it or --conflicts")
     }
-    const { entries, omitted } = yield* Cluster.withClient(options, (client) => client.get(key)).pipe(
+    const { entries, isCurrent, omitted } = yield* Cluster.withClient(options, (client) => client.get(key)).pipe(
       Effect.catchTag("Failed", ({ message }) => new Process.NoResult({ message }))
     )
     const [entry] = entries
     const advice = "too large for a NATS message; --url reads it at a node's HTTP port"
     if (entry === undefined) {
-      return yield* omitted > 0
-        ? new Process.NoResult({ message: `the value of ${Output.json(key)} is ${advice}` })
-        : new Process.Failed({ message: `there is no key ${Output.json(key)}` })
+      if (omitted > 0) return yield* new Process.NoResult({ message: `the value of ${Output.json(key)} is ${advice}` })
+      return yield* isCurrent
+        ? new Process.Failed({ message: `there is no key ${Output.json(key)}` })
+        : Absence.unproven(key)
     }
     if (isRaw && typeof entry.value === "string") {
       // A text that ends with a line feed gets no second one, so that a file comes back as it was.

@@ -156,20 +156,33 @@ const putSorted = Effect.fnUntraced(function* (puts: Puts, entries: ReadonlyArra
   return outcomes
 })
 
+const staleListing = new Process.NoResult({
+  message:
+    "--keep-existing: the node is not current, so it may lack keys that exist; nothing was written: " +
+    "try again later, or at another node"
+})
+
+/** The keys that exist. It fails at a stale page, because the import would overwrite the keys that the page lacks. */
+const listExisting = Effect.fnUntraced(function* (client: Client, prefix: string, salt: string) {
+  const existing = new Fingerprints(salt)
+  yield* client.list(prefix).pipe(
+    Stream.tap(({ isCurrent }) => (isCurrent ? Effect.void : Effect.fail(staleListing))),
+    Stream.runForEach(({ entries, tooLarge }) =>
+      Effect.sync(() => [...entries.map(({ key }) => key), ...tooLarge].forEach((key) => existing.add(key)))
+    )
+  )
+  return existing
+})
+
 const importFile = Effect.fnUntraced(function* (client: Client, options: Options) {
   const { keepsExisting, template, ttlMs } = options
   const input = yield* openInput(options, client.limit)
   let unsent = yield* check(input, options)
   // The two sets keep a fingerprint of each distinct key, so they grow with the map, and not with the input's size.
   const salt = String(yield* Random.next)
-  const existing = new Fingerprints(salt)
   const written = new Fingerprints(salt)
-  if (keepsExisting) {
-    yield* Stream.runForEach(client.list(template?.prefix ?? ""), ({ entries, tooLarge }) =>
-      Effect.sync(() => [...entries.map(({ key }) => key), ...tooLarge].forEach((key) => existing.add(key)))
-    )
-  }
-  const selection = new Selection(keepsExisting ? existing : undefined)
+  const existing = keepsExisting ? yield* listExisting(client, template?.prefix ?? "", salt) : undefined
+  const selection = new Selection(existing)
   const refused = new Notes()
   const puts = yield* client.beginPuts
   const unanswered: Array<string> = []
@@ -243,7 +256,10 @@ export const importKeys = Command.make(
       "With --value, stores 198.51.100.7/24 as the network 198.51.100.0/24, where it would be an invalid line"
     ),
     ttlMs: TtlFlag.make("The time to live of the keys that have none of their own"),
-    keepsExisting: Cluster.toggle("keep-existing", "Sets only the keys that are not there when the import begins"),
+    keepsExisting: Cluster.toggle(
+      "keep-existing",
+      "Sets only the keys that are not there when the import begins, which needs a current node"
+    ),
     skipsInvalid: Cluster.toggle(
       "skip-invalid",
       "With --value, imports the good lines and reports the others, unless most are bad"

@@ -34,7 +34,8 @@ const withHiddenEntries = Effect.fnUntraced(function* (client: Client, page: Pag
   return {
     ...page,
     entries: page.entries.flatMap((entry) => [entry, hiddenByKey.get(entry.key) ?? []].flat()),
-    tooLarge: [...page.tooLarge, ...unknown]
+    tooLarge: [...page.tooLarge, ...unknown],
+    isCurrent: page.isCurrent && lookups.every(({ isCurrent }) => isCurrent)
   }
 })
 
@@ -72,16 +73,19 @@ export const list = Command.make(
     if (argument !== undefined && flag !== undefined) {
       return yield* Process.usage("--prefix: is the same as PREFIX; leave out one of the two")
     }
-    const print = (client: Client, pages: Stream.Stream<Page, Failure>) => {
+    const print = (pages: Stream.Stream<Page, Failure>) => {
       if (keysOnly && !countOnly) return Output.print(Stream.map(pages, keysOf), Output.key)
-      if (!countOnly) return printEntries(Stream.mapEffect(pages, (page) => withHiddenEntries(client, page)))
+      if (!countOnly) return printEntries(pages)
       return Effect.flatMap(Stream.runSum(Stream.map(pages, (page) => keysOf(page).length)), (count) =>
         Console.log(`${count}`)
       )
     }
-    yield* Cluster.withClient(options, (client) =>
-      Listing.requireCurrent(client.list(argument ?? flag ?? ""), (pages) => print(client, pages))
-    )
+    yield* Cluster.withClient(options, (client) => {
+      const pages = client.list(argument ?? flag ?? "")
+      const complete =
+        keysOnly || countOnly ? pages : Stream.mapEffect(pages, (page) => withHiddenEntries(client, page))
+      return Listing.requireCurrent(complete, print)
+    })
   })
 ).pipe(
   Command.withDescription(

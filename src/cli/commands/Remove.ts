@@ -9,6 +9,7 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Words from "../../node/text/Words.ts"
 import type { Client } from "../../service/client/Client.ts"
+import * as Absence from "../client/Absence.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Input from "../client/Input.ts"
 import * as Output from "../client/Output.ts"
@@ -16,26 +17,33 @@ import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
 const removeKey = Effect.fnUntraced(function* (client: Client, key: string) {
-  const { owners, wasThere } = yield* client.remove(key)
+  const { isCurrent, owners, wasThere } = yield* client.remove(key)
   if (owners.length > 0) {
     return yield* new Process.Failed({
       message: `${Output.json(key)} stays: it is announced by ${Words.shortList(owners)}, and goes when it is withdrawn there or that process ends`
     })
   }
-  if (!wasThere) yield* Output.note(`there is no key ${Output.json(key)}`)
+  if (wasThere) return
+  if (!isCurrent) return yield* Absence.unproven(key)
+  yield* Output.note(`there is no key ${Output.json(key)}`)
 })
 
 const removePrefix = Effect.fnUntraced(function* (client: Client, prefix: string) {
-  const count = yield* client.removePrefix(prefix)
+  const { count, isCurrent } = yield* client.removePrefix(prefix)
   yield* Console.log(`removed ${count} ${count === 1 ? "key" : "keys"}`)
   const announced = yield* client.list(prefix).pipe(
     Stream.flatMap(({ entries }) => Stream.fromIterable(entries.filter(({ node }) => node !== undefined))),
     Stream.map(({ key }) => Output.json(key)),
     Stream.runCollect
   )
-  if (announced.length === 0) return
-  return yield* new Process.Failed({
-    message: `announced keys stay until they are withdrawn or their process ends: ${Words.shortList(announced)}`
+  if (announced.length > 0) {
+    return yield* new Process.Failed({
+      message: `announced keys stay until they are withdrawn or their process ends: ${Words.shortList(announced)}`
+    })
+  }
+  if (isCurrent) return
+  return yield* new Process.NoResult({
+    message: "no node that was asked is current, so further keys with this prefix may exist: run it again later"
   })
 })
 
@@ -62,7 +70,7 @@ const named = <const Name extends string>(name: Name) =>
     })
   ).pipe(
     Command.withDescription(
-      "Removes a key of the map, or with --prefix all keys that begin with it. A missing key is not an error. Aliases: del, delete, rm."
+      "Removes a key of the map, or with --prefix all keys that begin with it. A missing key is not an error, but the exit code is 3 if no current node could say which keys exist. Aliases: del, delete, rm."
     )
   )
 

@@ -23,6 +23,9 @@ export interface Failure {
  */
 export class ClientError extends Data.TaggedError("ClientError")<{ readonly message: string }> {}
 
+/** Only nodes that are not up to date have answered, so the command cannot tell which keys exist. */
+export class NotCurrent extends Data.TaggedError("NotCurrent")<{ readonly message: string }> {}
+
 /** The reply to `gossip_status`. */
 export type Status = typeof GossipStatusOk.Type
 
@@ -40,6 +43,8 @@ export interface Lookup {
   readonly entries: ReadonlyArray<Entry>
   /** How many entries did not fit into the reply. If `entries` is empty, this counts the winning entry. */
   readonly omitted: number
+  /** Whether the node was up to date. If it was not, a key without entries may exist at another node. */
+  readonly isCurrent: boolean
 }
 
 /** A part of a list. */
@@ -71,6 +76,15 @@ export interface Removal {
   readonly wasThere: boolean
   /** The nodes that announce the key. Their values stay. */
   readonly owners: ReadonlyArray<string>
+  /** Whether one of the nodes that were asked was up to date. If none was, a key that was not there may still exist. */
+  readonly isCurrent: boolean
+}
+
+/** The result of removing the keys with a prefix. */
+export interface PrefixRemoval {
+  readonly count: number
+  /** Whether one of the nodes that were asked was up to date. If none was, further keys may exist. */
+  readonly isCurrent: boolean
 }
 
 /** What became of one write among many. After one that is `Unanswered`, later ones may not have been sent. */
@@ -100,6 +114,7 @@ export interface Client {
   /** The values of the set, and then new values. The stream survives a node's failure, but may then repeat values. */
   readonly watchValues: Stream.Stream<ReadonlyArray<Value>, Failure>
 
+  /** If its node lacks the key and is not up to date, it prefers a node that is. */
   readonly get: (key: string) => Effect.Effect<Lookup, Failure>
   /** The keys with a prefix, in at least one page. It prefers a node that is up to date. */
   readonly list: (prefix: string) => Stream.Stream<Page, Failure>
@@ -108,8 +123,8 @@ export interface Client {
   readonly put: (write: Write) => Effect.Effect<void, Failure>
   readonly beginPuts: Effect.Effect<Puts, Failure>
   readonly remove: (key: string) => Effect.Effect<Removal, Failure>
-  /** Removes the keys with a prefix, and returns how many there were. Announced values stay. */
-  readonly removePrefix: (prefix: string) => Effect.Effect<number, Failure>
+  /** Removes the keys with a prefix. Announced values stay. */
+  readonly removePrefix: (prefix: string) => Effect.Effect<PrefixRemoval, Failure>
 }
 
 /** The outcome of a write that the node has acknowledged. */

@@ -48,6 +48,51 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
+  it.live.each([
+    { args: ["get", "k"], exitCodes: [1, 3] },
+    { args: ["remove", "k"], exitCodes: [0, 3] },
+    { args: ["remove", "--prefix", "k"], exitCodes: [0, 3] },
+    { args: ["import", "--keep-existing", "-"], exitCodes: [0, 3] }
+  ])("$args exits with $exitCodes at a current and at a stale node that lack the key", ({ args, exitCodes }) =>
+    live(
+      Effect.gen(function* () {
+        const port = yield* freePort
+        let isCurrent = true
+        let staleWrites = 0
+        const empty = createServer(({ method, url = "" }, response) => {
+          staleWrites += Number(method === "POST" && !isCurrent)
+          response.writeHead(url.endsWith("/k") ? 404 : 200, { "gossip-current": `${isCurrent}` })
+          response.end('{"node":"n","members":["n"],"entries":[],"removed":0,"refused":[]}')
+        }).listen(port, "127.0.0.1")
+        yield* Effect.addFinalizer(() => Effect.sync(() => empty.close().closeAllConnections()))
+        const command = ask(`http://127.0.0.1:${port}`, args, { input: jsonLines({ key: "k", value: 1 }) })
+        const atCurrent = yield* command
+        isCurrent = false
+        const atStale = yield* command
+        assert.deepStrictEqual([atCurrent.exitCode, atStale.exitCode], exitCodes)
+        assert.strictEqual(staleWrites, 0)
+      })
+    )
+  )
+
+  it.live("list exits with 3 if the node is stale when it looks for the value that an announced key hides", () =>
+    live(
+      Effect.gen(function* () {
+        const port = yield* freePort
+        const entries = [{ key: "k", value: 1, version: "v", node: "n" }]
+        const node = createServer(({ url = "" }, response) => {
+          response.writeHead(200, { "gossip-current": `${!url.startsWith("/v1/entries")}` })
+          response.end(JSON.stringify({ node: "n", members: ["n"], entries }))
+        }).listen(port, "127.0.0.1")
+        yield* Effect.addFinalizer(() => Effect.sync(() => node.close().closeAllConnections()))
+        assert.deepInclude(yield* ask(`http://127.0.0.1:${port}`, ["list"]), {
+          exitCode: 3,
+          stdout: jsonLines(...entries)
+        })
+      })
+    )
+  )
+
   it.live(
     "get without the required token names --http-token-file, and exits with 3, not with the 1 of a missing key",
     () =>

@@ -14,8 +14,11 @@ import { limits } from "../../http/Limits.ts"
 import { Entry } from "../../map/Messages.ts"
 import {
   type Client,
+  type Lookup,
   makeStaleWarning,
+  NotCurrent,
   type Page,
+  type PrefixRemoval,
   type Removal,
   type Status,
   type ValuePage,
@@ -49,10 +52,16 @@ const getStatus = (requests: Requests.Requests): Effect.Effect<Status, HttpError
     ...status
   }))
 
-const getEntries = (requests: Requests.Requests, key: string) =>
-  requests.json(Entries, { method: "GET", path: `/v1/entries/${encodeURIComponent(key)}` }).pipe(
-    Effect.map(({ entries }) => entries),
-    Effect.catchIf(hasStatus(404), () => Effect.succeed([]))
+const get = ({ decode, send }: Requests.Requests, key: string): Effect.Effect<Lookup, HttpError> =>
+  send({ method: "GET", path: `/v1/entries/${encodeURIComponent(key)}` }).pipe(
+    Effect.flatMap(({ headers, text }) =>
+      Effect.map(decode(Entries, text), ({ entries }) => ({
+        entries,
+        omitted: 0,
+        isCurrent: Requests.isCurrent(headers)
+      }))
+    ),
+    Effect.catchIf(hasStatus(404), ({ isCurrent = true }) => Effect.succeed({ entries: [], omitted: 0, isCurrent }))
   )
 
 const list = ({ decode, send }: Requests.Requests, prefix: string) =>
@@ -75,25 +84,33 @@ const removeKey = ({ send }: Requests.Requests, key: string): Effect.Effect<bool
     Effect.catchIf(hasStatus(404, 409), () => Effect.succeed(false))
   )
 
+/** For the read before a removal. A node in its initial sync answers it with 503, and would remove nothing. */
+const orNotCurrent = <A>(read: Effect.Effect<A, HttpError>): Effect.Effect<A, HttpError | NotCurrent> =>
+  Effect.mapError(read, (error) =>
+    error.status === 503 && error.isCurrent === false ? new NotCurrent({ message: error.message }) : error
+  )
+
 const remove = Effect.fnUntraced(function* (
   requests: Requests.Requests,
   key: string
-): Effect.fn.Return<Removal, HttpError> {
-  // The read comes first: it fails at a node that has not caught up, which would remove nothing.
-  const owners = (yield* getEntries(requests, key)).flatMap(({ node }) => node ?? [])
-  return { wasThere: yield* removeKey(requests, key), owners }
+): Effect.fn.Return<Removal, HttpError | NotCurrent> {
+  const { entries, isCurrent } = yield* orNotCurrent(get(requests, key))
+  return { wasThere: yield* removeKey(requests, key), owners: entries.flatMap(({ node }) => node ?? []), isCurrent }
 })
 
-const removePrefix = (requests: Requests.Requests, prefix: string): Effect.Effect<number, HttpError> => {
+const removePrefix = Effect.fnUntraced(function* (
+  { decode, send }: Requests.Requests,
+  prefix: string
+): Effect.fn.Return<PrefixRemoval, HttpError | NotCurrent> {
+  // Only a read is retried after a 503, and its failure means that no key was removed.
+  yield* orNotCurrent(send({ method: "GET", path: "/v1/keys", query: { prefix, limit: 1 } }))
   const query = { prefix, all: prefix === "" ? "true" : undefined }
-  // A node in its initial sync answers 503. Only a read is retried then, and its failure means that no key was removed.
-  return requests.send({ method: "GET", path: "/v1/keys", query: { prefix, limit: 1 } }).pipe(
-    Effect.andThen(
-      orIndeterminate(requests.json(Removed, { method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" }))
-    ),
-    Effect.map(({ removed }) => removed)
+  const { headers, text } = yield* orIndeterminate(
+    send({ method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" })
   )
-}
+  const { removed } = yield* orIndeterminate(decode(Removed, text))
+  return { count: removed, isCurrent: Requests.isCurrent(headers) }
+})
 
 /**
  * Connects until the scope closes. It first checks that the server is a node, because the 404 of any other web server
@@ -132,7 +149,7 @@ export const connect = Effect.fnUntraced(function* (
       ])
     ),
     watchValues: Watch.values(requests),
-    get: (key) => Effect.map(getEntries(requests, key), (entries) => ({ entries, omitted: 0 })),
+    get: (key) => get(requests, key),
     list: (prefix) => list(requests, prefix),
     watch: (prefix) => Watch.changes(requests, warnIfStale, prefix),
     put: (write) => orIndeterminate(put(write)),

@@ -25,6 +25,8 @@ export class HttpError extends Data.TaggedError("HttpError")<{
   readonly status?: number
   /** Whether the request had no effect, and may succeed later. */
   readonly isTransient?: boolean
+  /** Whether the response is from a node that is up to date; undefined if there was none. */
+  readonly isCurrent?: boolean
 }> {}
 
 /** Whether a request has failed with one of these statuses. */
@@ -140,7 +142,12 @@ export const make = Effect.fnUntraced(function* (
       status === 401 ? `it ${token === undefined ? "wants a" : "refuses the"} token (--http-token-file)` : detail
     // A 503 from a proxy, or from a node that stops midway, does not prove that a write had no effect.
     const isTransient = status === 503 && method === "GET"
-    return new HttpError({ message: `${name} answers ${status}: ${reason}`, status, isTransient })
+    return new HttpError({
+      message: `${name} answers ${status}: ${reason}`,
+      status,
+      isTransient,
+      isCurrent: isCurrent(response.headers)
+    })
   }
 
   /** Sends a request, which is aborted with the scope unless its response has been read. */

@@ -24,25 +24,28 @@ const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): 
       }))
     : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], unanswered: [], errors: [] }))
 
-const toLookup = ({ conflicts, entry, omitted = 0, too_large = [] }: typeof GetOk.Type): Lookup =>
-  entry === null ? { entries: [], omitted: too_large.length } : { entries: [entry, ...conflicts], omitted }
+const toLookup = ({ conflicts, current, entry, omitted = 0, too_large = [] }: typeof GetOk.Type): Lookup =>
+  entry === null
+    ? { entries: [], omitted: too_large.length, isCurrent: current }
+    : { entries: [entry, ...conflicts], omitted, isCurrent: current }
 
 /** `get` and `list` share their node, so that a key of a listing is looked up where it was listed. */
 const makeReads = (requests: Requests.Requests, given: string | undefined): Pick<Client, "get" | "list"> => {
-  const { read, readCurrent } = Nodes.reader(requests, given)
+  const read = Nodes.reader(requests, given)
   return {
     get: (key) =>
       Effect.map(
-        read((node, isFollowUp) => Nodes.get(requests, node, { key }, isFollowUp)),
+        read(
+          (node, isFollowUp) => Nodes.get(requests, node, { key }, isFollowUp),
+          ({ entry }) => entry !== null
+        ),
         toLookup
       ),
     // Keys are sorted the same way on all nodes, so paging can fail over to any of them.
     list: (prefix) =>
       Stream.paginate<string | undefined, Page, Nodes.Failure>(undefined, (after) =>
         Effect.map(
-          readCurrent((node, isFollowUp) =>
-            Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)
-          ),
+          read((node, isFollowUp) => Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)),
           ({ current, entries, next, too_large = [] }) => [
             [{ entries, tooLarge: too_large, isCurrent: current }],
             Option.fromUndefinedOr(next)

@@ -3,7 +3,7 @@
  * node that has no map.
  */
 import * as Effect from "effect/Effect"
-import { constTrue, constUndefined } from "effect/Function"
+import { constFalse, constTrue, constUndefined } from "effect/Function"
 import * as Random from "effect/Random"
 import * as Schedule from "effect/Schedule"
 import { GossipStatusOk } from "../../../node/api/Status.ts"
@@ -191,18 +191,22 @@ export const findCurrent = (
   )
 }
 
+/** Like {@link findCurrent}, for a node that has a map. */
+export const findCurrentMap = (requests: Requests, given: string | undefined): Effect.Effect<string | undefined> =>
+  findCurrent(requests, given, ({ map }) => map !== undefined)
+
 const maxRetries = 2
 
 /** A read at one node. */
 type Read<A> = (node: string, isFollowUp: boolean) => Effect.Effect<A, Failure>
 
-/** The reads of one command. They go to one node, and fail over to another unless the user named the node. */
-export interface Reader {
-  /** Takes the node's answer, even if it is stale. */
-  readonly read: <A extends Notes>(read: Read<A>) => Effect.Effect<A, Failure>
-  /** After a stale answer, reads again at an up-to-date node. Once it has found none, it takes stale answers. */
-  readonly readCurrent: <A extends Notes>(read: Read<A>) => Effect.Effect<A, Failure>
-}
+/**
+ * Reads for one command. Its reads go to one node, and fail over to another unless the user named the node.
+ *
+ * After a stale answer, it reads again at an up-to-date node, unless `isEnough` accepts that answer. Once it has found
+ * no such node, it takes stale answers.
+ */
+export type Reader = <A extends Notes>(read: Read<A>, isEnough?: (answer: A) => boolean) => Effect.Effect<A, Failure>
 
 /** Makes the reader of a command. */
 export const reader = (requests: Requests, given: string | undefined): Reader => {
@@ -220,21 +224,18 @@ export const reader = (requests: Requests, given: string | undefined): Reader =>
     }
   })
   const readAtCurrentNode = Effect.fnUntraced(function* <A>(read: Read<A>) {
-    const current = yield* findCurrent(requests, given, ({ map }) => map !== undefined)
+    const current = yield* findCurrentMap(requests, given)
     if (current === undefined) return undefined
     node = current
     return yield* readWithFailover(read)
   })
   const accept = <A extends Notes>({ answer, name }: { readonly name: string; readonly answer: A }) =>
     Effect.as(warnIfStale(name, answer), answer)
-  return {
-    read: (read) => Effect.flatMap(readWithFailover(read), accept),
-    readCurrent: Effect.fnUntraced(function* (read) {
-      const first = yield* readWithFailover(read)
-      if (first.answer.current || takesStale) return yield* accept(first)
-      const best = (yield* readAtCurrentNode(read)) ?? first
-      takesStale = !best.answer.current
-      return yield* accept(best)
-    })
-  }
+  return Effect.fnUntraced(function* (read, isEnough = constFalse) {
+    const first = yield* readWithFailover(read)
+    if (first.answer.current || takesStale || isEnough(first.answer)) return yield* accept(first)
+    const best = (yield* readAtCurrentNode(read)) ?? first
+    takesStale = !best.answer.current
+    return yield* accept(best)
+  })
 }

@@ -45,8 +45,10 @@ type Position =
       readonly previous: { readonly after: string; readonly cursor: string } | undefined
       /** Whether the log has lost changes of these keys, so that another list must follow. */
       readonly hasGap: boolean
+      /** Whether a page came while the node was not up to date. Another list must follow once the node is. */
+      readonly wasStale: boolean
     }
-  | { readonly _tag: "Following"; readonly cursor: string }
+  | { readonly _tag: "Following"; readonly cursor: string; readonly wasStale: boolean }
 
 type WatchStep = readonly [changes: ReadonlyArray<Change>, next: Option.Option<Position>]
 
@@ -70,7 +72,7 @@ const readLog = Effect.fnUntraced(function* (session: Session, from: string, unt
 
 const listPage = Effect.fnUntraced(function* (
   session: Session,
-  { hasGap, previous }: Extract<Position, { _tag: "Listing" }>
+  { hasGap, previous, wasStale }: Extract<Position, { _tag: "Listing" }>
 ): Effect.fn.Return<WatchStep, Nodes.Failure> {
   const { requests, node, prefix, shown } = session
   const after = previous?.after
@@ -95,23 +97,22 @@ const listPage = Effect.fnUntraced(function* (
   const keys = new Set([...entries.keys(), ...(page.too_large ?? [])])
   const found = [
     ...earlier,
-    ...shown.retain({ after, last: page.next }, keys, atMs),
+    // A node that is not up to date may lack keys that exist.
+    ...(page.current ? shown.retain({ after, last: page.next }, keys, atMs) : []),
     ...[...entries.values()].filter((put) => shown.apply(put, atMs))
   ]
   // After a gap, finish the list first: if it restarted, a slow reader of a busy map would never get the last keys.
-  const rest = { cursor: log?.cursor ?? page.cursor, hasGap: hasGap || log === undefined }
+  const cursor = log?.cursor ?? page.cursor
+  const flaws = { hasGap: hasGap || log === undefined, wasStale: wasStale || !page.current }
   if (page.next !== undefined) {
-    return [
-      found,
-      Option.some({ _tag: "Listing", previous: { after: page.next, cursor: rest.cursor }, hasGap: rest.hasGap })
-    ]
+    return [found, Option.some({ _tag: "Listing", previous: { after: page.next, cursor }, ...flaws })]
   }
-  return [found, rest.hasGap ? Option.none() : Option.some({ _tag: "Following", cursor: rest.cursor })]
+  return [found, flaws.hasGap ? Option.none() : Option.some({ _tag: "Following", cursor, wasStale: flaws.wasStale })]
 })
 
 const poll = Effect.fnUntraced(function* (
   session: Session,
-  cursor: string
+  { cursor, wasStale }: Extract<Position, { _tag: "Following" }>
 ): Effect.fn.Return<WatchStep, Nodes.Failure> {
   const { requests, node, prefix, shown } = session
   const reply = yield* LongPoll.paced(
@@ -122,16 +123,18 @@ const poll = Effect.fnUntraced(function* (
   const atMs = yield* monotonicMs
   return [
     reply.changes.filter((change) => shown.apply(change, atMs)),
-    reply.cursor === null ? Option.none() : Option.some({ _tag: "Following", cursor: reply.cursor })
+    reply.cursor === null || (wasStale && reply.current)
+      ? Option.none()
+      : Option.some({ _tag: "Following", cursor: reply.cursor, wasStale })
   ]
 })
 
-const start: Position = { _tag: "Listing", previous: undefined, hasGap: false }
+const start: Position = { _tag: "Listing", previous: undefined, hasGap: false, wasStale: false }
 
 /** The changes at one node. It ends when the keys must be listed again. */
 const follow = (session: Session): Stream.Stream<ReadonlyArray<Change>, Nodes.Failure> =>
   Stream.paginate<Position, ReadonlyArray<Change>, Nodes.Failure>(start, (position) =>
-    Effect.mapBoth(position._tag === "Listing" ? listPage(session, position) : poll(session, position.cursor), {
+    Effect.mapBoth(position._tag === "Listing" ? listPage(session, position) : poll(session, position), {
       onSuccess: ([found, next]) => [[found], next],
       onFailure: Nodes.explain(session.node)
     })
@@ -144,7 +147,7 @@ const isNodeReady = ({ ask }: Requests, node: string) =>
     Effect.catchTag("NotSupported", () => Effect.succeed(true))
   )
 
-/** Picks a node that is ready. At any other node, keys that it has not pulled yet would be reported as removed. */
+/** Picks a node that is ready. Any other node may be far behind, and show old values. */
 const pick = Effect.fnUntraced(function* (requests: Requests, wanted: string | undefined) {
   if (wanted !== undefined && (yield* isNodeReady(requests, wanted))) return wanted
   const [node] = wanted === undefined ? (yield* Nodes.findSome(requests)).ready : []

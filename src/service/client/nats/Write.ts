@@ -16,7 +16,16 @@ import * as Words from "../../../node/text/Words.ts"
 import { type GetOk, limits, PutOk, RemoveOk, RemovePrefixOk } from "../../map/Messages.ts"
 import { NoResponders, PublishDenied } from "../../nats/NatsError.ts"
 import type { Requests } from "../../nats/Requests.ts"
-import { bytesOfWrite, ClientError, type Puts, type Removal, type Write, writeAll } from "../Client.ts"
+import {
+  bytesOfWrite,
+  ClientError,
+  NotCurrent,
+  type PrefixRemoval,
+  type Puts,
+  type Removal,
+  type Write,
+  writeAll
+} from "../Client.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as Nodes from "./Nodes.ts"
 
@@ -213,7 +222,26 @@ export const beginPuts = Effect.fnUntraced(function* (requests: Requests, given:
 const readAtAnySynced = <A>(
   nodes: ReadonlyArray<string>,
   read: (node: string) => Effect.Effect<A, Nodes.Failure>
-): Effect.Effect<A, Nodes.Failure> => Effect.raceAll(nodes.map((node) => Nodes.awaitInitialSync(read(node))))
+): Effect.Effect<A, Nodes.Failure | NotCurrent> =>
+  Effect.mapError(Effect.raceAll(nodes.map((node) => Nodes.awaitInitialSync(read(node)))), (error) =>
+    Nodes.isInInitialSync(error) ? new NotCurrent({ message: error.message }) : error
+  )
+
+/**
+ * Runs an attempt again if its result is not conclusive, and a node is up to date by now. It waits for nodes that have
+ * just started.
+ */
+const retryOnceCurrent = Effect.fnUntraced(function* <A, E>(
+  { given, nodes, requests }: Session,
+  attempt: Effect.Effect<A, E>,
+  isConclusive: (result: A) => boolean
+) {
+  const first = yield* attempt
+  const current = isConclusive(first) ? undefined : yield* Nodes.findCurrentMap(requests, given)
+  if (current === undefined) return first
+  nodes.add(current)
+  return yield* attempt
+})
 
 /** Whether all nodes that have answered a read with `partial` may be in their initial sync. */
 const mayAllBePartial = (answers: ReadonlyArray<Nodes.Notes>): boolean =>
@@ -246,7 +274,8 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   // A node in its initial sync refuses to remove nothing. But another node has confirmed that there is nothing.
   const isNowhere = held.length > 0 && held.every(({ versions }) => versions.length === 0)
   const written = yield* writeOnce(session, key, held, isNowhere ? () => Effect.undefined : send)
-  return { wasThere: wasThere || hasRemoved, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
+  const owners = Arr.dedupe(entries.flatMap(({ node }) => node ?? []))
+  return { wasThere: wasThere || hasRemoved, owners, isCurrent: held.some(({ current }) => current), written }
 })
 
 /** Removes a key, at the given node or any. */
@@ -254,15 +283,22 @@ export const remove = Effect.fnUntraced(function* (
   requests: Requests,
   given: string | undefined,
   key: string
-): Effect.fn.Return<Removal, Nodes.Failure> {
+): Effect.fn.Return<Removal, Nodes.Failure | NotCurrent> {
   const session = yield* open(requests, given)
-  const { written, ...removal } = yield* removeKey(session, key)
+  const { written, ...removal } = yield* retryOnceCurrent(
+    session,
+    removeKey(session, key),
+    ({ isCurrent, owners, wasThere }) => isCurrent || wasThere || owners.length > 0
+  )
   yield* awaitSpread(session, written)
   yield* close(session, `${written.node} has the removal`)
   return removal
 })
 
-/** The keys with a prefix that any node shows. One of these nodes must have finished its initial sync. */
+/**
+ * The keys with a prefix that any node shows, and whether one of these nodes is up to date. One of them must have
+ * finished its initial sync.
+ */
 const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
   const keys = new Set<string>()
   const listAt = Effect.fnUntraced(function* (node: string, partial: boolean) {
@@ -287,7 +323,8 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
       listed.map(({ node }) => node),
       (node) => listAt(node, false)
     )
-  return session.nodes.size > 0 ? keys : yield* new ClientError({ message: "no node with a map answers" })
+  if (session.nodes.size === 0) return yield* new ClientError({ message: "no node with a map answers" })
+  return { keys, isCurrent: listed.some(({ current }) => current) }
 })
 
 /** Kept low, because each removal first reads the key's value from every node, and a value may be a megabyte. */
@@ -319,7 +356,7 @@ const removePages = Effect.fnUntraced(function* (session: Session, prefix: strin
 })
 
 /**
- * Removes the keys with a prefix, and returns how many there were. First one node removes all such keys that it has.
+ * Removes the keys with a prefix. First one node removes all such keys that it has.
  * Once those removals have spread, any keys that remain at any node (usually none) are removed one by one, as in
  * {@link remove}.
  */
@@ -327,7 +364,7 @@ export const removePrefix = Effect.fnUntraced(function* (
   requests: Requests,
   given: string | undefined,
   prefix: string
-) {
+): Effect.fn.Return<PrefixRemoval, Nodes.Failure | NotCurrent> {
   const session = yield* open(requests, given)
   // The read comes first, so that nothing is removed if no node knows all keys.
   yield* readAtAnySynced([...session.nodes], (node) => Nodes.list(requests, node, { prefix, limit: 1 }, false))
@@ -345,12 +382,14 @@ export const removePrefix = Effect.fnUntraced(function* (
     if (last !== undefined) yield* awaitSpread(session, last)
   })
   const done = () => `removed ${Words.plural(removed.size, "key", "keys")}`
-  yield* Effect.gen(function* () {
+  const isCurrent = yield* Effect.gen(function* () {
     const last = yield* removePages(session, prefix, removed)
     // Remove the last key again, as a way to wait until the other nodes have dropped their versions of it.
     if (last !== undefined) yield* removeEach([last])
-    yield* removeEach(yield* listAll(session, prefix))
+    const rest = yield* retryOnceCurrent(session, listAll(session, prefix), (listed) => listed.isCurrent)
+    yield* removeEach(rest.keys)
+    return rest.isCurrent
   }).pipe(Effect.mapError(({ message }) => new ClientError({ message: `${done()} or more, but not all: ${message}` })))
   yield* close(session, done())
-  return removed.size
+  return { count: removed.size, isCurrent }
 })

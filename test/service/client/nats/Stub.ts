@@ -69,8 +69,8 @@ export class StubCluster {
     if (request.type === "gossip_status") return Effect.succeed(this.#status(name, node))
     // No request is held, so a watcher polls.
     const reply = node.ask({ ...request, wait_ms: 0 })
-    if (reply?.type !== "error") return Effect.succeed(this.rewrite(JSON.parse(print(reply))))
-    return Effect.fail(CallError.fromReply({ dest: name, request: request.type }, reply))
+    if (reply?.type === "error") return Effect.fail(CallError.fromReply({ dest: name, request: request.type }, reply))
+    return Effect.succeed(this.rewrite({ ...JSON.parse(print(reply)), ...(!node.isCurrent && { current: false }) }))
   }
 
   readonly client = {

@@ -23,7 +23,7 @@ describe("the commands that write a key", () => {
       const removing = yield* begin(cluster, Write.removePrefix(cluster.client, "a", "k/"))
       assert.isUndefined(removing.pollUnsafe())
       b.pull(a)
-      assert.strictEqual(yield* finish(removing), keys.length)
+      assert.strictEqual((yield* finish(removing)).count, keys.length)
       assert.isEmpty(keys.flatMap((key) => [...a.values(key), ...b.values(key)]))
       assert.deepStrictEqual(a.values("k/announced"), [1])
       if (!isDenied) assert.isBelow(requests, 50)

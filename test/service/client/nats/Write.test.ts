@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as TestClock from "effect/testing/TestClock"
-import type { Puts } from "../../../../src/service/client/Client.ts"
+import { NotCurrent, type Puts } from "../../../../src/service/client/Client.ts"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
 import { Abort, Crash, TemporarilyUnavailable } from "../../../../src/node/runtime/contract/CallError.ts"
 import { NatsError, NoResponders, PublishDenied } from "../../../../src/service/nats/NatsError.ts"
@@ -56,7 +56,7 @@ describe("the commands that write a key", () => {
       assert.isTrue((yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k")))).wasThere)
       const removing = yield* begin(cluster, Effect.flip(Write.remove(cluster.client, "a", "other")))
       yield* TestClock.adjust("5 seconds")
-      assert.instanceOf(yield* finish(removing), TemporarilyUnavailable)
+      assert.instanceOf(yield* finish(removing), NotCurrent)
     })
   )
 
@@ -82,7 +82,7 @@ describe("the commands that write a key", () => {
       a.isUp = false
       const removing = yield* begin(cluster, Effect.flip(Write.removePrefix(cluster.client, undefined, "k/")))
       yield* TestClock.adjust("5 seconds")
-      assert.instanceOf(yield* finish(removing), TemporarilyUnavailable)
+      assert.instanceOf(yield* finish(removing), NotCurrent)
       assert.deepStrictEqual(b.values("k/1"), [1])
     })
   )
@@ -157,7 +157,7 @@ describe("the commands that write a key", () => {
       const cluster = new StubCluster()
       cluster.nodes.a.ask({ type: "map_announce", key: "k", value: 1 })
       const removal = yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k")))
-      assert.deepStrictEqual(removal, { wasThere: false, owners: ["n0"] })
+      assert.deepStrictEqual(removal, { wasThere: false, owners: ["n0"], isCurrent: true })
     })
   )
 
@@ -189,7 +189,7 @@ describe("the commands that write a key", () => {
       b.pull(a)
       yield* TestClock.adjust("500 millis")
       b.pull(a)
-      assert.strictEqual(yield* finish(removing), 3)
+      assert.strictEqual((yield* finish(removing)).count, 3)
       for (const node of [a, b])
         assert.deepStrictEqual(
           ["k/a", "k/b", "k/both", "l"].flatMap((key) => node.values(key)),
@@ -204,7 +204,10 @@ describe("the commands that write a key", () => {
       for (const node of Object.values(cluster.nodes)) node.put("k", 1)
       let forbidden: string | undefined
       cluster.intercept = (name) => (name === (forbidden ??= name) ? new PublishDenied({ message: "no" }) : undefined)
-      assert.strictEqual(yield* finish(yield* begin(cluster, Write.removePrefix(cluster.client, undefined, "k"))), 1)
+      assert.strictEqual(
+        (yield* finish(yield* begin(cluster, Write.removePrefix(cluster.client, undefined, "k")))).count,
+        1
+      )
     })
   )
 
