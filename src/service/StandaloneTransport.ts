@@ -10,6 +10,7 @@ import * as Stream from "effect/Stream"
 import * as Effect from "effect/Effect"
 import type { Link } from "../node/runtime/cluster/Link.ts"
 import { Transport } from "../node/runtime/transport/Transport.ts"
+import { standaloneName } from "./journal/NodeFolder.ts"
 
 /**
  * NATS's default `max_payload`, so that whatever a node stores alone can still be spread if it joins a cluster later.
@@ -33,7 +34,7 @@ const link: Link = {
  * @category constants
  * @since 0.3.0
  */
-export const defaultName = "standalone"
+export const defaultName: "standalone" = standaloneName
 
 /**
  * A transport for the node named `node`, as the only member of its cluster. The node runs until it is interrupted.

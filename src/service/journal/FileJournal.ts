@@ -107,11 +107,11 @@ export const keepIn =
       const absolute = path.isAbsolute(folder) ? folder : `${path.resolve()}/${folder}`
       const syncsEachCommit = durability === "disk"
       const platform = { ...nodePlatform, dirname: path.dirname }
-      const checkName = (name: string) =>
-        Effect.andThen(
-          NewFolder.checkParent(absolute, name, path),
-          hasDefaultName ? NewFolder.checkDefaultName(absolute, name) : Effect.void
-        )
+      const checkName = Effect.fnUntraced(function* (name: string) {
+        yield* NewFolder.checkParent(absolute, name, path)
+        if (hasDefaultName) yield* NewFolder.checkDefaultName(absolute, name)
+        yield* NewFolder.warnOfStandalone(absolute, name, cluster)
+      })
       const withJournal = Writer.keepIn({ folder: absolute, checkName, cluster, syncsEachCommit, platform })
       return Effect.andThen(NewFolder.checkPath(folder), withJournal(node))
     })

@@ -1,11 +1,12 @@
 /**
- * Refuses to create a folder where that is most likely a mistake. The node would start with an empty journal, and
- * would answer "not found" for the keys in its real one.
+ * Refuses to create a folder where that is most likely a mistake, and warns where it may be one. The node would start
+ * with an empty journal, and would answer "not found" for the keys in its real one.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import type * as Path from "effect/Path"
+import * as Stream from "effect/Stream"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { quote } from "../../node/text/Shell.ts"
 import * as Stray from "../../node/text/Stray.ts"
@@ -91,4 +92,40 @@ export const checkDefaultName = Effect.fnUntraced(function* (
       `to start with an empty journal, give --node ${quote(node)}; ` +
       "if that journal is damaged, move its folder out of the data folder"
   )
+})
+
+/** Whether a journal has never been opened in a cluster. A journal that began in a cluster says so in its first record. */
+const hasNoCluster = (path: string): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
+  FileSystem.FileSystem.use((fs) =>
+    fs.stream(path).pipe(
+      Stream.decodeText(),
+      Stream.splitLines,
+      Stream.filter(Records.isClusterLine),
+      Stream.runHead,
+      Effect.map(Option.isNone),
+      Effect.orElseSucceed(() => false)
+    )
+  )
+
+/**
+ * Warns if a node begins its journal beside that of a stopped standalone node, whose data the operator may expect it to
+ * have. Only a node of a cluster can tell a standalone node that was given a name: that node's journal has no cluster.
+ */
+export const warnOfStandalone = Effect.fnUntraced(function* (
+  parent: string,
+  node: NodeId,
+  cluster: string | undefined
+): Effect.fn.Return<void, never, FileSystem.FileSystem> {
+  if (yield* hasJournal(parent, node)) return
+  const own = `${parent}/${NodeFolder.nameOf(node)}`
+  for (const name of yield* stoppedNodesIn(parent)) {
+    const other = `${parent}/${NodeFolder.nameOf(name)}`
+    const isStandalone =
+      name === NodeFolder.standaloneName || (cluster !== undefined && (yield* hasNoCluster(`${other}/journal`)))
+    if (!isStandalone) continue
+    yield* Effect.logWarning(
+      `this node begins an empty journal, and does not read ${other}/journal, which a standalone node has left: ` +
+        `to take that data over, stop this node, move ${own} out of the data folder, and rename ${other} to ${own}`
+    )
+  }
 })

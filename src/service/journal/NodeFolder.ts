@@ -16,6 +16,9 @@ export type Lock = (
   folder: string
 ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
 
+/** The default name of a standalone node. */
+export const standaloneName = "standalone"
+
 /** Escapes a node's name for use as a folder name. */
 export const nameOf = (node: NodeId): string => encodeURIComponent(node.toWellFormed()).replace(/^\./, "%2E")
 

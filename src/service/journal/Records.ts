@@ -105,6 +105,10 @@ export const metadataSet = "$journal"
 /** Says which cluster the journal belongs to. */
 export const clusterRecord = (name: string): Entry => ({ set: metadataSet, kind: "cluster", at: 0, name })
 
+/** Whether a line has a {@link clusterRecord}. It parses nothing, so that a whole journal can be searched quickly. */
+export const isClusterLine = (line: string): boolean =>
+  line.startsWith(`{"set":"${metadataSet}","kind":"cluster",`, checksumBytes)
+
 /**
  * A checkpoint states that everything before the previous checkpoint is on disk. A writer that fsyncs in the background
  * writes it instead of a sync marker if more records were appended during the fsync. `boot` is the machine's boot id,

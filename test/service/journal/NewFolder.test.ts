@@ -15,7 +15,7 @@ import {
 import { tmpdir } from "node:os"
 import { assert, describe, expect, it, onTestFinished } from "@effect/vitest"
 import { join, type Standalone } from "../../../src/promises.ts"
-import { assertMentions } from "../../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const newFolder = (): string => {
   const folder = mkdtempSync(`${tmpdir()}/folder-`)
@@ -102,6 +102,45 @@ describe("a node with the default name", () => {
     const release = await holdFlock("-s", `${data}/old/lock.flock`)
     setTimeout(release, 300)
     await expect(openAndClose(data, { node: "old" })).resolves.toBeUndefined()
+  })
+})
+
+describe("a node that begins its journal beside another", () => {
+  const warningsOf = async (data: string, names: Omit<Standalone, "standalone">): Promise<ReadonlyArray<string>> => {
+    const warnings: Array<string> = []
+    const warn = (message: string): void => void warnings.push(message)
+    await (await join({ standalone: true, data, ...names, logger: { warn, error: warn } })).close()
+    return warnings
+  }
+
+  it.each([
+    { first: {}, folder: "standalone" },
+    { first: { cluster: "shop" }, folder: "standalone" },
+    { first: { node: "solo" }, folder: "solo" }
+  ])(
+    "names a stopped standalone node's journal, and the rename that takes it over: $first",
+    async ({ first, folder }) => {
+      const data = newFolder()
+      const alone = await open(data, first)
+      await alone.map.put("k", 1).finally(alone.close)
+      const names = { node: "n1", cluster: "shop" }
+      assertEachMentions(await warningsOf(data, names), [
+        `${data}/${folder}/journal`,
+        `rename ${data}/${folder} to ${data}/n1`
+      ])
+      assert.isEmpty(await warningsOf(data, names))
+      renameSync(`${data}/n1`, `${newFolder()}/n1`)
+      renameSync(`${data}/${folder}`, `${data}/n1`)
+      const successor = await open(data, names)
+      assert.strictEqual(await successor.map.get("k").finally(successor.close), 1)
+      assert.isEmpty(await warningsOf(data, { ...names, node: "n2" }))
+    }
+  )
+
+  it("does not warn of a standalone node that runs", async () => {
+    const data = newFolder()
+    const running = await open(data)
+    assert.isEmpty(await warningsOf(data, { node: "n1", cluster: "shop" }).finally(running.close))
   })
 })
 
