@@ -94,7 +94,7 @@ export const checkDefaultName = Effect.fnUntraced(function* (
   )
 })
 
-/** Whether a journal has never been opened in a cluster. A journal that began in a cluster says so in its first record. */
+/** Whether a journal has never been opened in a cluster. If it began in one, the search ends at its first record. */
 const hasNoCluster = (path: string): Effect.Effect<boolean, never, FileSystem.FileSystem> =>
   FileSystem.FileSystem.use((fs) =>
     fs.stream(path).pipe(

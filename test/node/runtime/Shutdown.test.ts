@@ -250,24 +250,26 @@ it.effect("a leaving node stores a backlog of 100 chunks with a few commits, and
   })
 )
 
-it.effect("a leaving node sends the messages of its steps in order, even if a later step's wait for the disk ends first", () =>
-  Effect.gen(function* () {
-    const delaysMs: Array<number> = []
-    const keeper = { synced: Effect.interruptible(Effect.suspend(() => Effect.sleep(delaysMs.shift() ?? 0))) }
-    const { sent, stop, write } = yield* startWithInbox({ commitMs: 0, keeper })
-    const writes = Effect.gen(function* () {
-      yield* Effect.sleep(100)
-      delaysMs.push(200, 100)
-      for (const id of numbered(2)) yield* write(`v${id}`, id)
+it.effect(
+  "a leaving node sends the messages of its steps in order, even if a later step's wait for the disk ends first",
+  () =>
+    Effect.gen(function* () {
+      const delaysMs: Array<number> = []
+      const keeper = { synced: Effect.interruptible(Effect.suspend(() => Effect.sleep(delaysMs.shift() ?? 0))) }
+      const { sent, stop, write } = yield* startWithInbox({ commitMs: 0, keeper })
+      const writes = Effect.gen(function* () {
+        yield* Effect.sleep(100)
+        delaysMs.push(200, 100)
+        for (const id of numbered(2)) yield* write(`v${id}`, id)
+      })
+      yield* Effect.forkChild(writes)
+      yield* stop
+      const acks = (yield* sent).filter(({ body }) => body.type === "gossip_ack").map(({ body }) => body["id"])
+      assert.deepStrictEqual(
+        acks.filter((id) => id !== 0),
+        [1, 2]
+      )
     })
-    yield* Effect.forkChild(writes)
-    yield* stop
-    const acks = (yield* sent).filter(({ body }) => body.type === "gossip_ack").map(({ body }) => body["id"])
-    assert.deepStrictEqual(
-      acks.filter((id) => id !== 0),
-      [1, 2]
-    )
-  })
 )
 
 it.effect("a leaving node acknowledges no write, and reads only about 16 MB ahead, while its commit hangs", () =>
@@ -297,19 +299,17 @@ it.effect("a leaving node refuses a write at once, although its commit hangs", (
 it.effect.each([
   { commitMs: 300, lineCount: 0 },
   { commitMs: 5000, lineCount: 1 }
-])(
-  "with commits of $commitMs ms, a node logs $lineCount lines on storing its last writes",
-  ({ commitMs, lineCount }) =>
-    Effect.gen(function* () {
-      const { log, stop, write } = yield* startWithInbox({ commitMs })
-      yield* Effect.andThen(write("first", 1), write("second", 2))
-      yield* stop
-      yield* TestClock.adjust(5000)
-      assert.lengthOf(
-        log.filter((line) => line.includes("storing")),
-        lineCount
-      )
-    })
+])("with commits of $commitMs ms, a node logs $lineCount lines on storing its last writes", ({ commitMs, lineCount }) =>
+  Effect.gen(function* () {
+    const { log, stop, write } = yield* startWithInbox({ commitMs })
+    yield* Effect.andThen(write("first", 1), write("second", 2))
+    yield* stop
+    yield* TestClock.adjust(5000)
+    assert.lengthOf(
+      log.filter((line) => line.includes("storing")),
+      lineCount
+    )
+  })
 )
 
 it.effect("a node whose disk is idle stops, although a wrapper holds its input back", () =>
