@@ -96,3 +96,36 @@ it.live("a paused node without a data folder logs its loss when it finds that a 
     })
   )
 )
+
+it.live("a paused node that is stopped as it wakes refuses no write that its replacement has got too", () =>
+  live(
+    Effect.gen(function* () {
+      const { url } = yield* server()
+      const requests = yield* mapClient(url)
+      const first = yield* node(url, "a")
+      yield* requests.ready("a")
+      // Without a peer to take this write, the node keeps reading for 3 s after SIGTERM.
+      yield* requests.put("a", "x", 1)
+      yield* first.signal("SIGSTOP")
+      const replacement = yield* node(url, "a")
+      yield* Effect.repeat(Queue.take(replacement.log), { until: (line) => line.includes("this node is current") })
+      const { connection } = requests
+      const replyTypes = new Set<string>()
+      connection.subscribe(
+        "replies",
+        ({ payload }) => void replyTypes.add(JSON.parse(Buffer.from(payload).toString()).type)
+      )
+      const put = Effect.sync(() =>
+        connection.publish(`gossip.${cluster}.a.test`, '{"type":"map_put","key":"k","value":1}', "replies")
+      )
+      // More than the node reads before it handles the signal.
+      yield* Effect.repeat(put, { times: 2000 })
+      yield* connection.flush
+      yield* first.signal("SIGTERM")
+      yield* first.signal("SIGCONT")
+      yield* first.exitCode
+      yield* requests.put("a", "last", 1)
+      assert.deepStrictEqual([...replyTypes], ["map_put_ok"])
+    })
+  )
+)

@@ -14,7 +14,7 @@ import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 
 /** The queue's limits. */
-const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
+export const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
 
 /** The limits of one chunk. The node handles a chunk in one step, so a larger one would delay timers and heartbeats. */
 const maxChunk = { bytes: 128 * 1024, messages: 128 }
@@ -46,7 +46,7 @@ export interface Inbox<A> {
 
 /** Makes an inbox. It calls `onDrop` for each message that overflows, and `onReject` for each that comes too late. */
 export const make = Effect.fnUntraced(function* <A extends { readonly payload: Uint8Array }>(
-  onDrop: () => void,
+  onDrop: (message: A) => void,
   onReject: (message: A) => void = constVoid
 ): Effect.fn.Return<Inbox<A>> {
   const waiting = MutableList.make<A>()
@@ -88,8 +88,8 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     waitingBytes += message.payload.length
     reportBacklog(hasBacklog())
     while (waiting.length > capacity.messages || (waitingBytes > capacity.bytes && waiting.length > 1)) {
-      take()
-      onDrop()
+      const oldest = take()
+      if (oldest !== undefined) onDrop(oldest)
     }
   }
 

@@ -23,7 +23,10 @@ import * as Connection from "./Connection.ts"
 import * as FailureTimeout from "./FailureTimeout.ts"
 import * as Incoming from "./Incoming.ts"
 import * as Codec from "./Codec.ts"
+import * as NameDoubt from "./NameDoubt.ts"
+import * as Overflow from "./Overflow.ts"
 import * as Presence from "./Presence.ts"
+import { isRefusal } from "./Refusal.ts"
 import * as Subjects from "./Subjects.ts"
 import * as Traffic from "./Traffic.ts"
 import { acceptPrinted } from "../../node/runtime/transport/PlainData.ts"
@@ -169,18 +172,35 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const context = yield* Effect.context<never>()
   const onDrop = () => Metrics.messagesDropped.updateUnsafe(1, context)
   const count = Traffic.make(context)
-  const incoming = yield* Incoming.make({ connection, presence, cluster, self, count, onDrop })
+  const isNameInDoubt = yield* NameDoubt.make(connection, presence, cluster, self)
+  const overflow = yield* Overflow.make
+  const incoming = yield* Incoming.make({
+    connection,
+    presence,
+    cluster,
+    self,
+    count,
+    onDrop,
+    onPeerOverflow: overflow.onDrop,
+    isNameInDoubt
+  })
   const leaving = yield* Latch.make()
+  const send = makeSender(connection, presence, cluster, count, onDrop, leaving)
 
   return Transport.of({
     members: presence.members,
     incoming: incoming.lines,
-    send: acceptPrinted(makeSender(connection, presence, cluster, count, onDrop, leaving)),
+    send: acceptPrinted((messages) =>
+      send(isNameInDoubt() ? messages.filter((message) => !isRefusal(message)) : messages)
+    ),
     closed: Effect.mapError(
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })
     ),
-    onHealth: presence.onHealth,
+    onHealth: (health, components) => {
+      presence.onHealth(health, components)
+      overflow.onHealth(health)
+    },
     onStoredData: presence.onStoredData,
     get maxBytes() {
       return connection.maxBytes()

@@ -5,7 +5,7 @@
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import { constVoid } from "effect/Function"
+import { constFalse, constVoid } from "effect/Function"
 import * as Latch from "effect/Latch"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
@@ -74,9 +74,13 @@ export interface Presence {
   readonly nameTaken: Effect.Effect<never, NatsError>
   /**
    * Makes this node a member until the scope closes. `onServing` is called with whether the node should serve the
-   * requests that are addressed to any node. It should if it is ready, or if no other node is ready.
+   * requests that are addressed to any node. It should if it is ready, or if no other node is ready. The node waits
+   * until the NATS server has read its leave message, unless `isServerFrozen`.
    */
-  readonly join: (onServing: (isServing: boolean) => void) => Effect.Effect<void, never, Scope.Scope>
+  readonly join: (
+    onServing: (isServing: boolean) => void,
+    isServerFrozen?: () => boolean
+  ) => Effect.Effect<void, never, Scope.Scope>
   /** Sets what this node's heartbeats say about it. */
   readonly onHealth: (health: Health, components: ReadonlyArray<string>) => void
   /** Tells all nodes that this one, which has not joined yet, has data in its journal. */
@@ -108,6 +112,13 @@ const makeTimer = (nowMs: () => number, dueMs: () => number, action: Effect.Effe
   }
   return { run: Effect.forever(once), onChange }
 }
+
+/**
+ * Waits until another process of this node's name would have answered the node's greeting. If this process is paused
+ * during the sleep, the second flush makes sure that the answer is read before the check ends.
+ */
+export const checkName = ({ flush }: Connection): Effect.Effect<void> =>
+  flush.pipe(Effect.andThen(Effect.sleep(debounce)), Effect.andThen(flush))
 
 /**
  * Makes the presence of a node, and fails if another node has its name. Peers do not add the node to their members
@@ -264,14 +275,8 @@ export const make = Effect.fnUntraced(function* (
   })
   yield* onConnectionChange
   yield* Effect.forkScoped(Stream.runForEach(connection.changes, () => onConnectionChange))
-  // A node whose name is taken fails here, before it opens a journal or joins. If this process is paused during the
-  // sleep, the second flush makes sure that a rival's answer is read before the check ends.
-  const checkName = Effect.gen(function* () {
-    yield* connection.flush
-    yield* Effect.sleep(debounce)
-    yield* connection.flush
-  })
-  yield* Effect.raceAllFirst([checkName, Deferred.await(nameTaken), connection.refused])
+  // A node whose name is taken fails here, before it opens a journal or joins.
+  yield* Effect.raceAllFirst([checkName(connection), Deferred.await(nameTaken), connection.refused])
 
   const identity = Effect.sync((): Identity => {
     summary = summarize(state, nowMs())
@@ -300,7 +305,7 @@ export const make = Effect.fnUntraced(function* (
       Stream.fromEffectRepeat(Effect.andThen(Queue.take(linkChanged), identity))
     ),
     nameTaken: Deferred.await(nameTaken),
-    join: Effect.fnUntraced(function* (listener) {
+    join: Effect.fnUntraced(function* (listener, isServerFrozen = constFalse) {
       // The journal is looked up here, because the node calls `join` with its journal in context. The transport may
       // have been made outside that context.
       const durable = (yield* Journal.Journal) !== Journal.none
@@ -314,7 +319,7 @@ export const make = Effect.fnUntraced(function* (
         // Stop the heartbeats: after the leave message, peers would only answer them with challenges.
         hasJoined = false
         unsubscribe()
-        return Effect.timeoutOption(connection.flush, leaveTimeout)
+        return isServerFrozen() ? Effect.void : Effect.timeoutOption(connection.flush, leaveTimeout)
       })
       if (isOnline()) apply(Membership.onConnect(state, nowMs()))
       for (const loop of [heartbeats.run, rounds.run, debounced])

@@ -29,6 +29,13 @@ const body = {
   text: "this node is shutting down, and reads no more requests: ask another one"
 }
 
+/**
+ * Whether a message refuses a request because of this process's state: the process is leaving, is in its initial sync,
+ * or has no memory left. Another process of the same name may accept the request.
+ */
+export const isRefusal = ({ body: { code, type } }: Outgoing): boolean =>
+  type === "error" && (code === ErrorCode.temporarilyUnavailable || code === ErrorCode.abort)
+
 /** The refusal of the request in a line; undefined if it gets no answer. */
 export const refusalOf = (line: Line): Outgoing | undefined => {
   const request = Predicate.isString(line) ? Result.getOrUndefined(envelope(line)) : undefined

@@ -6,19 +6,27 @@ import { constFalse, constVoid } from "effect/Function"
 import * as Latch from "effect/Latch"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
-import * as Lifecycle from "../../../src/node/runtime/setup/Lifecycle.ts"
+import * as Inbox from "../../../src/service/nats/Inbox.ts"
 import * as Incoming from "../../../src/service/nats/Incoming.ts"
 import { yieldToOthers } from "../../node/runtime/SlowDisk.ts"
 import { makeServer } from "./MemoryServer.ts"
 
 /** A node that reads one message, and then waits until `resume`, as for a commit. */
-const startBlocked = Effect.fnUntraced(function* (flush: Effect.Effect<void> = Effect.void) {
+const startBlocked = Effect.fnUntraced(function* (
+  flush: Effect.Effect<void> = Effect.void,
+  overrides: Partial<Incoming.Options> = {}
+) {
   const server = yield* makeServer
   const replies: Array<Record<string, unknown>> = []
   const connection = { ...server.connect((text) => void replies.push(JSON.parse(text))), flush }
   const presence = { intercept: constFalse, join: () => Effect.void }
   const options = { connection, presence, cluster: "c", self: "n1", count: constVoid, onDrop: assert.fail }
-  const { end, lines } = yield* Incoming.make(options)
+  const { end, lines } = yield* Incoming.make({
+    ...options,
+    onPeerOverflow: assert.fail,
+    isNameInDoubt: constFalse,
+    ...overrides
+  })
   const resumed = yield* Latch.make()
   const types: Array<string> = []
   const reader = yield* Effect.forkScoped(
@@ -34,11 +42,6 @@ const startBlocked = Effect.fnUntraced(function* (flush: Effect.Effect<void> = E
   yield* deliver({ type: "first" })
   return { deliver, end, reader, replies, types, resume: resumed.open }
 })
-
-const withLifecycle = Effect.provideServiceEffect(
-  Lifecycle.Current,
-  Effect.sync(() => new Lifecycle.Lifecycle())
-)
 
 it.effect("the input ends only after the messages that the server has sent before its answer to a ping", () =>
   Effect.gen(function* () {
@@ -85,18 +88,53 @@ it.effect("at the end of the input, waiting and later writes of clients get erro
 )
 
 it.effect.each([
-  { why: "shuts down", stop: Lifecycle.beginStop, refused: [1, 2] },
-  { why: "has lost its name to another process", stop: Effect.void, refused: [] }
-])("a node that stops reading because it $why refuses the writes $refused", ({ refused, stop }) =>
+  { isInDoubt: false, refused: [1, 2] },
+  { isInDoubt: true, refused: [] }
+])(
+  "a node that stops reading refuses the writes $refused (its name is in doubt: $isInDoubt)",
+  ({ isInDoubt, refused }) =>
+    Effect.gen(function* () {
+      const { deliver, reader, replies } = yield* startBlocked(Effect.void, { isNameInDoubt: () => isInDoubt })
+      yield* deliver({ type: "map_put", msg_id: 1 }, "inbox")
+      yield* Fiber.interrupt(reader)
+      yield* deliver({ type: "map_put", msg_id: 2 }, "inbox")
+      assert.deepStrictEqual<unknown>(
+        replies.map(({ in_reply_to }) => in_reply_to),
+        refused
+      )
+    })
+)
+
+it.effect("of the messages that overflow the inbox, only those of peers count as possibly lost writes", () =>
   Effect.gen(function* () {
-    const { deliver, reader, replies } = yield* startBlocked()
+    const counts = { all: 0, ofPeers: 0 }
+    const overrides = { onDrop: () => void counts.all++, onPeerOverflow: () => void counts.ofPeers++ }
+    const { deliver } = yield* startBlocked(Effect.void, overrides)
     yield* deliver({ type: "map_put", msg_id: 1 }, "inbox")
-    yield* stop
-    yield* Fiber.interrupt(reader)
-    yield* deliver({ type: "map_put", msg_id: 2 }, "inbox")
-    assert.deepStrictEqual<unknown>(
-      replies.map(({ in_reply_to }) => in_reply_to),
-      refused
-    )
-  }).pipe(withLifecycle)
+    yield* deliver({ type: "gossip_map" })
+    yield* deliver({ type: "gossip_map", padding: "x".repeat(Inbox.capacity.bytes) })
+    assert.deepStrictEqual(counts, { all: 2, ofPeers: 1 })
+  })
+)
+
+it.effect.each([
+  { server: "answers the ping", flush: Effect.void, sends: false, isFrozen: false },
+  { server: "is busy sending", flush: Effect.never, sends: true, isFrozen: false },
+  { server: "sends nothing", flush: Effect.never, sends: false, isFrozen: true }
+])(
+  "if the NATS server $server, a leaving node skips the wait for its leave message: $isFrozen",
+  ({ flush, isFrozen, sends }) =>
+    Effect.gen(function* () {
+      let isServerFrozen: (() => boolean) | undefined
+      const presence: Incoming.Options["presence"] = {
+        intercept: constFalse,
+        join: (_, given) => Effect.sync(() => void (isServerFrozen = given))
+      }
+      const { deliver, end, resume } = yield* startBlocked(flush, { presence })
+      yield* resume
+      yield* Effect.forkChild(end, { startImmediately: true })
+      if (sends) yield* deliver({ type: "gossip_map" })
+      yield* TestClock.adjust(450)
+      assert.strictEqual(isServerFrozen?.(), isFrozen)
+    })
 )
