@@ -117,6 +117,8 @@ describe.concurrent("put, get, remove, list and watch", () => {
         yield* Effect.forEach(nodes, ({ kill }) => kill)
         yield* requests.put("b", "k/changed", 1)
         yield* requests.remove("b", "k/removed")
+        // Without a peer, b is not current, and so cannot tell that a key is gone.
+        yield* node(url, "c")
         assert.sameMembers(yield* next(2), ["put k/changed", "remove k/removed"])
         yield* requests.put("b", "k/brief", 0, 100)
         assert.deepStrictEqual(yield* next(2), ["put k/brief", "expire k/brief"])
