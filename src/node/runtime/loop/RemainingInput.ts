@@ -12,13 +12,16 @@ import type { State } from "../step/State.ts"
 const commitCount = 3
 
 /**
- * Sleeps for `duration` in slices, and waits for the disk before each slice. The number of slices is fixed, because a
+ * Sleeps for `duration` in slices, and waits for the disk between the slices. The number of slices is fixed, because a
  * node that journals a record every second may never let a slow disk become idle.
  */
 export const sleepBetweenCommits = Effect.fnUntraced(function* (duration: Duration.Input, journal: Keeper) {
-  for (let slice = 0; slice < commitCount; slice++) {
+  const slice = Effect.sleep(Duration.toMillis(duration) / (commitCount + 1))
+  // A wait begins a commit. If it came first, the last step's records would miss that commit, and need another.
+  yield* slice
+  for (let commit = 0; commit < commitCount; commit++) {
     yield* journal.synced
-    yield* Effect.sleep(Duration.toMillis(duration) / commitCount)
+    yield* slice
   }
 })
 

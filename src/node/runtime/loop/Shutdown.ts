@@ -77,34 +77,39 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     Effect.flatMap(Effect.forkDetach(untilFailure(supervise(Effect.asVoid(phase)))), (fiber) =>
       Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
     )
-  const finish = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
-    const notice = Effect.logInfo("shutting down: this node is still storing the writes that it has received")
-    if (isDurable) yield* Effect.forkScoped(Effect.delay(notice, noticeDelayMs))
+  const finish = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>, commit: Fiber.Fiber<void>) {
     // It ends when the journal fails, or after `grace` if the journal cannot report a failure.
-    const storeDeadline = yield* Effect.forkScoped(journal.awaitFailed ?? Effect.sleep(grace))
+    const storeDeadline = yield* Effect.forkScoped(
+      isDurable ? (journal.awaitFailed ?? Effect.sleep(grace)) : Effect.never
+    )
     const awaitGrace = RemainingInput.sleepBetweenCommits(grace, journal)
-    // The reader may hold replies that wait for a commit, and they would be lost with its interruption.
-    const readRest =
-      endIncoming === undefined ? journal.synced : RemainingInput.endAndAwaitIdle(endIncoming, awaitGrace, state)
-    if (isDurable) yield* runPhase(Effect.raceFirst(Fiber.await(reader), readRest), Fiber.await(storeDeadline))
+    if (isDurable && endIncoming !== undefined) {
+      const notice = Effect.logInfo("shutting down: this node is still storing the writes that it has received")
+      yield* Effect.forkScoped(Effect.delay(notice, noticeDelayMs))
+      const readRest = RemainingInput.endAndAwaitIdle(endIncoming, awaitGrace, state)
+      yield* runPhase(Effect.raceFirst(Fiber.await(reader), readRest), Fiber.await(storeDeadline))
+    }
+    if (commit.pollUnsafe() === undefined) yield* runPhase(Fiber.await(commit), Fiber.await(storeDeadline))
     yield* Fiber.interrupt(reader)
     // The last step waits for the commit of all that was read. Its messages tell the peers what the disk has.
     yield* runPhase(
       EndOfInput.finishWithoutTicks(dispatcher),
       Effect.raceFirst(awaitGrace, Effect.andThen(Fiber.await(storeDeadline), Effect.sleep(grace)))
     )
-  }, Effect.scoped)
+  })
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
     const beganMs = nowMs()
     const waitsForPeersInMemory = isDurable && mayHavePeerInMemory(yield* Ref.get(state))
+    // The reader may hold replies that wait for this commit. They would be lost if it were interrupted earlier.
+    const commit = yield* Effect.forkScoped(journal.synced)
     const drainLimit = isDurable ? Effect.sleep(grace) : Fiber.await(reader)
     yield* runPhase(drain(waitsForPeersInMemory ? beganMs + lingerMs : -Infinity), drainLimit)
-    yield* finish(reader)
+    yield* finish(reader, commit)
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)
     if (undelivered > 0 && !isDurable) yield* Effect.logError(new Undelivered({ count: undelivered }).message)
-  })
+  }, Effect.scoped)
   // The reader is supervised because nobody joins it during the drain.
   yield* Effect.acquireUseRelease(Effect.forkScoped(supervise(reading)), Fiber.join, (reader, exit) =>
     Exit.hasInterrupts(exit) && !hasFailed() ? shutDown(reader) : Effect.void
