@@ -44,6 +44,34 @@ describe("test --virtual-time", () => {
     })
   )
 
+  it.live("several runs at once print what one run at a time prints, and real time refuses them", () =>
+    Effect.gen(function* () {
+      const withJobs = (jobs: number) =>
+        test(
+          "process/nodes/echo.cjs",
+          `-w echo --node-count 2 --vary rate=300,5 --time-limit 5 --runs 2 --json --jobs ${jobs}`
+        )
+      const alone = yield* withJobs(1)
+      assert.deepStrictEqual([alone.exitCode, yield* withJobs(4)], [0, alone])
+      const { exitCode, stderr } = yield* live(run("", { args: "test --bin ./node --jobs 2".split(" ") }))
+      assertMentions(stderr, "--jobs", "--virtual-time")
+      assert.strictEqual(exitCode, 2)
+    })
+  )
+
+  it.live.each([
+    { flags: "--time-limit 9 -- 800", hasWarning: true },
+    { flags: "--time-limit 30 -- 800", hasWarning: true },
+    { flags: "--time-limit 30 -- 2000", hasWarning: false },
+    { flags: "--time-limit 30 -- 2000 wrong", hasWarning: true }
+  ])("a long run is repeated in full only if it fails: with $flags, it is $hasWarning that a difference shows", (row) =>
+    Effect.gen(function* () {
+      const flags = `-w echo --node-count 1 --rate 100 ${row.flags}`
+      const { stdout } = yield* test("lockstep/nodes/late-leak.cjs", flags)
+      assert.strictEqual(stdout.includes("not deterministic"), row.hasWarning)
+    })
+  )
+
   it.live("--virtual-time refuses a shell script, and the error lists the supported runtimes and alternatives", () =>
     Effect.gen(function* () {
       const { exitCode, stderr } = yield* test("process/nodes/shell.sh", "-w echo")

@@ -28,7 +28,7 @@ const lists = {
     sites: { about: "three sites that are apart, beside etcd and JetStream KV", files: "sites/Main.ts sites/Proxy.ts", builds: true },
     trials: { about: "recovery from kills, pauses and partitions, on NATS", files: "../nats/Main.ts", builds: true },
     search: { about: "how soon search finds planted bugs", files: "search/Main.ts", builds: true },
-    "virtual-time": { about: "the nodes that you name, in real and in virtual time", files: "virtual-time/Main.ts" },
+    "virtual-time": { about: "test in real and in virtual time", files: "virtual-time/Main.ts", builds: true },
     judging: { about: "how the time to judge a history grows with its length", files: "judging/Main.ts" }
   },
   // prettier-ignore

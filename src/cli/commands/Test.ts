@@ -1,6 +1,7 @@
 /**
  * `test`: runs executables in any language as a cluster, and checks the history.
  */
+import { availableParallelism } from "node:os"
 import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -154,9 +155,16 @@ const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Pro
 interface ProgramJob extends Program.Run, Omit<Job.Spec, "scenario" | "secondRun" | "workload"> {
   readonly secondRun: Pick<ProgramJob, "command" | "scenario"> | undefined
   readonly program: Program.Program
-  /** Whether virtual time runs it twice, to check that the nodes are deterministic. */
+  /** Whether virtual time repeats it, to check that the nodes are deterministic. */
   readonly isRepeated: boolean
 }
+
+const isOnlyRun = ({ challenge, runs, vary }: ParsedFlags): boolean =>
+  runs === 1 && vary.texts.length === 0 && challenge.length <= 1
+
+/** How many runs are made at once. The logs of several runs could not be told apart on the terminal. */
+const jobsOf = ({ jobs, lockstep, log_net_recv, log_net_send, log_stderr, virtual_time }: ParsedFlags): number =>
+  jobs ?? (!(virtual_time || lockstep) || log_stderr || log_net_send || log_net_recv ? 1 : availableParallelism())
 
 /** A run of this many messages is judged and reported within a second or two. */
 const maxQuicklyJudged = 50_000
@@ -164,7 +172,9 @@ const maxQuicklyJudged = 50_000
 const killableIf = <A, E, R>(condition: boolean, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   condition ? Process.withDefaultSignals(work) : work
 
-const isLong = ({ transmissions }: History): boolean => transmissions.length > maxQuicklyJudged
+/** Whether judging a run is long work, during which a signal may kill the process. Not while other nodes are running. */
+const isLong = (given: ParsedFlags, { transmissions }: History): boolean =>
+  transmissions.length > maxQuicklyJudged && (isOnlyRun(given) || jobsOf(given) === 1)
 
 /** Makes one run and checks it. The logs of its nodes go into `logFolder`. */
 const runOnce = Effect.fnUntraced(function* (
@@ -177,12 +187,10 @@ const runOnce = Effect.fnUntraced(function* (
   const logs = yield* NodeLogs.make(logFolder, job.nodes, given.log_stderr)
   const tap = NetLog.make({ showsSends: given.log_net_send, showsDeliveries: given.log_net_recv })
   const { assess, history } = yield* Program.runUnchecked(program, job, { log: logs.log, progress, tap })
-  const divergence = job.isRepeated ? yield* Program.findDivergence(program, job, history) : undefined
   // Judging blocks the event loop, so a signal handler could not run. Let a signal kill the process instead. The nodes
   // have already ended, so at worst the summary of earlier runs is missing, and unfinished files stay behind.
-  const isOnly = given.runs === 1 && given.vary.texts.length === 0 && given.challenge.length <= 1
-  const report = yield* killableIf(isLong(history) || isOnly, Effect.sync(assess))
-  return { report, command, divergence, logFolder, logFiles: yield* logs.written }
+  const report = yield* killableIf(isLong(given, history) || isOnlyRun(given), Effect.sync(assess))
+  return { report, command, job, logFolder, logFiles: yield* logs.written }
 }, Effect.scoped)
 
 const perform = Effect.fnUntraced(
@@ -192,16 +200,20 @@ const perform = Effect.fnUntraced(
     // A second run is kept only if it fails, so until then its logs lie elsewhere.
     const runSecond = Effect.fnUntraced(function* (second: ProgramJob) {
       const logFolder = folder && (yield* fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
-      return yield* runOnce(given, { ...second, isRepeated: false }, logFolder, progress)
+      return yield* runOnce(given, second, logFolder, progress)
     })
     const shown = yield* Job.runAll(job, (one, isSecond) =>
       isSecond ? runSecond(one) : runOnce(given, one, folder, progress)
     )
-    const { divergence, logFiles, logFolder, report } = shown.run
+    const { logFiles, logFolder, report } = shown.run
+    const divergence = job.isRepeated ? yield* Program.findDivergence(job.program, shown.run.job, report) : undefined
     if (folder !== undefined && logFolder !== undefined && logFolder !== folder) {
       yield* NodeLogs.copy(logFolder, folder)
     }
-    const done = yield* killableIf(isLong(report.history), Job.finish(shown, job, { evidence: true, script: {} }))
+    const done = yield* killableIf(
+      isLong(given, report.history),
+      Job.finish(shown, job, { evidence: true, script: {} })
+    )
     const files = [...done.files, ...logFiles]
     return divergence === undefined
       ? { ...done, files }
@@ -229,11 +241,21 @@ const hintAtStart = Effect.fnUntraced(function* (program: Program.Program) {
 })
 
 /** The program of `--bin`, prepared for real or for virtual time until the scope closes. */
-const prepareProgram = Effect.fnUntraced(function* ({ args, bin, lockstep, nemesis, virtual_time }: ParsedFlags) {
+const prepareProgram = Effect.fnUntraced(function* ({
+  args,
+  bin,
+  jobs = 1,
+  lockstep,
+  nemesis,
+  virtual_time
+}: ParsedFlags) {
   if (bin === undefined)
     return yield* Process.usage("--bin: is missing; it names the program that each node runs (see --help)")
   const isVirtual = virtual_time || lockstep
   if (!isVirtual && nemesis.includes("clock")) return yield* Process.usage(`--nemesis: has clock, ${needsVirtualTime}`)
+  if (!isVirtual && jobs > 1) {
+    return yield* Process.usage("--jobs: needs --virtual-time; in real time, runs would slow each other down")
+  }
   const located = yield* Program.locate(bin, args)
   if (!isVirtual) return yield* Effect.as(Program.checkForRealTime(located), located)
   return yield* Effect.mapError(
@@ -379,7 +401,7 @@ const execute = Effect.fnUntraced(function* (
     note: [],
     runs,
     start: () => Effect.succeed(run),
-    threads: 1,
+    threads: jobsOf(given),
     showsFirstFailure: true,
     time: programs.some(({ launch }) => launch === undefined) ? "real" : "virtual"
   }).pipe(
@@ -412,7 +434,7 @@ export const test = Command.make("test", flags, (given) =>
     },
     {
       command: `${Process.executablePath()} test -w broadcast --bin ./node.py --virtual-time`,
-      description: "A minute of requests in a few seconds, and the same run every time"
+      description: "A minute of few requests in seconds, and the same run every time"
     },
     {
       command: `${Process.executablePath()} test -w g-set --bin ./node -- --loud`,

@@ -117,7 +117,7 @@ export const described = {
   ),
   virtual_time: Flags.toggle(
     "virtual-time",
-    "Runs Node.js, Python or Go nodes in virtual time, which is faster and repeatable, and allows --nemesis clock"
+    "Runs Node.js, Python or Go nodes in virtual time, which is repeatable, and allows --nemesis clock. It skips all waits, so it is faster unless the nodes exchange thousands of messages a second"
   ),
   lockstep: Flags.toggle("lockstep", "Like --virtual-time, for a program that speaks the lock-step protocol itself"),
   ...NodeNameFlags.described,
@@ -160,6 +160,12 @@ export const described = {
     parser: Flag.withAlias(shared.runs.parser, "test-count")
   },
   vary: Vary.described("a flag without its dashes, or occurs as {NAME} in the arguments for the nodes"),
+  jobs: ScenarioFlags.optionalNumeric(
+    "jobs",
+    "In virtual time: how many runs are made at once",
+    Range.integer(1, 256),
+    "one for each core; 1 if logs are shown"
+  ),
   log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node's name"),
   log_net_send: Flags.toggle("log-net-send", "Shows every message on standard error when it is sent"),
   log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),

@@ -165,9 +165,11 @@ export const run = (program: Program, spec: Run, observers: Observers = {}) =>
   Effect.map(runUnchecked(program, spec, observers), ({ assess }) => assess())
 
 /** Makes a run in virtual time again, and returns where it differs from `first`. Runs in real time are not compared. */
-export const findDivergence = ({ launch }: Program, spec: Run, first: History) =>
+export const findDivergence = ({ launch }: Program, spec: Run, { history, verdict }: Report.Report) =>
   launch === undefined
     ? Effect.undefined
     : Workloads.workloads[spec.workload]((make) =>
-        Effect.orDie(LockstepRun.findDivergence({ ...spec, launch, workload: make(spec.options) }, first))
+        Effect.orDie(
+          LockstepRun.findDivergence({ ...spec, launch, workload: make(spec.options) }, history, !isPassed(verdict))
+        )
       )

@@ -87,7 +87,7 @@ export const make = (
 
   const runTwice = Effect.fnUntraced(function* (script: Script, monitor?: Monitor) {
     const first = yield* runInVirtualTime(script, monitor)
-    const divergence = yield* Program.findDivergence(program, runOf(script), first.history)
+    const divergence = yield* Program.findDivergence(program, runOf(script), first)
     return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
   })
 

@@ -1,23 +1,33 @@
 /**
- * Compares `test` in virtual and in real time: `npm run bench -- virtual-time WORKLOAD:FILE...`.
+ * Compares `test` in virtual and in real time: `npm run bench -- virtual-time [WORKLOAD:FILE...]`.
  *
- * For `NAME.wasm`, the native build `NAME` runs in real time. The runs in real time mostly wait, so they run together.
+ * Without arguments, it times the heavy loads of Gossip Glomers, which needs `python3` and `go`. For `NAME.wasm`, the
+ * native build `NAME` runs in real time. A run in real time lasts as long as its workload, so it is made only once.
  */
-import { execFile } from "node:child_process"
+import { execFile, execFileSync } from "node:child_process"
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { basename } from "node:path"
 import * as Effect from "effect/Effect"
 import { median, printTable } from "../Results.ts"
 
-const flags = "--node-count 5 --time-limit 30 --rate 10 --latency 20 --nemesis partition --json".split(" ")
-const repeats = 10
-/** Runs in real time start this far apart. Starting together would slow them, and flatter virtual time. */
-const staggerMs = 3000
+/** A node, and the flags of its test. */
+interface Row {
+  readonly load: string
+  readonly flags: string
+  readonly file: string
+}
 
-const test = (workload: string, file: string, ...more: ReadonlyArray<string>) =>
+const executable = "dist/maelstrom-gossip.cjs"
+const repeats = 5
+
+const test = ({ file, flags }: Row, ...more: ReadonlyArray<string>) =>
   Effect.callback<{ readonly seconds: number; readonly stdout: string; readonly stderr: string }>((resume) => {
     const startedAt = performance.now()
-    const args = ["dist/maelstrom-gossip.cjs", "test", "-w", workload, "--bin", file, ...flags, ...more]
-    execFile(process.execPath, args, (_, stdout, stderr) =>
-      resume(Effect.succeed({ seconds: (performance.now() - startedAt) / 1000, stderr, stdout }))
+    execFile(
+      process.execPath,
+      [executable, "test", "--json", "--bin", file, ...flags.split(" "), ...more],
+      (_, stdout, stderr) => resume(Effect.succeed({ seconds: (performance.now() - startedAt) / 1000, stderr, stdout }))
     )
   })
 
@@ -26,30 +36,51 @@ const summarize = (stdout: string): string => {
   return `${valid === true && complete === true ? "passes" : "fails"}, ${Number(net.servers.msgs_per_op).toFixed(2)}`
 }
 
-const main = Effect.gen(function* () {
-  const nodes = process.argv.slice(2).map((word) => word.split(":"))
-  const inRealTime = yield* Effect.forEach(
-    nodes,
-    ([workload = "", file = ""], index) =>
-      test(workload, file.replace(/\.wasm$/, "")).pipe(
-        Effect.delay(index * staggerMs),
-        Effect.map((real) => ({ file, real, workload }))
-      ),
-    { concurrency: "unbounded" }
+/** Builds the Go node natively and for WebAssembly, and returns the path of the latter. */
+const buildGo = Effect.gen(function* () {
+  const folder = yield* Effect.acquireRelease(
+    Effect.sync(() => mkdtempSync(`${tmpdir()}/virtual-time-`)),
+    (made) => Effect.sync(() => rmSync(made, { recursive: true }))
   )
-  const rows = inRealTime.map(
-    Effect.fnUntraced(function* ({ file, real, workload }) {
-      // Each command runs its seed twice, and warns if the two differ.
-      const runs = yield* Effect.replicateEffect(test(workload, file, "--virtual-time"), repeats / 2)
-      const seconds = median(runs.map((run) => run.seconds))
-      const first = runs[0]?.stdout ?? ""
-      const identical = runs.filter(({ stderr, stdout }) => stdout === first && !stderr.includes("not deterministic"))
-      const times = [real.seconds, seconds, real.seconds / seconds].map((value) => value.toFixed(1))
-      return [file, ...times, `${2 * identical.length} of ${repeats}`, summarize(real.stdout), summarize(first)]
+  const build = (name: string, env: object) =>
+    execFileSync("go", ["build", "-o", `${folder}/${name}`, "test/tools/virtual-time/nodes/broadcast.go"], {
+      env: { ...process.env, ...env }
     })
-  )
-  const head = ["node", "real s", "virtual s", "times as fast", "identical runs", "real: verdict, messages", "virtual"]
-  yield* printTable(head, rows)
+  build("broadcast", {})
+  build("broadcast.wasm", { GOOS: "js", GOARCH: "wasm" })
+  return `${folder}/broadcast.wasm`
 })
 
-void Effect.runPromise(main)
+const heavyRows = Effect.map(buildGo, (go): ReadonlyArray<Row> => {
+  const flags = "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100"
+  const small = "test/tools/search/nodes/no-retry.wrong"
+  return [
+    ...[executable, `${small}.cjs`, `${small}.py`, go].map((file) => ({ load: "3d", flags, file })),
+    { load: "6c", flags: "--challenge 6c", file: "test/tools/virtual-time/nodes/registers.cjs" }
+  ]
+})
+
+const toLightRow = (word: string): Row => {
+  const [load = "", file = ""] = word.split(":")
+  return { load, flags: `-w ${load} --node-count 5 --time-limit 30 --rate 10 --latency 20 --nemesis partition`, file }
+}
+
+const measure = Effect.fnUntraced(function* (row: Row) {
+  const real = yield* test({ ...row, file: row.file.replace(/\.wasm$/, "") })
+  const runs = yield* Effect.replicateEffect(test(row, "--virtual-time"), repeats)
+  const seconds = median(runs.map((run) => run.seconds))
+  const first = runs[0]?.stdout ?? ""
+  const identical = runs.filter(({ stderr, stdout }) => stdout === first && !stderr.includes("not deterministic"))
+  const times = [real.seconds, seconds, real.seconds / seconds].map((value) => value.toFixed(1))
+  const name = `${row.load} ${basename(row.file)}`
+  return [name, ...times, `${identical.length} of ${repeats}`, summarize(real.stdout), summarize(first)]
+})
+
+const main = Effect.gen(function* () {
+  const words = process.argv.slice(2)
+  const rows = words.length === 0 ? yield* heavyRows : words.map(toLightRow)
+  const head = ["node", "real s", "virtual s", "times as fast", "identical runs", "real: verdict, messages", "virtual"]
+  yield* printTable(head, rows.map(measure))
+})
+
+void Effect.runPromise(Effect.scoped(main))

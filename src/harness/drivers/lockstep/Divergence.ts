@@ -38,11 +38,13 @@ export interface Divergence {
   readonly second: string
 }
 
+type Compared = Pick<History, "failures" | "transmissions">
+
 /**
  * Finds the first message or failure in which two histories differ. Logs are not compared: they may contain memory
  * addresses, which differ between runs.
  */
-export const find = (first: History, second: History): Divergence | undefined => {
+export const find = (first: Compared, second: Compared): Divergence | undefined => {
   const index = firstDifference(
     first.transmissions,
     second.transmissions,

@@ -86,11 +86,23 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
   return result
 }, Effect.scoped)
 
+/** Most sources of nondeterminism show at once, so only this many messages of a run that has passed are repeated. */
+const repeatedMessages = 2000
+
 /**
  * Checks that a run is deterministic: runs it again without logs, and returns where it differs from `first`; undefined
- * if it does not. Skips the check if a node could not be run the first time.
+ * if it does not. A failure must repeat, so a run that has failed is repeated in full. Skips the check if a node could
+ * not be run the first time.
  */
-export const findDivergence = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>, first: History) {
+export const findDivergence = Effect.fnUntraced(function* <Op extends Operation>(
+  options: Options<Op>,
+  first: History,
+  hasFailed: boolean
+) {
   if (first.failures?.some(({ hasRun }) => !hasRun) === true) return undefined
-  return Divergence.find(first, yield* run({ ...options, log: constVoid, tap: undefined }))
+  const quiet = { ...options, log: constVoid, tap: undefined }
+  if (hasFailed || first.transmissions.length <= repeatedMessages) return Divergence.find(first, yield* run(quiet))
+  const second = yield* run({ ...quiet, scenario: { ...options.scenario, max_messages: repeatedMessages } })
+  const beginningOf = ({ transmissions }: History) => ({ transmissions: transmissions.slice(0, repeatedMessages) })
+  return Divergence.find(beginningOf(first), beginningOf(second))
 })

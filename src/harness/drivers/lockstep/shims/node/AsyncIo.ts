@@ -4,11 +4,11 @@
  *
  * Work in libuv's thread pool is detected with a barrier, so that no Node API needs its own patch. The pool has one
  * thread, so a dummy job that is queued now ends after all earlier jobs. If no other callback has run by then, nothing
- * can have started new work.
+ * can have started new work. The barrier costs two switches of threads, so it is left out while there can be no work.
  *
  * Workers, child processes and connections do not use the pool. They are awaited for as long as they keep Node alive.
  */
-import { createHook } from "node:async_hooks"
+import { AsyncResource, createHook } from "node:async_hooks"
 import fs from "node:fs"
 import type { Worker } from "node:worker_threads"
 import type { Channel } from "./Channel.ts"
@@ -33,6 +33,15 @@ const permanent = new Set([
   "FileHandleReadWrap"
 ])
 
+/** The types of resource that have run by the next turn of Node's loop. */
+const microtasks = new Set(["TickObject", "Microtask"])
+
+/**
+ * The types of resource that can start no further work once the barrier has passed, such as those that load modules. Any
+ * other resource may: a zlib stream, for example, uses the pool for each write.
+ */
+const oneShot = /^(?:FSREQ|FILEHANDLE|Immediate$|Timeout$)/
+
 /** Readable names of resource types, for the error about a wait that does not end. */
 const names = new Map([
   ["Worker", "a worker thread"],
@@ -53,6 +62,9 @@ export class AsyncIo {
   readonly #channel: Channel
   readonly #maxWaitMs: number
   #callbacks = 0
+  /** Whether work may be pending, and whether that will stay so. */
+  #mayHaveWork = true
+  #hasLastingResource = false
   /**
    * The handles of worker threads, which `getActiveResourcesInfo` does not list. They include Node's own worker for
    * module hooks, which is referenced while an import waits for it.
@@ -66,11 +78,15 @@ export class AsyncIo {
     this.#maxWaitMs = maxWaitMs
     createHook({
       init: (_id, type, _trigger, resource) => {
+        if (microtasks.has(type) || resource instanceof AsyncResource) return
+        this.#mayHaveWork = true
+        this.#hasLastingResource ||= !oneShot.test(type)
         if (type === "Immediate" || type === "Timeout" || !isHandle(resource)) return
         this.hasHandles = true
         if (type === "WORKER") this.#workerHandles.push(resource)
       },
-      before: () => this.#callbacks++
+      before: () => this.#callbacks++,
+      trackPromises: false
     }).enable()
     process.on("worker", (worker) => this.#workers.add(worker.once("exit", () => this.#workers.delete(worker))))
   }
@@ -78,20 +94,25 @@ export class AsyncIo {
   /** Calls back in a later turn of Node's loop, when all work has ended. */
   whenDone(callback: () => void, sinceNs = realNowNs()): void {
     const retry = () => this.whenDone(callback, sinceNs)
+    const mayHaveWork = this.#mayHaveWork
     // An immediate runs after the microtasks of the current callback, and after the events that are ready.
     realSetImmediate(() => {
+      if (!this.#mayHaveWork) return callback()
       const expected = this.#callbacks + 2
       // The job uses a descriptor, because `--permission` may deny any path.
       fstat(1, () =>
         realSetImmediate(() => {
           if (this.#callbacks !== expected) return retry()
           const awaited = this.#findAwaited()
+          this.#mayHaveWork = this.#hasLastingResource || awaited !== undefined
           if (awaited === undefined) return callback()
           if (Number(realNowNs() - sinceNs) / 1e6 < this.#maxWaitMs) return void realSetTimeout(retry, 1)
           this.#channel.refuse(`waits for ${names.get(awaited) ?? `Node's ${awaited}`} that does not end`)
         })
       )
     })
+    // That immediate is no work of the program's.
+    this.#mayHaveWork = mayHaveWork
   }
 
   #findAwaited(): string | undefined {
