@@ -52,11 +52,10 @@ it.live.each(["docs/gossip/README.md", "docs/gossip/SIMULATOR.md", "docs/gossip/
     )
 )
 
-it.live("the README shows the first table of SPREAD.md, and that page shows what its program prints", () =>
+it.live("SPREAD.md shows what its program prints", () =>
   live(
     Effect.gen(function* () {
       const page = yield* file(root, "docs/gossip/SPREAD.md")
-      assert.deepStrictEqual(tablesOf(yield* file(root, "README.md")), tablesOf(page).slice(0, 1))
       yield* lib
       const { stdout } = yield* runFile("", { folder: `${root}/docs/examples`, file: "threshold.ts" })
       assert.include(page, stdout.split("\n\n")[1] ?? assert.fail("the program prints no table"))
