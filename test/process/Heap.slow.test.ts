@@ -152,7 +152,7 @@ it.live("simulate finishes a run that fits into the old generation, though its e
 
 /** The default memory limit of a replica in MB. With `worker`, it is read in a worker thread with these options. */
 const replicaLimitMb = Effect.fnUntraced(function* (flags: ReadonlyArray<string>, worker?: object) {
-  const path = JSON.stringify(`${yield* lib}/node/gossip/Options.js`)
+  const path = JSON.stringify(`${yield* lib}/node/replication/Options.js`)
   const print = `Promise.all([import("effect/Effect"), import(${path})])
     .then(([Effect, Options]) => console.log(String(Effect.runSync(Options.read).maxHeapBytes / 2 ** 20)))`
   const inWorker = `new worker_threads.Worker(${JSON.stringify(print)}, ${JSON.stringify({ ...worker, eval: true })})`

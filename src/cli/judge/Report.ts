@@ -196,7 +196,9 @@ export const make = Effect.fnUntraced(function* (
   const history = toHistory(loaded)
   const judgement = check(loaded, history, models)
   const isOfOut = run?.saved !== undefined
-  const verdict = decide(history, isOfOut ? judgement : Completeness.onlyWarn(judgement), run)
+  // The folder of an older release gets no rule that its run did not have, unless the user asks for another model.
+  const isStrict = isOfOut && (run.saved?.wasComplete !== true || consistencyModels !== undefined)
+  const verdict = decide(history, isStrict ? judgement : Completeness.onlyWarn(judgement), run)
   // For a history without its run these problems are only warnings, because it may be an excerpt, or written by hand.
   const notes = run === undefined ? Verdict.troubles(history, 0).map((one) => `this would fail a run: ${one}`) : []
   const satisfies = (model: Models.Name): boolean =>

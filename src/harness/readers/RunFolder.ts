@@ -53,6 +53,7 @@ const decodeResults = Schema.decodeUnknownResult(
   Schema.fromJsonString(
     Schema.Struct({
       workload: Schema.String,
+      complete: Schema.optionalKey(Schema.Boolean),
       consistency_models: Schema.optionalKey(Schema.Array(Schema.String)),
       scenario: Schema.optionalKey(
         Schema.Struct({
@@ -99,6 +100,7 @@ const parseResults = (text: string): Result.Result<Run, string> => {
     onFailure: ({ issue }) => `is not the result of a run (${Issue.format(issue).replaceAll(/\p{Cc}+/gu, " ")})`,
     onSuccess: ({
       challenge,
+      complete,
       consistency_models,
       convergence_checked,
       defect_count = 0,
@@ -121,6 +123,7 @@ const parseResults = (text: string): Result.Result<Run, string> => {
       defects: defects.map((defect) => ({ ...defect, from: undefined })),
       saved: {
         allowsInconclusive: scenario?.allow_inconclusive === true,
+        wasComplete: complete === true,
         faults: faults.filter(SavedRun.isFault),
         findings: findings.filter(SavedRun.isFinding),
         challenge

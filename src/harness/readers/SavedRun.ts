@@ -15,6 +15,7 @@ import * as Faults from "../faults/Fault.ts"
 export interface SavedRun {
   /** Whether the run may pass although few of its requests succeeded, as most runs of a search may. */
   readonly allowsInconclusive: boolean
+  readonly wasComplete: boolean
   readonly faults: ReadonlyArray<{ readonly fault: Faults.Fault }>
   /** The findings that have failed the run. */
   readonly findings: ReadonlyArray<Finding>

@@ -40,13 +40,13 @@ const passed = { exitCode: 0, valid: true, complete: true, signature: [] }
 
 it.live.each([
   { what: "a lost key", command: forgets, script: lostKey, expected: incomplete("lost-key") },
-  { what: "a hung node", command: forgets, script: hung, args: ["hangs"], expected: incomplete("hung-node") },
+  { what: "a hung node", command: forgets, script: hung, args: ["hangs"], expected: incomplete("stuck") },
   {
     what: "a stuck node",
     command: forgets,
     script: { ...hung, nodes: ["n0"], liveness_timeout: 2000 },
     args: ["hangs"],
-    expected: { exitCode: 1, valid: false, complete: true, signature: ["stuck"] }
+    expected: incomplete("stuck")
   },
   {
     what: "a node without a client",

@@ -18,7 +18,7 @@ describe("search and --shrink", () => {
         assert.include(yield* file(folder, "index.html"), "<html")
         const [, ...again] = (found.lines.at(-1) ?? "").trim().split(" ")
         assert.strictEqual((yield* run(again)).exitCode, 1)
-        assert.strictEqual((yield* simulate(`--script ${folder}/script.json`)).exitCode, 0)
+        assert.strictEqual((yield* simulate(`--script ${folder}/script.json --profile default`)).exitCode, 0)
       })
     )
   )

@@ -1,6 +1,7 @@
 /** Which runs in virtual time are a message storm, and what becomes of them. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import type { Report } from "../../../src/harness/checker/Report.ts"
 import type * as Driver from "../../../src/harness/drivers/Driver.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import { outline } from "../../../src/harness/report/Summary.ts"
@@ -39,6 +40,9 @@ const run = Effect.fnUntraced(function* (gossip: Gossip, changes: Partial<Driver
   }).pipe(Effect.scoped, Effect.provide(layerLog(log)))
   return { log, report }
 })
+
+/** The findings, without the warning that these nodes share their values. */
+const findingsOf = ({ verdict }: Report) => (verdict.findings ?? []).filter(({ kind }) => kind !== "shared-state")
 
 const forwardAlways: Gossip = ({ peers, send }) => {
   let id = 0
@@ -140,7 +144,7 @@ it.effect.each<[string, Gossip]>([
     assert.isTrue(report.verdict.valid)
     assert.isUndefined(report.history.storm)
     assertMentions(account(report).join(" "), "stable", "warning", "message storm", type, "valid, complete")
-    assert.deepInclude(report.verdict.findings?.[0], { kind: "message-storm", fails: false })
+    assert.deepInclude(findingsOf(report)[0], { kind: "message-storm", fails: false })
   })
 )
 
@@ -221,7 +225,7 @@ it.effect.each<[string, Gossip]>([
     const { log, report } = yield* run(gossip, { latency: 1 })
     assert.isAbove(report.history.transmissions.length, 2000)
     assert.isEmpty(log)
-    assert.isEmpty(report.verdict.findings)
+    assert.isEmpty(findingsOf(report))
     assert.isTrue(report.verdict.valid)
   })
 )

@@ -21,7 +21,7 @@ export interface Case {
   readonly kind: string
 }
 
-const gossip = "node/gossip"
+const replication = "node/replication"
 const membership = "service/nats/membership"
 
 const alwaysOutdone: Edit = ["node/runtime/cluster/Availability.ts", "!hasBetterPeer", "false"]
@@ -49,7 +49,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "lost-peers",
     promise: "a node that has lost all its peers does not say that it is current",
-    withoutRule: [[`${gossip}/replication/Freshness.ts`, "return Readiness.isolated", "return Readiness.current"]],
+    withoutRule: [[`${replication}/Freshness.ts`, "return Readiness.isolated", "return Readiness.current"]],
     kind: "false-current"
   },
   {
@@ -63,7 +63,7 @@ export const cases: ReadonlyArray<Case> = [
     promise: "nodes that have finished their initial sync do not wait for a peer that dies during a pull",
     settings: { message_values: 2 },
     withoutRule: [
-      [`${gossip}/replication/CatchUp.ts`, "isFirst && { initialSync: stored }", "{ initialSync: InitialSync.begun }"]
+      [`${replication}/CatchUp.ts`, "isFirst && { initialSync: stored }", "{ initialSync: InitialSync.begun }"]
     ],
     kind: "not-current"
   },
@@ -77,8 +77,8 @@ export const cases: ReadonlyArray<Case> = [
     name: "backlog",
     promise: "a node with a backlog does not say that it is current",
     withoutRule: [
-      [`${gossip}/replication/Freshness.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
-      [`${gossip}/replication/Freshness.ts`, "if (ahead === undefined)", "if (true)"]
+      [`${replication}/Freshness.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
+      [`${replication}/Freshness.ts`, "if (ahead === undefined)", "if (true)"]
     ],
     kind: "stale-current"
   },
@@ -91,7 +91,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "silent-member",
     promise: "after a reconnect, a node does not wait for a dead peer with a long failure timeout",
-    withoutRule: [[`${gossip}/primitives/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
+    withoutRule: [[`${replication}/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
     kind: "not-current"
   },
   {

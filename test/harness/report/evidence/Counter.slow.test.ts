@@ -13,11 +13,13 @@ const simulate = (scenario: Partial<Scenario.Scenario>) =>
     { profile: "default", settings: {}, peers: "all" }
   )
 
-/** Each addition that the evidence cites, with the sum of the read that it is said to be missing from. */
+/** Each addition that a note cites, with the sum of the read that it is said to be missing from. */
 const citationsOf = ({ history, verdict }: Report.Report) =>
-  collect(history, verdict.findings ?? []).flatMap(({ finding: { kind, value }, operations }) =>
+  collect(history, verdict.findings ?? []).flatMap(({ finding: { kind, value }, notes, operations }) =>
     kind === "wrong-sum"
-      ? operations.slice(1).map(({ request }) => ({ delta: Number(Reflect.get(request, "delta")), sum: Number(value) }))
+      ? operations
+          .filter((_, index) => index > 0 && notes.some((note) => new RegExp(`#${index + 1}\\b`).test(note)))
+          .map(({ request }) => ({ delta: Number(Reflect.get(request, "delta")), sum: Number(value) }))
       : []
   )
 

@@ -3,7 +3,7 @@
 const values = new Map()
 
 require("./serve.cjs").serve(({ key, type, value }, reply) => {
-  if (type === "cas") return reply({ type: "error", code: 22 })
+  if (type === "cas") return reply({ type: "error", code: 30 })
   if (type === "read")
     return reply(values.has(key) ? { type: "read_ok", value: values.get(key) } : { type: "error", code: 20 })
   values.set(key, value)
