@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os"
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 
@@ -7,6 +8,9 @@ const slow = [
   "map/Traps.slow",
   "search/WorkloadShapes.slow",
   "process/Spread.slow",
+  "process/Heap.slow",
+  "docs/Commands.slow",
+  "examples/VirtualTime.slow",
   "map/Scripts.slow",
   "workload/Map.slow",
   "lockstep/LockstepRun.slow",
@@ -38,11 +42,14 @@ class SlowFirst extends BaseSequencer {
   }
 }
 
+/** The number of workers for tests that often wait in real time. Vitest would cap a percentage at 100. */
+export const workersThatWait = Math.ceil(1.5 * availableParallelism())
+
 export default defineConfig({
-  // The examples import the package by its name.
-  resolve: { tsconfigPaths: true },
   test: {
     include: ["test/**/*.test.ts", "docs/examples/*.test.ts"],
+    // Vite would turn each use of an import into a call of a getter, which makes a simulation a third slower.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // These end what hangs. They are far above what any test takes, also on a machine with much else to do.
     testTimeout: 600_000,
     hookTimeout: 600_000,
@@ -51,8 +58,13 @@ export default defineConfig({
     // All cores: by default, vitest leaves one idle, which is half of a machine that has two.
     maxWorkers: "100%",
     sequence: { sequencer: SlowFirst },
-    // Simulations make many short-lived objects. With more room for new ones, fewer are copied before they die. Other threads
-    // cannot help to collect them, because every core has tests to run.
-    execArgv: ["--single-threaded-gc", "--min-semi-space-size=64", "--max-semi-space-size=64"]
+    execArgv: [
+      `--import=${new URL("test/Loader.ts", import.meta.url).href}`,
+      // Simulations make many short-lived objects. With more room for new ones, fewer are copied before they die. Other
+      // threads cannot help to collect them, because every core has tests to run.
+      "--single-threaded-gc",
+      "--min-semi-space-size=64",
+      "--max-semi-space-size=64"
+    ]
   }
 })

@@ -12,9 +12,7 @@ import * as esbuild from "esbuild"
 const texts: esbuild.Plugin = {
   name: "texts",
   setup: ({ onResolve }) =>
-    onResolve({ filter: /\.txt(\?raw)?$/ }, ({ path }) => ({
-      path: resolve(path.replaceAll(/^(?:\.\.\/)+|\?raw$/g, ""))
-    }))
+    onResolve({ filter: /\.txt$/ }, ({ path }) => ({ path: resolve(path.replace(/^(?:\.\.\/)+/, "")) }))
 }
 
 /** Bundles into a module the texts that it imports, and the packages that are not dependencies of the library. */

@@ -117,7 +117,7 @@ const executable = bundle({
     "cli/Serve": "src/cli/commands/Serve.ts"
   },
   plugins: [externalize(/^\.\/Client\.ts$/, "./Nats.cjs")],
-  define: { gossipFlagNames: JSON.stringify(GossipFlags.names.join(" ")) }
+  define: { gossipFlagNames: JSON.stringify(GossipFlags.names.join(" ")), "import.meta.dirname": "__dirname" }
 })
 
 const shimSources = "src/harness/drivers/lockstep/shims"

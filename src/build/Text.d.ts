@@ -5,8 +5,3 @@ declare module "*.txt" {
   const text: string
   export default text
 }
-
-declare module "*.txt?raw" {
-  const text: string
-  export default text
-}

@@ -1,5 +1,5 @@
 /**
- * Debian's Chromium, headless.
+ * Debian's headless shell of Chromium. It renders as the full browser does, and opens a page several times as fast.
  */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
@@ -22,7 +22,7 @@ export class Chromium extends Context.Service<Chromium, Browser>()("test/Chromiu
   static readonly layer = Layer.effect(
     Chromium,
     Effect.acquireRelease(
-      Effect.promise(() => chromium.launch({ executablePath: "/usr/bin/chromium", args })),
+      Effect.promise(() => chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args })),
       (browser) => Effect.promise(() => browser.close())
     )
   )

@@ -1,13 +1,12 @@
 /** The tests that need `nats-server`, which `npm run test:nats` runs separately. */
 import { defineConfig } from "vitest/config"
-import base from "../../vitest.config.ts"
+import base, { workersThatWait } from "../../vitest.config.ts"
 
 export default defineConfig({
   test: {
     ...base.test,
     include: ["test/nats/**/*.nats.ts"],
     globalSetup: "test/nats/Setup.ts",
-    // These tests mostly wait for other processes.
-    maxWorkers: "150%"
+    maxWorkers: workersThatWait
   }
 })

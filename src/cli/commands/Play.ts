@@ -46,7 +46,7 @@ export const play = Command.make(
   {},
   Effect.fnUntraced(function* () {
     // This module's bundle is in `dist/cli`, and the page in `dist`.
-    const address = pathToFileURL(resolve(__dirname, "../playground.html")).href
+    const address = pathToFileURL(resolve(import.meta.dirname, "../playground.html")).href
     yield* Console.log(address)
     const { stdoutIsTerminal } = yield* Stdio.Stdio
     // If stdout is piped, the reader decides whether to open the URL. If opening fails, the printed URL is enough.

@@ -20,7 +20,7 @@ import * as Report from "./Report.ts"
 import type { Reply, ThreadData } from "./ThreadMain.ts"
 
 const spawn = (workerData: ThreadData): Worker =>
-  new Worker(`${__dirname}/JudgeThread.cjs`, {
+  new Worker(`${import.meta.dirname}/JudgeThread.cjs`, {
     workerData,
     stdin: true,
     // With the flags of this process, the worker would run the preloaded modules again. It needs only the heap's size,

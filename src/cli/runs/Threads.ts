@@ -25,7 +25,7 @@ const spawn = (
 ): Effect.Effect<Worker, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(
-      () => new Worker(`${__dirname}/${bundle}`, { resourceLimits: { maxYoungGenerationSizeMb }, workerData })
+      () => new Worker(`${import.meta.dirname}/${bundle}`, { resourceLimits: { maxYoungGenerationSizeMb }, workerData })
     ),
     (worker) => Effect.promise(() => worker.terminate())
   )

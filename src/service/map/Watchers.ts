@@ -61,16 +61,16 @@ interface Watcher {
 /**
  * Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have
  * changed. A view is emitted once `fsynced` is done. `fsyncedOrStalled` waits for the same fsync, but also ends if the
- * disk stalls.
+ * disk stalls. `prefixes` is the empty index in which it keeps the watched prefixes.
  */
 export const make = Effect.fnUntraced(function* (
   getView: () => View,
   changes: Stream.Stream<unknown>,
   fsynced: Effect.Effect<void>,
-  fsyncedOrStalled: Effect.Effect<"synced" | "stalled">
+  fsyncedOrStalled: Effect.Effect<"synced" | "stalled">,
+  prefixes: Prefixes.MutablePrefixes = Prefixes.make([])
 ): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
   const byPrefix = new Map<string, Set<Watcher>>()
-  const prefixes = Prefixes.make([])
   let last: View | undefined
   const follower = yield* FiberHandle.make<void, never>()
 

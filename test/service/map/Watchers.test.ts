@@ -1,5 +1,5 @@
 /** Watches that open and end beside other watches. */
-import { assert, it, vi } from "@effect/vitest"
+import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Stream from "effect/Stream"
@@ -13,10 +13,8 @@ it.effect("a watch that opens or ends updates the index of prefixes in place, an
   Effect.gen(function* () {
     const map = new LoneMap("a")
     const getView = () => ({ snapshot: tableOf(map.state), current: true })
-    const make = vi.spyOn(Prefixes, "make")
-    const follow = yield* Watchers.make(getView, Stream.tick(10), Effect.void, Effect.succeed("synced"))
-    const index = make.mock.results[0]?.value
-    make.mockRestore()
+    const index = Prefixes.make([])
+    const follow = yield* Watchers.make(getView, Stream.tick(10), Effect.void, Effect.succeed("synced"), index)
     const woken: Array<string> = []
     const watch = (prefix: string) =>
       Effect.forkChild(Stream.runForEach(Stream.drop(follow(prefix), 1), () => Effect.sync(() => woken.push(prefix))))

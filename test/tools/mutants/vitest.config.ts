@@ -22,9 +22,6 @@ export default defineConfig({
     sequence: { sequencer: AsGiven },
     // This ends a test that waits for ever. One that computes for ever meets the limit on CPU time.
     testTimeout: 120_000,
-    execArgv: [...(base.test?.execArgv ?? []), "--max-old-space-size=2048"],
-    // Only the mutated file is transformed again.
-    fsModuleCache: true,
-    fsModuleCachePath: "transformed"
+    execArgv: [...(base.test?.execArgv ?? []), "--max-old-space-size=2048"]
   }
 })

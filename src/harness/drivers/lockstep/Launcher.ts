@@ -27,7 +27,7 @@ export interface Options {
 
 /** The folder of the built shims. Default: beside this module's bundle. */
 export const ShimFolder = Context.Reference<string>("maelstrom-gossip/ShimFolder", {
-  defaultValue: () => join(__dirname, "shims")
+  defaultValue: () => join(import.meta.dirname, "shims")
 })
 
 const node = ({ args, file }: Options, shims: string): ChildProcesses.Command => ({

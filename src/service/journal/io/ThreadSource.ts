@@ -1,8 +1,7 @@
 /**
- * The program of an I/O thread (ThreadMain.ts), as the build has bundled it. Without `?raw`, vitest would import the
- * path of the file instead of its text.
+ * The program of an I/O thread (ThreadMain.ts), as the build has bundled it.
  */
-import text from "../../../../build/journal/ThreadMain.js.txt?raw"
+import text from "../../../../build/journal/ThreadMain.js.txt"
 
 /** A CommonJS script that needs only Node's own modules. */
 export const source: string = text
