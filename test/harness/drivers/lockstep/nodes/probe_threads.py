@@ -18,6 +18,7 @@ def read_devices():
         raw.readinto(filled[0])
         os.readv(raw.fileno(), filled[1:])
         drawn = [raw.read(8), buffered.read(8), os.read(raw.fileno(), 8), os.pread(raw.fileno(), 8, 0), *filled]
+    drawn.append(open("/dev/urandom", "rb", buffering=0).read(8))
     with open(os.open("/dev/urandom", os.O_RDONLY), encoding="latin-1") as text, open("/dev/zero", "rb") as zeros:
         assert zeros.read(8) == bytes(8)
         return [text.read(8), *(data.hex() for data in drawn)]

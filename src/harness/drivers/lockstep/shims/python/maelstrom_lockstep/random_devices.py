@@ -1,7 +1,7 @@
 """Gives a program the seeded bytes of os.urandom when it reads /dev/urandom or /dev/random.
 
-The program opens and reads the real device, so that arguments and errors are Python's own. The bytes are then replaced
-before the program sees them. A device is recognized by its number, so it does not matter by which path it was opened.
+The program opens the real device, so that arguments and errors are Python's own. Its bytes are replaced before the
+program sees them. A device is recognized by its number, so it does not matter by which path it was opened.
 """
 
 from __future__ import annotations
@@ -29,9 +29,10 @@ def _is_random_device(fd: int) -> bool:
     return number is not None and number in map(_device_number, ("/dev/urandom", "/dev/random"))
 
 
-def _overwrite(buffer: object) -> None:
+def _overwrite(buffer: object) -> int:
     view = memoryview(buffer).cast("B")
     view[:] = os.urandom(len(view))
+    return len(view)
 
 
 def _read(real: Callable[..., bytes], fd: int, *args: int) -> bytes:
@@ -59,10 +60,10 @@ def _open(real: Callable[..., object], /, *args: object, **kwargs: object) -> ob
     file = real(*args, **kwargs)
     binary = getattr(file, "buffer", file)
     raw = getattr(binary, "raw", binary)
-    fd = raw.fileno()
-    if _is_random_device(fd):
-        raw.read = partial(os.read, fd)
-        raw.readinto = lambda buffer: os.readv(fd, [buffer])
+    if _is_random_device(raw.fileno()):
+        # These do not use the descriptor: in open(...).read(8), Python closes the file before it makes the call.
+        raw.read = os.urandom
+        raw.readinto = _overwrite
     return file
 
 
