@@ -8,10 +8,7 @@ import type { Configure, GossipPull, PeerMessage as GossipMessage } from "../gos
 import type * as GossipState from "../gossip/State.ts"
 import type * as GossipStep from "../gossip/Step.ts"
 import * as AntiEntropy from "../gossip/transitions/AntiEntropy.ts"
-import * as Meetings from "../gossip/transitions/Meetings.ts"
 import * as Gossip from "../gossip/transitions/Protocol.ts"
-import * as Pull from "../gossip/transitions/Pull.ts"
-import * as PullServer from "../gossip/transitions/PullServer.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
 import type { Health, Link } from "../runtime/cluster/Link.ts"
@@ -112,10 +109,7 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
 
 /** Does all that is due: gossip's timers, with Digests.ts in charge of its comparisons, and those of replication. */
 export const onTick = Steps.inOrder(
-  wrap(Meetings.onTick),
-  Digests.onTick,
-  wrap(Pull.onTick),
-  wrap(PullServer.onTick),
+  ...Gossip.timers.map((timer) => (timer === AntiEntropy.onTick ? Digests.onTick : wrap(timer))),
   Pulls.advance,
   Renewal.onTick,
   Delivery.onTick

@@ -42,9 +42,11 @@ it.effect("gossip alone spreads values within each side of a partition, and to a
   }).pipe(Effect.provide(cluster))
 )
 
-it.effect("gossip alone repairs a difference that is too large for an IBLT by a pull", () =>
+it.effect("gossip alone repairs a difference that is too large for an IBLT by a pull, even if pages are lost", () =>
   Effect.gen(function* () {
-    const { request, sent } = yield* TestCluster
+    const { drop, nodes, request, sent } = yield* TestCluster
+    for (const node of nodes)
+      yield* drop(({ body, dest }) => dest === node && body["type"] === "gossip_page", { times: 1 })
     const messages = Array.from({ length: 12_000 }, (_, index) => index)
     // A list that only n0 gets: n0 assumes that all nodes have its values, so only repair can spread them.
     yield* request("n0", { type: "gossip", messages, meeting: 0, wait: 0 })

@@ -50,8 +50,11 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
   })
 }
 
+/** The transitions of a tick, in their order. Each does nothing unless its time has come. */
+export const timers = [Meetings.onTick, AntiEntropy.onTick, Pull.onTick, PullServer.onTick]
+
 /** Does all that is due. */
-export const onTick = Steps.inOrder(Meetings.onTick, AntiEntropy.onTick, Pull.onTick, PullServer.onTick)
+export const onTick = Steps.inOrder(...timers)
 
 /** Handles the end of the node's input: sends the items that have not been sent anywhere yet. */
 export const onEnd = Meetings.flush
