@@ -30,16 +30,16 @@ const others = ({ values }: Settings.Description): Row =>
 
 const optionRow = (
   { flag, description, accepts, defaultText, variable }: NodeFlags.NodeFlag<unknown>,
-  profiles: Row
+  profiles: Row = Settings.profileNames.slice(1).map(() => "")
 ): Row => [Flags.code(flag), Flags.code(variable), defaultText, ...profiles, accepts, description]
 
 const node = Markdown.table(
   ["flag", "environment variable", ...Settings.profileNames, "takes", "meaning"],
   [
-    optionRow(NodeFlags.profile, ["", ""]),
+    optionRow(NodeFlags.profile),
     ...Settings.names.map((name) => optionRow(NodeFlags.settings[name], others(Settings.descriptions[name]))),
-    optionRow(NodeFlags.peers, ["", ""]),
-    ...Object.values({ ...NodeFlags.storage, ...NodeFlags.guards }).map((flag) => optionRow(flag, ["", ""]))
+    optionRow(NodeFlags.peers),
+    ...Object.values({ ...NodeFlags.storage, ...NodeFlags.guards }).map((flag) => optionRow(flag))
   ]
 )
 
