@@ -40,7 +40,7 @@ export const scenes: ReadonlyArray<Scene> = [
       "A node that nobody picks never gets the value, so the coverage stays below 100 %.",
     task: "Raise K. Can you rely on any K?",
     variants: Object.fromEntries([2, 3, 4, 6, 8].map((fanout) => [`K = ${fanout}`, { fanout: String(fanout) }])),
-    sceneFlags: { network: "ideal", "meeting-ms": "0" },
+    sceneFlags: { network: "ideal", profile: "plain" },
     // Clients broadcast the values, so that the coverage is a mean over many, and the form can change K as well.
     // On Maelstrom's network, values would delay each other, and adding a crash would change these delays.
     flags: {
@@ -49,8 +49,7 @@ export const scenes: ReadonlyArray<Scene> = [
       fanout: "2",
       "node-count": "25",
       latency: "100",
-      "meeting-ms": "0",
-      "repair-interval-ms": "0"
+      profile: "plain"
     },
     script: []
   },
