@@ -20,6 +20,7 @@ import * as Rounds from "../../docs/examples/rounds.ts"
 import * as TxnListAppend from "../../docs/examples/txn-list-append.ts"
 import * as TxnRwRegister from "../../docs/examples/txn-rw-register.ts"
 import * as UniqueIds from "../../docs/examples/unique-ids.ts"
+import * as Challenge from "../../src/harness/challenge/Challenge.ts"
 import type { Operation } from "../../src/harness/history/History.ts"
 import type { Judgement } from "../../src/harness/checker/Verdict.ts"
 import type { Provided } from "../../src/node/runtime/loop/Node.ts"
@@ -114,6 +115,9 @@ describe("the examples survive the faults that they name", () => {
   )
   it.effect("the example retries survives faults of the network and pauses", () =>
     survives(Retries.parts, broadcast, oneWay)
+  )
+  it.effect.each(["3a", "3b", "3c"] as const)("the example retries passes the challenge %s", (name) =>
+    Effect.map(Challenge.run({ name, parts: Retries.parts }), ({ passed }) => assert.isTrue(passed))
   )
   it.effect("the example g-set survives every fault but amnesia", () =>
     survives(GSet.parts, gSet, [...oneWay, "crash", "clock"])
