@@ -2,6 +2,7 @@
 import { it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Latch from "effect/Latch"
+import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
 import * as Stream from "effect/Stream"
 import * as Metrics from "../../src/node/runtime/diagnostics/Metrics.ts"
@@ -32,8 +33,7 @@ it.live("a node whose inbox has dropped the messages of a peer says so as it lea
       })
       const log: Array<string> = []
       yield* overflow.pipe(
-        Effect.provide(NatsTransport.layer({ servers: url, cluster, node: "a" })),
-        Effect.provide(layerLog(log)),
+        Effect.provide(Layer.provide(NatsTransport.layer({ servers: url, cluster, node: "a" }), layerLog(log))),
         Effect.provideService(Metric.MetricRegistry, new Map())
       )
       assertMentions(log.join("\n"), "dropped", "64 MiB")

@@ -219,8 +219,9 @@ const fromScript = Effect.fnUntraced(function* (
   yield* ScenarioFlags.refuseBesideScript(yield* ScenarioFlags.changed(described, settingsOf(given)), workload)
   const scenario = yield* Effect.mapError(toSimulated(script), ({ message }) => Process.usage(`--script: ${message}`))
   yield* Memory.ensureEnough(scenario, undefined)
-  const node = yield* SavedSettings.restore(script, given.node, Vary.writtenNames(given.vary))
-  const { replayCommand } = yield* SimulatedSubject.make(workload, node)
+  const written = Vary.writtenNames(given.vary)
+  const node = yield* SavedSettings.restore(script, given.node, written)
+  const { replayCommand } = yield* SimulatedSubject.make(workload, node, written)
   const job: Job = {
     ...SimulatedSubject.jobOf(workload, node, scenario, script.nodes),
     command: replayCommand(path),

@@ -100,7 +100,11 @@ export const toGoal = (
   const values = Record.toEntries({ ...settingsOf(challenge), ...fixed })
   const [differing] =
     values.find(([name, value]) => written.includes(flagOf(name)) && String(given[name]) !== String(value)) ?? []
-  if (differing !== undefined) return refuse(flagOf(differing), `challenge ${challenge.name} has another value`)
+  if (differing !== undefined) {
+    const hasSecondRun = differing === "nemesis" && Challenges.secondRunOf(named) !== undefined
+    const why = hasSecondRun ? "takes only partition, which makes its second run" : "has another value"
+    return refuse(flagOf(differing), `challenge ${challenge.name} ${why}`)
+  }
   const allowed = new Set([...intactFlags, ...intact, ...values.map(([name]) => flagOf(name))])
   return Effect.succeed({
     ...challenge,

@@ -166,11 +166,14 @@ export interface Origin {
   readonly command: string
   /** The description of each flag, by its name. */
   readonly descriptions: ReadonlyMap<string, string>
+  /** The parameters that another flag implies, as `--challenge 3` does. Their variants are not meant to be compared. */
+  readonly impliedNames: ReadonlyArray<string>
 }
 
 const originOf = (line: CommandLine): Origin => ({
   command: formatCommand(line),
-  descriptions: new Map(line.docs.flatMap((doc) => namesOf([doc]).map((name) => [name, doc.description])))
+  descriptions: new Map(line.docs.flatMap((doc) => namesOf([doc]).map((name) => [name, doc.description]))),
+  impliedNames: line.implied?.map(({ name }) => name) ?? []
 })
 
 const isRefusal = (error: unknown): error is Process.UsageError | Process.NoResult =>

@@ -85,14 +85,14 @@ const printJson = (value: unknown): Effect.Effect<void> => print([JSON.stringify
 /** Warns of flags without effect, and of an interruption if the rows have fewer runs or values than were planned. */
 export const addWarnings = (
   comparison: Rows.Comparison,
-  { descriptions }: Vary.Origin,
+  origin: Vary.Origin,
   plannedCount: number
 ): Rows.Comparison => {
   const count = Rows.countRuns(comparison)
   const { of = "runs" } = comparison
   const interruption = `interrupted after ${Words.number(count)} of ${Words.number(plannedCount)} ${of}`
   return Rows.withWarnings(comparison, [
-    ...Rows.findIneffective(comparison, descriptions),
+    ...Rows.findIneffective(comparison, origin),
     ...(count < plannedCount ? [interruption] : [])
   ])
 }
@@ -192,7 +192,7 @@ const printSummary = Effect.fnUntraced(function* (
       yield* printJson({ variant: series.variant, summary: summarise(series.printed.map(({ outline }) => outline)) })
     }
     // The objects of the runs have all other warnings.
-    return yield* printWarnings(Rows.findIneffective(comparison, origin.descriptions))
+    return yield* printWarnings(Rows.findIneffective(comparison, origin))
   } else if (variant === undefined) return yield* printFooter(options, all[0])
   else yield* print(note)
   yield* printComparison(format, comparison)

@@ -3,6 +3,7 @@
  */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
+import * as Record from "effect/Record"
 import type * as Programs from "../../harness/programs/Programs.ts"
 import type { Script } from "../../harness/search/Script.ts"
 import { simplifierOf } from "../../harness/search/Shrinker.ts"
@@ -49,10 +50,20 @@ export const jobOf = (
   folder: undefined
 })
 
-/** Makes the subject. */
-export const make = Effect.fnUntraced(function* (workload: Programs.WorkloadName, node: Node.Options) {
+/**
+ * Makes the subject. Its replay command has the flags in `overrides` even with their default values, because they
+ * override the settings that a script has saved.
+ */
+export const make = Effect.fnUntraced(function* (
+  workload: Programs.WorkloadName,
+  node: Node.Options,
+  overrides: ReadonlyArray<string> = []
+) {
   const simulator = yield* Simulator
-  const nodeFlags = nodeFlagsOf(node, yield* nodeDefaults)
+  const nodeFlags = nodeFlagsOf(
+    node,
+    Record.filter(yield* nodeDefaults, (_, name) => !overrides.includes(name))
+  )
   const toJob = (script: Script): Effect.Effect<Job> =>
     Effect.map(Effect.orDie(toSimulated(script)), (scenario) => jobOf(workload, node, scenario, script.nodes))
   const replayCommand = (file: string) =>

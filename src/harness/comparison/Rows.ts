@@ -167,15 +167,22 @@ export const legend = ({ limits = [], of, rows }: Comparison, columns: ReadonlyA
   ].join(" ")
 }
 
+/** What a command line says about its parameters. */
+interface Parameters {
+  readonly descriptions?: ReadonlyMap<string, string>
+  /** The parameters that the user has not asked to compare. */
+  readonly impliedNames?: ReadonlyArray<string>
+}
+
 /**
  * Warns of each parameter that has changed no figure of the table. Equal rows read as "it makes no difference", but
  * more often the parameter changes another figure, or needs another setting, which its description names.
  */
 export const findIneffective = (
   comparison: Comparison,
-  descriptions: ReadonlyMap<string, string> = new Map()
+  { descriptions, impliedNames = [] }: Parameters = {}
 ): ReadonlyArray<string> =>
-  namesOf(comparison).flatMap((name) => {
+  Arr.difference(namesOf(comparison), impliedNames).flatMap((name) => {
     const { mainColumns, otherColumns, rows } = comparison
     const groups = Object.values(Arr.groupBy(rows, ({ variant }) => Variant.format(Record.remove(variant, name))))
     const changes = (pick: (row: Row) => unknown): boolean =>
@@ -186,7 +193,7 @@ export const findIneffective = (
     if (!isMeasured || groups.length === rows.length) return []
     if (changes((row) => [row.valid, row.complete]) || mainColumns.some(isChanged)) return []
     const other = otherColumns.find(isChanged)
-    const description = descriptions.get(name)
+    const description = descriptions?.get(name)
     const text = `${name} changed no figure${other === undefined ? "" : ` in the table, but it changed ${other.key}`}`
     return description === undefined ? text : `--${text}. About this flag: "${description}"`
   })

@@ -186,7 +186,9 @@ export const make = <Op extends Operation>(options: Options<Op>): Epilogue<Op> =
     amend: (now) => {
       const late = lateOutcomes && { lateOutcomes }
       if (frozen === undefined) return { ...now, ...late }
-      const recovery = { since: frozen.lastRequestsAt, lateMs: undefined, ...frozen.recovery, hanging }
+      // A node's failure aborts the probes before they have shown whether any node is stuck.
+      const stuck = (now.failures?.length ?? 0) > 0 ? [] : hanging
+      const recovery = { since: frozen.lastRequestsAt, lateMs: undefined, ...frozen.recovery, hanging: stuck }
       return { ...Histories.append(frozen, now, reads), recovery, ...late }
     }
   }

@@ -48,13 +48,16 @@ export const run = <Op extends Operation>(
   let leastWrong = Infinity
   const remainingMs = (): number => Math.max(progressAt, lastLateReplyAt()) + patienceMs - time.now
 
-  /** The nodes that must answer. As with probes, a follower may refuse with error 11 if exactly one node serves. */
+  /**
+   * The nodes that must answer. As with probes, a follower may refuse with error 11 if exactly one node serves, or with
+   * an error of its own. If no node serves, none is a follower.
+   */
   const findServers = (): ReadonlyArray<NodeId> => {
-    const hasOneLeader = nodes.filter((node) => isOk(latest.get(node))).length === 1
+    const servingCount = nodes.filter((node) => isOk(latest.get(node))).length
     return nodes.filter((node) => {
       const last = latest.get(node)
-      if (last === undefined || !isRefusal(last)) return true
-      return last.errorCode === ErrorCode.temporarilyUnavailable && !hasOneLeader
+      if (last === undefined || !isRefusal(last) || servingCount === 0) return true
+      return last.errorCode === ErrorCode.temporarilyUnavailable && servingCount > 1
     })
   }
 

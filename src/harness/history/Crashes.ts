@@ -63,23 +63,32 @@ const describeRustError = (lines: Lines): string =>
     lines.map((line) => /^ +(?:at \.\/)?(\w\S*\.rs:[\d:]+)$/.exec(line)?.[1]).find(Boolean)
   )
 
+/** A frame of a Go stack trace: the path of its package, such as `encoding/json`, and its file and line. */
+interface GoFrame {
+  readonly path: string
+  readonly place: string
+}
+
 /**
- * Whether a frame of Go is in the user's own code. `call` is its function, as in `log.Panicf(…)`. The standard library
- * lies in `src/` by the paths of its packages, and a dependency lies in a folder with its version. After `-trimpath`,
- * only the package `main` is certain.
+ * Whether a frame of Go is in the user's own code. The standard library lies in `src/` by the paths of its packages,
+ * and a dependency lies in a folder with its version. The user's module may lie in a `src/` too, but then the package
+ * `main` lies in the same one. After `-trimpath`, only `main` is certain.
  */
-const isUsersFrame = (call: string, place: string): boolean => {
-  const [, path = "runtime"] = /^(?:created by )?((?:[^\s(]*\/)?[^\s(./]+)\./.exec(call) ?? []
-  const isLibrary = place.includes(`/src/${path}/`) || place.includes("/src/runtime/") || place.includes("@v")
+const isUsersFrame = ({ path, place }: GoFrame, mainPlace = ""): boolean => {
+  const at = place.indexOf(`/src/${path}/`)
+  const isStandard = at !== -1 && !mainPlace.startsWith(`${place.slice(0, at)}/src/`)
+  const isLibrary = isStandard || place.includes("/src/runtime/") || place.includes("@v")
   return path === "main" || (place.startsWith("/") && !isLibrary)
 }
 
 const describeGo = (lines: Lines): string => {
-  const places = lines.flatMap((line, index) => {
+  const frames = lines.flatMap((line, index): ReadonlyArray<GoFrame> => {
     const [, place] = /^\t(\S+\.go:\d+)/.exec(line) ?? []
-    return place !== undefined && isUsersFrame(lines[index - 1] ?? "", place) ? [place] : []
+    const [, path = "runtime"] = /^(?:created by )?((?:[^\s(]*\/)?[^\s(./]+)\./.exec(lines[index - 1] ?? "") ?? []
+    return place === undefined ? [] : [{ path, place }]
   })
-  return format(lines[0] ?? "", undefined, places[0])
+  const mainPlace = frames.find(({ path }) => path === "main")?.place
+  return format(lines[0] ?? "", undefined, frames.find((frame) => isUsersFrame(frame, mainPlace))?.place)
 }
 
 const isTraceback = (line: string): boolean => line.endsWith("Traceback (most recent call last):")

@@ -79,21 +79,36 @@ export const explainOperation = (
   return request === undefined ? undefined : explainRequest(history, request, completed)
 }
 
+/** A reply to the request of an operation that has timed out. */
+interface LateReply<Op extends Operation> {
+  readonly operation: Op
+  readonly request: Transmission
+  readonly answer: Transmission
+}
+
+/** The replies to these operations from any node, in the order in which they were sent. */
+function* repliesTo<Op extends Operation>(
+  transmissions: History["transmissions"],
+  timedOut: ReadonlyArray<Op>
+): Generator<LateReply<Op>> {
+  const byClient = new Map(timedOut.map((operation) => [operation.client, operation]))
+  // A client sends nothing after a timeout, so its last request is the one that timed out.
+  const requests = new Map(transmissions.filter(({ src }) => byClient.has(src)).map((one) => [one.src, one]))
+  for (const answer of transmissions) {
+    const request = requests.get(answer.dest)
+    const operation = byClient.get(answer.dest)
+    if (request === undefined || operation === undefined || !isReplyTo(request, answer)) continue
+    yield { operation, request, answer }
+  }
+}
+
 /** The replies that these operations got after their timeouts, from any node. */
 export const findLateReplies = <Op extends Operation>(
   transmissions: History["transmissions"],
   timedOut: ReadonlyArray<Op>
 ): ReadonlyMap<Op, RawBody> => {
-  const byClient = new Map(timedOut.map((operation) => [operation.client, operation]))
-  // A client sends nothing after a timeout, so its last request is the one that timed out.
-  const requests = new Map(transmissions.filter(({ src }) => byClient.has(src)).map((one) => [one.src, one]))
   const replies = new Map<Op, RawBody>()
-  for (const answer of transmissions) {
-    const request = requests.get(answer.dest)
-    const operation = byClient.get(answer.dest)
-    if (request === undefined || operation === undefined || !isReplyTo(request, answer)) continue
-    replies.getOrInsert(operation, bodyOf(answer))
-  }
+  for (const { answer, operation } of repliesTo(transmissions, timedOut)) replies.getOrInsert(operation, bodyOf(answer))
   return replies
 }
 
@@ -101,14 +116,7 @@ export const findLateReplies = <Op extends Operation>(
 export const firstLateReply = ({
   operations,
   transmissions
-}: Pick<History, "operations" | "transmissions">): { request: Transmission; answer: Transmission } | undefined => {
-  const timeouts = new Map(operations.filter(isTimedOut).map(({ client, completed }) => [client, completed]))
-  // A client sends nothing after a timeout, so its last request is the one that timed out.
-  const requests = new Map(transmissions.filter(({ src }) => timeouts.has(src)).map((one) => [one.src, one]))
-  for (const answer of transmissions) {
-    const request = requests.get(answer.dest)
-    if (request === undefined || answer.sent < (timeouts.get(answer.dest) ?? 0)) continue
-    if (isReplyTo(request, answer)) return { request, answer }
-  }
-  return undefined
-}
+}: Pick<History, "operations" | "transmissions">): LateReply<Operation> | undefined =>
+  repliesTo(transmissions, operations.filter(isTimedOut)).find(
+    ({ answer, operation }) => answer.sent >= operation.completed
+  )

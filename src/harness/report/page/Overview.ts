@@ -5,7 +5,7 @@
  */
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../node/text/Words.ts"
-import { formatVerdict, hasPassed, isJudged } from "../ChallengeText.ts"
+import { formatVerdict, hasPassed, isJudged, nameOf } from "../ChallengeText.ts"
 import type { Column } from "../Figure.ts"
 import * as RunWarnings from "../RunWarnings.ts"
 import * as RunTable from "../RunTable.ts"
@@ -101,8 +101,10 @@ export const overview = (data: OverviewData): string => {
   const figures = measures(runs)
   const good = outlines.filter(hasPassed).length
   const all = runs.length
-  const challenge = outlines.find(isJudged)?.challenge
-  const goal = challenge === undefined ? "valid and complete" : `passed challenge ${challenge.name}`
+  // A run that has failed may be shown by its second run, so a run that has passed names the goal.
+  const judged = outlines.filter(isJudged)
+  const challenge = (judged.find(hasPassed) ?? judged[0])?.challenge
+  const goal = challenge === undefined ? "valid and complete" : `passed challenge ${nameOf(challenge)}`
   const hasStar = columns.some(({ key }) => isStarred(figures[key], all))
   return document(
     `maelstrom-gossip, ${number(all)} runs`,
