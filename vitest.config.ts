@@ -1,4 +1,3 @@
-import { availableParallelism } from "node:os"
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 
@@ -42,13 +41,10 @@ class SlowFirst extends BaseSequencer {
   }
 }
 
-/** The number of workers for tests that often wait in real time. Vitest would cap a percentage at 100. */
-export const workersThatWait = Math.ceil(1.5 * availableParallelism())
-
 export default defineConfig({
   test: {
     include: ["test/**/*.test.ts", "docs/examples/*.test.ts"],
-    // Vite would turn each use of an import into a call of a getter, which makes a simulation a third slower.
+    // Vite would turn each use of an import into a call of a getter, which slows every simulation.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // These end what hangs. They are far above what any test takes, also on a machine with much else to do.
     testTimeout: 600_000,

@@ -1,5 +1,5 @@
 /**
- * Debian's headless shell of Chromium. It renders as the full browser does, and opens a page several times as fast.
+ * Debian's headless shell of Chromium. It renders as the full browser does, and opens a page faster.
  */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"

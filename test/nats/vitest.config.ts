@@ -1,12 +1,11 @@
 /** The tests that need `nats-server`, which `npm run test:nats` runs separately. */
 import { defineConfig } from "vitest/config"
-import base, { workersThatWait } from "../../vitest.config.ts"
+import base from "../../vitest.config.ts"
 
 export default defineConfig({
   test: {
     ...base.test,
     include: ["test/nats/**/*.nats.ts"],
-    globalSetup: "test/nats/Setup.ts",
-    maxWorkers: workersThatWait
+    globalSetup: "test/nats/Setup.ts"
   }
 })
