@@ -172,7 +172,9 @@ const maxQuicklyJudged = 50_000
 const killableIf = <A, E, R>(condition: boolean, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   condition ? Process.withDefaultSignals(work) : work
 
-/** Whether judging a run is long work, during which a signal may kill the process. Not while other nodes are running. */
+/**
+ * Whether judging a run is long work, during which a signal may kill the process. Not while other nodes are running.
+ */
 const isLong = (given: ParsedFlags, { transmissions }: History): boolean =>
   transmissions.length > maxQuicklyJudged && (isOnlyRun(given) || jobsOf(given) === 1)
 

@@ -43,7 +43,9 @@ export interface Options {
 
 /** The result of `judge`. `output` is for stdout, and `warnings` are for stderr. */
 export interface Report {
-  /** Whether the history is valid. A folder of `--out` must also be complete and pass its challenge, as its run had to. */
+  /**
+   * Whether the history is valid. A folder of `--out` must also be complete and pass its challenge, as its run had to.
+   */
   readonly hasPassed: boolean
   readonly output: string
   readonly warnings: ReadonlyArray<string>

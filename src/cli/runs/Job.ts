@@ -95,7 +95,9 @@ export const runAll = Effect.fnUntraced(function* <One extends Spec, Run extends
   return yield* Pass.decide(spec.challenge, first, () => run({ ...spec, ...spec.secondRun }, true))
 })
 
-/** The runs of a series, each followed by the second run of its challenge if that has one. `--shrink` tries them all. */
+/**
+ * The runs of a series, each followed by the second run of its challenge if that has one. `--shrink` tries them all.
+ */
 export const withSecondRuns = <One extends Spec>(
   jobOf: (index: number) => One,
   runs: number

@@ -32,7 +32,7 @@ export interface Options<A, E, R>
 }
 
 /**
- * The outcome of a challenge, and the report on its run. That is the second run of 3d if that run has failed.
+ * The outcome of a challenge, and the report on its run. If the second run of 3d fails, the report is on that run.
  *
  * @category models
  * @since 0.14.0

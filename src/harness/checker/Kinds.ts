@@ -1,6 +1,6 @@
 /**
- * Declares each built-in kind of finding: what it means, for a reader who does not know Jepsen's names, and what it does
- * to a verdict.
+ * Declares each built-in kind of finding: what it means, for a reader who does not know Jepsen's names, and what it
+ * does to a verdict.
  */
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The epilogue of a run: what follows the end of the run as Maelstrom makes it. It has up to three phases:
+ * The epilogue of a run: what follows the point at which Maelstrom would end the run. It has up to three phases:
  * 1. The workload's `replicaReads`, such as the final reads of transactions.
  * 2. {@link Probes}, which check that every node still works. They may write, so they follow the reads.
  * 3. A wait for the replies to requests that have timed out, if the workload `answersAll` requests.
@@ -78,7 +78,9 @@ export const make = <Op extends Operation>(options: Options<Op>): Epilogue<Op> =
   let hanging: ReadonlyArray<Operation> = []
   let lateOutcomes: ReadonlyArray<Op> | undefined
 
-  /** A scripted fault that ends at this very moment is about to be healed. Only manual control can leave others open. */
+  /**
+   * A scripted fault that ends at this very moment is about to be healed. Only manual control can leave others open.
+   */
   const isFaultActive = (world: World<Op>, { inputs }: History): boolean => {
     const nowMs = time.now - (inputs?.begunAt ?? 0)
     if (scenario.faults.length === 0) return world.hasActiveFault()

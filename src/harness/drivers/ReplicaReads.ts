@@ -18,7 +18,9 @@ export interface Options<Op extends Operation> {
   readonly ask: (node: NodeId, request: Op["request"], timeoutMs: number, done: (operation: Op) => void) => void
   /** How long to keep retrying while the nodes make no progress. */
   readonly patienceMs: number
-  /** When a node last answered a request that had timed out. It is then working off a backlog, which is progress too. */
+  /**
+   * When a node last answered a request that had timed out. It is then working off a backlog, which is progress too.
+   */
   readonly lastLateReplyAt: () => number
   /** Whether a read has got a late reply. As with probes, only then does a timeout double. */
   readonly isSlow: () => boolean

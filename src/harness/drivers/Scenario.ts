@@ -266,8 +266,8 @@ export const Scenario = Schema.Struct({
    */
   probes: Schema.optionalKey(Schema.Boolean),
   /**
-   * Whether nodes that share state outside the network, such as a file, make the run not complete. Default: that is only
-   * a warning, except for simulated nodes of a set.
+   * Whether nodes that share state outside the network, such as a file, make the run not complete. Default: that is
+   * only a warning, except for simulated nodes of a set.
    *
    * @since 0.14.0
    */

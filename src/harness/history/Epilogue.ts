@@ -1,5 +1,5 @@
 /**
- * Splits a history at the end of the run proper, and joins it again. `History.Epilogue` says what follows that end.
+ * Splits a history where Maelstrom would end the run, and joins it again. `History.Epilogue` says what follows there.
  */
 import type { History, Operation, Transmission } from "./History.ts"
 

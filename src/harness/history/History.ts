@@ -353,7 +353,9 @@ export interface Epilogue {
   /** The defects and the node failures during the epilogue. */
   readonly defects: ReadonlyArray<Defect>
   readonly failures: ReadonlyArray<Failure>
-  /** For each of the workload's `replicaReads` and each node: the last read that succeeded, or else the last attempt. */
+  /**
+   * For each of the workload's `replicaReads` and each node: the last read that succeeded, or else the last attempt.
+   */
   readonly reads: ReadonlyArray<Operation>
 }
 

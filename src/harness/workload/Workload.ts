@@ -471,8 +471,8 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
     readonly timeout?: (latency: number) => number
     /**
-     * The number of clients in a pool. In runs of executables, clients are scheduled as in Jepsen: each request goes to a
-     * random pool, and then to an idle client of that pool. Default: all clients form one pool.
+     * The number of clients in a pool. In runs of executables, clients are scheduled as in Jepsen: each request goes to
+     * a random pool, and then to an idle client of that pool. Default: all clients form one pool.
      *
      * @since 0.3.0
      */
@@ -484,8 +484,9 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
      */
     readonly simplify?: (request: Ops[number]["request"]) => ReadonlyArray<Ops[number]["request"]>
     /**
-     * Whether every node must serve every request, because no request has a precondition or needs a leader. If false, an
-     * error such as "key does not exist" counts as a sign that the node works. If true, no error does. Default: false.
+     * Whether every node must serve every request, because no request has a precondition or needs a leader. If false,
+     * an error such as "key does not exist" counts as a sign that the node works. If true, no error does. Default:
+     * false.
      *
      * @since 0.5.0
      */

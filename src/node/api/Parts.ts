@@ -28,8 +28,8 @@ export interface Options {
 export const peerLayers = { all: Peers.layer, topology: Peers.layerTopology }
 
 /**
- * The options of a node on NATS. Such a node publishes new values to all nodes, unless the user has asked for forwarding,
- * or has limited its peers to a topology.
+ * The options of a node on NATS. Such a node publishes new values to all nodes, unless the user has asked for
+ * forwarding, or has limited its peers to a topology.
  */
 export const ofService = (
   given: Omit<Options, "profile" | "publish"> & { readonly profile: Settings.Profile | undefined }

@@ -3,6 +3,9 @@
  *
  * This file dispatches every message, and handles the requests of clients. Fanout.ts has the core of Maelstrom's
  * broadcast challenge, which forwards a new value to K random peers. The rest of the protocol is in `transitions/`.
+ *
+ * Begin with {@link step}, at the end of this file. Step.ts says what a step returns, and transitions/Protocol.ts says
+ * which transition handles each message of a peer, and each tick.
  */
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
@@ -145,7 +148,10 @@ export const violations = (before: State, after: State): ReadonlyArray<string> =
   return unknown > 0 ? [`${unknown} unlisted values are not known`] : State.violations(before, after)
 }
 
-/** Gossip on its own. It starts with `settings`, and sends to the peers that `selection` chooses. */
+/**
+ * Gossip on its own. It starts with `settings`, and sends to the peers that `selection` chooses. The executable runs
+ * the same transitions through another caller, ../replication/Component.ts.
+ */
 export const make = (
   settings: Settings.SettingsShape,
   selection: Selection

@@ -8,8 +8,8 @@ import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
 
 /**
- * The names of the profiles: presets that trade message count against latency. Only `plain` can lose values.
- * docs/reference/FIGURES.md has the figures for the others.
+ * The names of the profiles: presets that trade message count against latency. Only with `plain` can a value miss a
+ * node for good. docs/reference/FIGURES.md has the figures for the others.
  *
  * @category constants
  * @since 0.1.0
@@ -153,7 +153,7 @@ const ofProfile = (profile: Profile): SettingsShape => Record.map(descriptions, 
 export const profiles: Readonly<Record<Profile, SettingsShape>> = {
   /** Forwards a new value to two random peers at once. Meetings (gossip rounds) reach the nodes that this misses. */
   default: ofProfile("default"),
-  /** Meetings only, twice a second: all nodes know a value within half a second. */
+  /** Meetings only, about twice a second: at a latency of 100 ms, a value takes up to about 600 ms. */
   fast: ofProfile("fast"),
   /** Meetings only, every second or two: the fewest messages. */
   frugal: ofProfile("frugal"),

@@ -44,7 +44,9 @@ export interface Options {
 /** The options of a node under Maelstrom. */
 export const defaultOptions: Options = { isConfigurable: true, maxHeapBytes: Infinity, maxMessageBytes: Infinity }
 
-/** What gossip's caller may change between two steps. Under Maelstrom, all controls keep their defaults. */
+/**
+ * What gossip's caller (see Step.ts) may change between two steps. Under Maelstrom, all controls keep their defaults.
+ */
 export interface Controls {
   /** The size limit of a message, in place of `Options.maxMessageBytes`. A pull tells its peer this limit. */
   readonly maxMessageBytes: number | undefined

@@ -3,6 +3,9 @@
  * has two kinds of output for gossip's caller:
  * - A {@link Fact} says what has happened. The caller may react to it, or ignore it.
  * - A {@link Hook} is an action that the caller carries out. Hooks.ts has the default for each.
+ *
+ * The caller is the component that runs the transitions. Component.ts is such a caller, and ignores all facts. So no
+ * transition depends on a fact: facts serve a caller that builds on gossip, such as ../replication.
  */
 import type { NodeId } from "../protocol/Message.ts"
 import type { Output as ComponentOutput } from "../runtime/contract/Output.ts"

@@ -1,7 +1,7 @@
 /**
- * The entry points of replication, for any replica. Each wraps the entry point of gossip that has its name, and
- * Reactions.ts handles what gossip returns. The components of the set and of the map call them, and handle their
- * clients' requests themselves.
+ * The entry points of replication, for any replica. Most wrap the entry point of gossip that has the same name, and
+ * Reactions.ts handles what gossip returns. The components of the set and of the map call these entry points, and
+ * handle their clients' requests themselves.
  */
 import * as Unlisted from "../gossip/data/Unlisted.ts"
 import type { Configure, GossipPull, PeerMessage as GossipMessage } from "../gossip/Messages.ts"

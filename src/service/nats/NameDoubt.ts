@@ -2,8 +2,8 @@
  * Whether another process may have this node's name, as after this process was frozen and an operator replaced it. Both
  * processes then get the requests for that name. So neither may refuse a write: the other may be applying it.
  *
- * No timer is needed to notice a replacement. It sends a heartbeat as it subscribes to the name, and NATS delivers that
- * heartbeat before the requests that the replacement gets too. Only a reconnect can lose it.
+ * No timer is needed to notice a replacement. The replacement sends a heartbeat as it subscribes to the name, and NATS
+ * delivers that heartbeat before any request that both processes get. Only a reconnect can lose the heartbeat.
  */
 import * as Effect from "effect/Effect"
 import * as FiberSet from "effect/FiberSet"
@@ -18,7 +18,9 @@ import * as Subjects from "./Subjects.ts"
 
 const decoder = new TextDecoder()
 
-/** Makes the function that says whether the name is in doubt. The name must have been checked in the present session. */
+/**
+ * Makes the function that says whether the name is in doubt. The name must have been checked in the present session.
+ */
 export const make = Effect.fnUntraced(function* (
   connection: Connection,
   { nameTaken }: Pick<Presence, "nameTaken">,

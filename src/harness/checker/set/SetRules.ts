@@ -26,7 +26,9 @@ const findLeaks =
     return SharedState.byName(written, listed)([...lastReads.values()], begun)
   }
 
-/** Checks the history of a grow-only set. Simulated nodes have no reason to share a set, so there that fails the run. */
+/**
+ * Checks the history of a grow-only set. Simulated nodes have no reason to share a set, so there that fails the run.
+ */
 export const check = <Op extends Operation>(
   history: History<Op>,
   set: SetFull.SetOperations<Op>

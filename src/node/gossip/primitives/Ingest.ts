@@ -64,7 +64,7 @@ export const storeWithheld = (before: State, values: ReadonlyArray<Value>): Step
   return [update(state, { withheld }), [{ _tag: "WriteStored", items: fresh }]]
 }
 
-/** Records that the caller has sent the withheld items to all nodes, as the list of a meeting that began at `beginMs`. */
+/** Records that the caller has sent the withheld items to all nodes, as the list of the meeting at `beginMs`. */
 export const listWithheld = (state: State, beginMs: number): State => {
   const listed = Listed.add(state.meetings.listed, beginMs, Chunk.toReadonlyArray(state.withheld), new Set())
   return updateMeetings(update(state, { withheld: Chunk.empty() }), { listed })

@@ -21,7 +21,7 @@ import { countSent, digestAsOf, maxMessageBytes, type State, update } from "../S
 import type { Fact, Step } from "../Step.ts"
 import * as Ingest from "../primitives/Ingest.ts"
 
-/** A snapshot is dropped this long after its last request: longer than the largest page takes on the slowest network. */
+/** A snapshot expires this long after its last request: longer than the largest page takes on the slowest network. */
 const snapshotTimeoutMs = 20_000
 
 /**

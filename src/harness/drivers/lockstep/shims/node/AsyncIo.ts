@@ -37,8 +37,8 @@ const permanent = new Set([
 const microtasks = new Set(["TickObject", "Microtask"])
 
 /**
- * The types of resource that can start no further work once the barrier has passed, such as those that load modules. Any
- * other resource may: a zlib stream, for example, uses the pool for each write.
+ * The types of resource that can start no further work once the barrier has passed, such as those that load modules.
+ * Any other resource may: a zlib stream, for example, uses the pool for each write.
  */
 const oneShot = /^(?:FSREQ|FILEHANDLE|Immediate$|Timeout$)/
 
