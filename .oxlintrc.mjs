@@ -3,8 +3,8 @@
  */
 
 /**
- * The rooms that each room may import from. A room is a folder of one of the parts `node`, `service` and `harness`; `cli` and `build`
- * may import from all. docs/internals/ARCHITECTURE.md says what each is for.
+ * The folders that each folder of `node`, `service` and `harness` may import from. `cli` and `build` may import from
+ * all. docs/internals/ARCHITECTURE.md says what each is for.
  *
  * @type {Readonly<Record<string, ReadonlyArray<string>>>}
  */
@@ -125,7 +125,7 @@ const runtimeLayers = [
 /** @param {string} folder */
 const nameOf = (folder) => folder.slice(folder.indexOf("/") + 1)
 
-const rooms = [
+const folderNames = [
   ...Object.keys(layers)
     .filter((folder) => folder !== "service")
     .map(nameOf),
@@ -141,16 +141,16 @@ const serviceOnlyRuntime = {
 }
 
 /**
- * Refuses the imports from rooms that a room may not use.
+ * Refuses the imports from folders that a folder may not use.
  *
  * @param {string} folder
  */
-const otherRooms = (folder) => {
+const otherFolders = (folder) => {
   const allowed = layers[folder] ?? []
-  const forbidden = rooms.filter((room) => room !== nameOf(folder) && !allowed.includes(room))
+  const forbidden = folderNames.filter((name) => name !== nameOf(folder) && !allowed.includes(name))
   // Only modules count: the pages also import texts from the folder build/ beside src/.
   const regex = `^(\\.\\./)+(\\w+/)?(${forbidden.join("|")})/.*\\.ts$`
-  const message = `${folder}/ may import from: ${allowed.join(", ") || "no other room"}. The table is in .oxlintrc.mjs.`
+  const message = `${folder}/ may import from: ${allowed.join(", ") || "no other folder"}. The table is in .oxlintrc.mjs.`
   return { regex, message }
 }
 
@@ -215,20 +215,20 @@ export default {
       files: ["src/harness/drivers/lockstep/shims/**"],
       rules: { "no-restricted-globals": "off", "no-restricted-properties": "off" }
     },
-    ...Object.keys(layers).map((folder) => restrictImports(folder, otherRooms(folder))),
+    ...Object.keys(layers).map((folder) => restrictImports(folder, otherFolders(folder))),
     ...runtimeLayers
       .slice(0, -1)
       .map((name, index) =>
         restrictImports(
           `node/runtime/${name}`,
-          otherRooms("node/runtime"),
+          otherFolders("node/runtime"),
           higherLayers(name, runtimeLayers.slice(index + 1))
         )
       ),
-    restrictImports("node/gossip", otherRooms("node/gossip"), serviceOnlyRuntime),
+    restrictImports("node/gossip", otherFolders("node/gossip"), serviceOnlyRuntime),
     restrictImports(
       "node/gossip/primitives",
-      otherRooms("node/gossip"),
+      otherFolders("node/gossip"),
       serviceOnlyRuntime,
       higherLayers("primitives", ["transitions"])
     ),

@@ -23,7 +23,7 @@ describe("the page on the architecture", () => {
 
   it("the architecture diagram shows all of these folders except src/build", () => {
     assert.sameMembers(
-      captures("docs/pictures/architecture.svg", /class="room"[^>]*>(\w+)</g),
+      captures("docs/pictures/architecture.svg", /class="folder"[^>]*>(\w+)</g),
       folders.filter((folder) => folder !== "src/build").map((folder) => basename(folder))
     )
   })
