@@ -70,15 +70,19 @@ interface GoFrame {
 }
 
 /**
- * Whether a frame of Go is in the user's own code. The standard library lies in `src/` by the paths of its packages,
- * and a dependency lies in a folder with its version. The user's module may lie in a `src/` too, but then the package
- * `main` lies in the same one. After `-trimpath`, only `main` is certain.
+ * Whether a frame of Go may be in the user's own code. A dependency lies in a folder with its version. After
+ * `-trimpath`, only `main` is certain.
  */
-const isUsersFrame = ({ path, place }: GoFrame, mainPlace = ""): boolean => {
+const mayBeUsers = ({ path, place }: GoFrame): boolean =>
+  path === "main" || (place.startsWith("/") && !place.includes("/src/runtime/") && !place.includes("@v"))
+
+/**
+ * The standard library lies in `src/` by the paths of its packages. The user's module may lie in a `src/` too, but then
+ * the package `main` lies in the same one. A goroutine's trace may lack `main`, and then this cannot tell them apart.
+ */
+const looksStandard = ({ path, place }: GoFrame, mainPlace = ""): boolean => {
   const at = place.indexOf(`/src/${path}/`)
-  const isStandard = at !== -1 && !mainPlace.startsWith(`${place.slice(0, at)}/src/`)
-  const isLibrary = isStandard || place.includes("/src/runtime/") || place.includes("@v")
-  return path === "main" || (place.startsWith("/") && !isLibrary)
+  return at !== -1 && !mainPlace.startsWith(`${place.slice(0, at)}/src/`)
 }
 
 const describeGo = (lines: Lines): string => {
@@ -88,7 +92,9 @@ const describeGo = (lines: Lines): string => {
     return place === undefined ? [] : [{ path, place }]
   })
   const mainPlace = frames.find(({ path }) => path === "main")?.place
-  return format(lines[0] ?? "", undefined, frames.find((frame) => isUsersFrame(frame, mainPlace))?.place)
+  const candidates = frames.filter(mayBeUsers)
+  const frame = candidates.find((one) => !looksStandard(one, mainPlace)) ?? candidates[0]
+  return format(lines[0] ?? "", undefined, frame?.place)
 }
 
 const isTraceback = (line: string): boolean => line.endsWith("Traceback (most recent call last):")

@@ -46,6 +46,10 @@ describe("a crash in a log", () => {
       `panic: no\n\ngoroutine 7 [running]:\n${call}\n\t${file}:4 +0x1\nnode/store.(*Kv).Put(0x1)\n\t/src/app/store/kv.go:68 +0x1d\nmain.f()\n\t/src/app/main.go:12 +0x1d\n`
     ]),
     [
+      "panic: no (/u/src/kv/store/s.go:2)",
+      "panic: no\n\ngoroutine 7 [running]:\nkv/store.put()\n\t/u/src/kv/store/s.go:2 +0x1d\ncreated by kv/store.Start\n\t/u/src/kv/store/s.go:9 +0x1d\n"
+    ],
+    [
       "panic: no (/u/src/app/store/kv.go:68)",
       "panic: no\n\ngoroutine 7 [running]:\napp/store.Put(0x1)\n\t/u/src/app/store/kv.go:68 +0x1d\nmain.f()\n\t/u/src/app/cmd/main.go:12 +0x1d\n"
     ],
