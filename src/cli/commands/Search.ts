@@ -269,7 +269,7 @@ export const search = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.executablePath()} search -w broadcast --bin ./node.py --nemesis partition,loss,kill --out bug`,
+      command: `${Process.executablePath()} search -w broadcast --bin ./node.py --nemesis partition,loss --out bug`,
       description: "The smallest failing run of your node, in bug/script.json"
     },
     {

@@ -4,7 +4,8 @@
  */
 
 /**
- * What a finding does to its run. `neither` makes the run neither valid nor complete.
+ * What a finding does to its run. `not valid` includes the verdict "unknown". `neither` makes the run neither valid nor
+ * complete.
  *
  * This is the kind's strongest effect. A checker may find a weaker case: a duplicate is only a warning before the final
  * reads, and a read of a value that nobody wrote leaves a run valid under the consistency models that ignore it.
