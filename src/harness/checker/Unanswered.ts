@@ -31,7 +31,7 @@ export const find = (
       (first) => ({
         category: cause === "timeout" ? "liveness" : "availability",
         text:
-          `${plural(same.length, "request", "requests")} got no answer, although the run had no fault: ` +
+          `${plural(same.length, "request", "requests")} did not succeed, although the run had no fault: ` +
           `${describe(first)}${cause === "timeout" ? ", nor later" : ""}`,
         operations: [first]
       }),
