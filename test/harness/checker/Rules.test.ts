@@ -3,6 +3,7 @@
  * violation leaves the history valid.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Kinds from "../../../src/harness/checker/Kinds.ts"
 import type { History } from "../../../src/harness/history/History.ts"
 import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 
@@ -31,8 +32,19 @@ const op = (
 
 type Operations = ReadonlyArray<ReturnType<typeof op>>
 
-/** The kinds of the findings that fail a history, which must be valid. */
-const failuresOf = (name: Workloads.Name, operations: Operations, options: Workloads.Options = {}) => {
+/** Kinds that make a history not valid under the stronger consistency models, and are declared with that effect. */
+const dependOnModel = new Set(["internal", "no-writer-of-value"])
+
+/**
+ * The kinds of the findings that fail a history. The history must be valid, and each kind must be declared with that
+ * effect. `finalReads` are the final reads of transactions.
+ */
+const failuresOf = (
+  name: Workloads.Name,
+  operations: Operations,
+  options: Workloads.Options = {},
+  finalReads?: Operations
+) => {
   const sorted = operations.toSorted((a, b) => a.invoked - b.invoked)
   const history = {
     nodes: ["n0"],
@@ -41,7 +53,8 @@ const failuresOf = (name: Workloads.Name, operations: Operations, options: Workl
     transmissions: [],
     faults: [],
     defects: [],
-    lastRequestsAt: 900
+    lastRequestsAt: 900,
+    ...(finalReads && { epilogue: { reads: finalReads } })
   }
   const {
     complete,
@@ -50,6 +63,9 @@ const failuresOf = (name: Workloads.Name, operations: Operations, options: Workl
   } = Workloads.workloads[name]((make) => make(options).check(history as unknown as History<never>))
   const kinds = [...new Set(findings.filter(({ fails }) => fails).map(({ kind }) => kind))]
   assert.deepStrictEqual([valid, complete], [true, kinds.length === 0])
+  for (const kind of kinds) {
+    assert.strictEqual(Kinds.kinds.get(kind)?.[0], dependOnModel.has(kind) ? "not valid" : "not complete", kind)
+  }
   return kinds
 }
 
@@ -92,10 +108,9 @@ describe("a counter", () => {
 })
 
 describe("a log whose offset 5 is committed from 30 to 40 ms", () => {
-  const committed = [
-    op("send", { key: "k", msg: 1 }, { offset: 5 }, [1, 2]),
-    op("poll", { offsets: { k: 0 } }, { msgs: { k: [[5, 1]] } }, [30, 40])
-  ]
+  const pollOfFive = (period: Period) => op("poll", { offsets: { k: 0 } }, { msgs: { k: [[5, 1]] } }, period)
+  const pollInDoubt = (period: Period) => op("poll", { offsets: { k: 6 } }, undefined, period)
+  const committed = [op("send", { key: "k", msg: 1 }, { offset: 5 }, [1, 2]), pollOfFive([30, 40])]
   const listing = (offsets: object, period: Period, node = "n0") =>
     op("list_committed_offsets", { keys: ["k"] }, { offsets }, period, node)
 
@@ -110,8 +125,24 @@ describe("a log whose offset 5 is committed from 30 to 40 ms", () => {
     { what: "nothing at another node", more: [listing({}, [41, 60], "n1")], kinds: [] },
     {
       what: "6 after a poll in doubt",
-      more: [op("poll", { offsets: { k: 6 } }, undefined, [45, 48]), listing({ k: 6 }, [50, 60])],
+      more: [pollInDoubt([45, 48]), listing({ k: 6 }, [50, 60])],
       kinds: []
+    },
+    { what: "4 until a poll in doubt begins", more: [listing({ k: 4 }, [50, 60]), pollInDoubt([60, 70])], kinds: [] },
+    {
+      what: "4 before a poll in doubt",
+      more: [listing({ k: 4 }, [50, 60]), pollInDoubt([61, 70])],
+      kinds: ["lost-commit"]
+    },
+    {
+      what: "4 during a second commit of 5",
+      more: [pollOfFive([45, 70]), listing({ k: 4 }, [50, 60])],
+      kinds: ["lost-commit"]
+    },
+    {
+      what: "4 during a slow, earlier commit of 5",
+      more: [pollOfFive([25, 70]), listing({ k: 4 }, [50, 60])],
+      kinds: ["lost-commit"]
     }
   ])("a listing of $what has $kinds", ({ kinds, more }) => {
     assert.deepStrictEqual(failuresOf("kafka", [...committed, ...more]), kinds)
@@ -123,12 +154,18 @@ describe("a register to which 1 is written from 10 to 20 ms", () => {
     op("write", { key: 0, value }, outcome, period)
   const cas = (from: number, code: number, period: Period) => op("cas", { key: 0, from, to: 9 }, code, period)
   const miss = (period: Period) => op("read", { key: 0 }, 20, period)
+  const readNull = (period: Period) => op("read", { key: 0 }, { value: null }, period)
 
   it.each([
     { what: "error 20 from 20 ms on", more: [miss([20, 90])], kinds: [] },
     { what: "error 20 from 21 ms on", more: [miss([21, 22])], kinds: ["lost-key"] },
-    { what: "null from 20 ms on", more: [op("read", { key: 0 }, { value: null }, [20, 90])], kinds: [] },
-    { what: "null from 21 ms on", more: [op("read", { key: 0 }, { value: null }, [21, 22])], kinds: ["lost-key"] },
+    { what: "null from 20 ms on", more: [readNull([20, 90])], kinds: [] },
+    { what: "null from 21 ms on", more: [readNull([21, 22])], kinds: ["lost-key"] },
+    {
+      what: "null during the write, and again after it",
+      more: [readNull([15, 25]), readNull([30, 31])],
+      kinds: ["lost-key"]
+    },
     {
       what: "error 20 after a read of 1",
       more: [op("read", { key: 0 }, { value: 1 }, [11, 12]), miss([13, 14])],
@@ -156,6 +193,7 @@ describe("a register to which 1 is written from 10 to 20 ms", () => {
 
 describe("transactions", () => {
   const txn = (period: Period, ...steps: ReadonlyArray<unknown>) => op("txn", { txn: steps }, { txn: steps }, period)
+  const inDoubt = (period: Period, ...steps: ReadonlyArray<unknown>) => op("txn", { txn: steps }, undefined, period)
   const weak = { consistencyModels: ["read-uncommitted"] } as const
 
   it.each([
@@ -190,4 +228,47 @@ describe("transactions", () => {
       assert.deepStrictEqual(failuresOf("txn-rw-register", all, { consistencyModels: [row.model] }), [...row.kinds])
     }
   )
+
+  it.each([
+    {
+      what: "its writer is in doubt",
+      writers: [inDoubt([10, 20], ["w", 0, 1]), txn([21, 30], ["w", 0, 2])],
+      kinds: []
+    },
+    {
+      what: "its overwriter is in doubt",
+      writers: [txn([10, 20], ["w", 0, 1]), inDoubt([21, 30], ["w", 0, 2])],
+      kinds: []
+    },
+    {
+      what: "only the first of two overwriters has ended",
+      writers: [txn([10, 20], ["w", 0, 1]), txn([21, 30], ["w", 0, 2]), txn([22, 99], ["w", 0, 3])],
+      kinds: ["stale-read"]
+    },
+    {
+      what: "only the second of two overwriters has ended",
+      writers: [txn([10, 20], ["w", 0, 1]), txn([21, 99], ["w", 0, 2]), txn([22, 30], ["w", 0, 3])],
+      kinds: ["stale-read"]
+    }
+  ])("under strict serializability, the read of a value has $kinds if $what", ({ kinds, writers }) => {
+    assert.deepStrictEqual(failuresOf("txn-rw-register", [...writers, txn([31, 40], ["r", 0, 1])]), kinds)
+  })
+
+  it.each([
+    { what: "only a write in doubt", earlier: [], shown: [null, null], kinds: [] },
+    { what: "only a write in doubt", earlier: [], shown: [2, 2], kinds: [] },
+    { what: "only a write in doubt", earlier: [], shown: [2, null], kinds: ["divergent-key"] },
+    {
+      what: "a write in doubt after an acknowledged write",
+      earlier: [txn([3, 4], ["w", 0, 1])],
+      shown: [null, null],
+      kinds: ["lost-key"]
+    }
+  ])("if a key has $what, final reads of $shown have $kinds", ({ earlier, kinds, shown }) => {
+    const all = [txn([1, 2], ["r", 0, null]), ...earlier, inDoubt([10, 20], ["w", 0, 2])]
+    const finalReads = shown.map((value, index) =>
+      op("txn", { txn: [["r", 0, null]] }, { txn: [["r", 0, value]] }, [900, 901], `n${index}`)
+    )
+    assert.deepStrictEqual(failuresOf("txn-rw-register", all, weak, finalReads), kinds)
+  })
 })

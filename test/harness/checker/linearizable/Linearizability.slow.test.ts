@@ -96,4 +96,29 @@ describe("the linearizability checker", () => {
     assert.strictEqual(valid, "unknown")
     assertEachMentions(problems, ["key 0", "too many"])
   })
+
+  it.each([
+    { valueCount: 3, kinds: ["lost-key"] },
+    { valueCount: 10, kinds: [] }
+  ])("a wrong error 20 is a finding unless its search gives up: $valueCount values in doubt give $kinds", (row) => {
+    const inDoubt = Array.from({ length: row.valueCount }, (_, index) => index)
+    const change = (from: number, to: number) => unanswered({ type: "cas", key: 0, from, to } as const, "info")
+    const {
+      complete,
+      findings = [],
+      valid
+    } = linKv.check(
+      happened<LinKvOperation>([
+        // No write is acknowledged, so only a search can show that the key exists.
+        unanswered({ type: "write", key: 0, value: 0 }, "info"),
+        ...inDoubt.flatMap((from) => inDoubt.flatMap((to) => (from === to ? [] : [change(from, to)]))),
+        answered({ type: "read", key: 0 }, { type: "read_ok", value: 0 }, { at: 20 }),
+        { ...unanswered({ type: "read", key: 0 }, "fail", { at: 40 }), errorCode: 20 }
+      ])
+    )
+    assert.deepStrictEqual(
+      [valid, complete, findings.map(({ kind }) => kind)],
+      [true, row.kinds.length === 0, row.kinds]
+    )
+  })
 })
