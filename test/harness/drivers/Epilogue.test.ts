@@ -8,9 +8,13 @@ import { play } from "../../../src/harness/drivers/Script.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
 import * as Figures from "../../../src/harness/report/Figures.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+import { gCounter } from "../../../src/harness/workload/Counter.ts"
 import { echo } from "../../../src/harness/workload/Echo.ts"
+import { gSet } from "../../../src/harness/workload/GSet.ts"
+import { linKv } from "../../../src/harness/workload/LinKv.ts"
 import { uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
-import { assertMentions } from "../../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import * as Stubs from "./Stubs.ts"
 
 type Behaviour = (context: Stubs.Context, request: Stubs.Received, answer: () => void, count: number) => void
@@ -47,6 +51,7 @@ const answersAfter =
 
 const halfMinute = { time_limit: 30_000, quiet: 0 }
 const partitions = { nemesis: ["partition"] } as const
+const isolation = Fault.Partition({ groups: [["n1"]] })
 const run = (behaviour: Behaviour, scenario: Partial<Driver.Scenario> = {}) =>
   Stubs.run(uniqueIds, nodes(behaviour), { ...halfMinute, ...scenario })
 const outcomeOf = ({ verdict: { complete, signature, valid } }: Report.Report) => ({ valid, complete, signature })
@@ -117,13 +122,67 @@ it.effect("a node that drops nine of ten requests is not stuck", () =>
 
 it.effect("no probes are sent while a scripted fault is active", () =>
   Effect.gen(function* () {
-    const fault = Fault.Partition({ groups: [["n1"]] })
     const runUntil = Effect.fnUntraced(function* (to: number) {
-      const scenario = { ...Scenario.defaults, ...halfMinute, node_count: 3, faults: [{ from: 0, to, fault }] }
+      const scenario = {
+        ...Scenario.defaults,
+        ...halfMinute,
+        node_count: 3,
+        faults: [{ from: 0, to, fault: isolation }]
+      }
       const history = yield* play(yield* Stubs.start(uniqueIds, nodes(hangs), scenario), scenario)
       return outcomeOf(Report.assess(scenario, uniqueIds, history))
     }, Effect.scoped)
     assert.deepStrictEqual([yield* runUntil(30_000), yield* runUntil(1e6)], [stuck, passed])
+  })
+)
+
+/** One node, and only scripted requests. The probes then begin exactly at the time limit. */
+const scripted = { ...Scenario.defaults, ...halfMinute, node_count: 1, rate: 0 }
+
+const answersOnce: Stubs.Stub = ({ reply }) => {
+  let count = 0
+  return (request) => {
+    if (request.body.type === "init") reply(request)
+    else if (count++ === 0) reply(request, { id: 0 })
+  }
+}
+
+it.effect.each([
+  { from: 0, to: 30_000, expected: stuck },
+  { from: 0, to: 30_001, expected: passed },
+  { from: 30_000, to: 30_001, expected: passed },
+  { from: 30_001, to: 1e6, expected: { ...stuck, signature: ["stuck", "unanswered: timeout"] } }
+])("if probes are due at 30,000 ms, a hang with a fault from $from to $to ms has $expected.signature", (row) =>
+  Effect.gen(function* () {
+    const requests = [1, 2].map((at) => ({ at, node: "n0", request: { type: "generate" } }))
+    const faults = [{ from: row.from, to: row.to, fault: Fault.Partition({ groups: [["n0"]] }) }]
+    const scenario = { ...scripted, requests, faults }
+    const history = yield* play(yield* Stubs.start(uniqueIds, answersOnce, scenario), scenario)
+    assert.deepStrictEqual(outcomeOf(Report.assess(scenario, uniqueIds, history)), row.expected)
+  })
+)
+
+it.effect(
+  "a scripted fault that is due to end prevents no probes, even if its script heals it late, as in real time",
+  () =>
+    Effect.gen(function* () {
+      const faults = [{ from: 0, to: 30_000, fault: isolation }]
+      const { inflict, report } = yield* Stubs.start(uniqueIds, nodes(hangs), { ...halfMinute, faults })
+      yield* inflict(isolation)
+      assert.deepStrictEqual(outcomeOf(yield* report), stuck)
+    })
+)
+
+it.effect("no probes are sent until a fault that was injected by hand has been ended", () =>
+  Effect.gen(function* () {
+    const outcomeIf = Effect.fnUntraced(function* (isEnded: boolean) {
+      const { advance, inflict, report } = yield* Stubs.start(uniqueIds, nodes(hangs), halfMinute)
+      const { end } = yield* inflict(isolation)
+      yield* advance(1000)
+      if (isEnded) yield* end
+      return outcomeOf(yield* report)
+    }, Effect.scoped)
+    assert.deepStrictEqual([yield* outcomeIf(true), yield* outcomeIf(false)], [stuck, passed])
   })
 )
 
@@ -164,4 +223,131 @@ it.effect.each<{ readonly what: string; readonly behaviour: Behaviour; readonly 
 it.effect.each([partitions, { fates: [{ fate: "lost", cause: 1, src: "n0", dest: "n1", type: "tell" }] } as const])(
   "with %j, a node may drop a request",
   (scenario) => Effect.map(run(once(hangs), scenario), (report) => assert.deepStrictEqual(outcomeOf(report), passed))
+)
+
+/** The only node of its cluster, for echo and the sets. It drops the fifth message that it receives. */
+const dropsFifth =
+  (readField = "value"): Stubs.Stub =>
+  ({ reply }) => {
+    const values: Array<unknown> = []
+    let count = 0
+    return (request) => {
+      const { echo: text, element, message, type } = request.body
+      if (++count === 5) return
+      if (type === "add" || type === "broadcast") values.push(element ?? message)
+      reply(request, type === "read" ? { [readField]: values } : { echo: text })
+    }
+  }
+
+const alone = { node_count: 1, time_limit: 10_000, quiet: 0 }
+
+it.effect.each<{ readonly name: string; readonly report: Effect.Effect<Report.Report> }>([
+  { name: "echo", report: Stubs.run(echo, dropsFifth(), alone) },
+  { name: "g-set", report: Stubs.run(gSet, dropsFifth(), alone) },
+  { name: "broadcast", report: Stubs.run(broadcast, dropsFifth("messages"), alone) }
+])("in $name without faults, one dropped request makes the run not complete", ({ report }) =>
+  Effect.map(report, (one) =>
+    assert.deepStrictEqual(outcomeOf(one), { valid: true, complete: false, signature: ["unanswered: timeout"] })
+  )
+)
+
+it.effect("a node that hangs on one type of request is stuck, although it has answered its very last request", () =>
+  Effect.gen(function* () {
+    const hangsOnAdd: Stubs.Stub = ({ reply }) => {
+      let value = 0
+      let addCount = 0
+      return (request) => {
+        const { delta = 0, type } = request.body
+        if (type === "add" && ++addCount > 3) return
+        value += Number(delta)
+        reply(request, type === "read" ? { value } : {})
+      }
+    }
+    const report = yield* Stubs.run(gCounter, hangsOnAdd, alone)
+    assert.deepInclude(report.history.operations.at(-1), { f: "read", ending: "ok" })
+    assert.deepStrictEqual(outcomeOf(report), stuck)
+  })
+)
+
+it.effect("probes have only the types of request that the run has used", () =>
+  Effect.gen(function* () {
+    const knowsOnlyWrite: Stubs.Stub = ({ reply }) => {
+      let writeCount = 0
+      return (request) => {
+        const { type } = request.body
+        if (type === "init" || (type === "write" && ++writeCount !== 2)) reply(request)
+      }
+    }
+    const requests = [1, 2].map((at) => ({ at, node: "n0", request: { type: "write", key: 0, value: at } }))
+    const scenario = { ...scripted, requests }
+    const history = yield* play(yield* Stubs.start(linKv, knowsOnlyWrite, scenario), scenario)
+    assert.isDefined(history.epilogue)
+    assert.deepStrictEqual(outcomeOf(Report.assess(scenario, linKv, history)), passed)
+  })
+)
+
+it.effect("a node that exits during the probes has failed, and is not called stuck", () =>
+  Effect.gen(function* () {
+    const { verdict } = yield* run(({ after, exit }, _request, _answer, count) => count === 0 && after(45_000, exit))
+    assert.deepInclude(verdict, { valid: true, complete: false })
+    assertEachMentions(verdict.signature ?? [], ["node-failed"])
+  })
+)
+
+it.effect("each late reply extends the wait for the other outstanding replies", () =>
+  Effect.gen(function* () {
+    const delaysMs = [45_000, 65_000]
+    const report = yield* run(({ after }, _request, answer, count) => after(delaysMs[count] ?? 0, answer))
+    assert.deepStrictEqual(outcomeOf(report), passed)
+  })
+)
+
+/** The probes begin 10 to 15 s after the start, and give up after 20 s without progress. */
+const shortWithFaults = { ...partitions, nemesis_interval: 2000, time_limit: 10_000, quiet: 0 }
+
+it.effect("each node that recovers extends the probes for the other nodes", () =>
+  Effect.gen(function* () {
+    const recoverInTurn: Stubs.Stub = (context) => {
+      const handle = nodes((_context, _request, answer) => answer())(context)
+      let isHanging = false
+      context.after(3000, () => (isHanging = true))
+      context.after(context.node === "n0" ? 28_000 : 44_000, () => (isHanging = false))
+      return (request) => isHanging || handle(request)
+    }
+    assert.deepStrictEqual(outcomeOf(yield* Stubs.run(uniqueIds, recoverInTurn, shortWithFaults)), passed)
+  })
+)
+
+/** n1 answers one request of the workload during the probes, and no other request until `recoveryMs`. */
+const hasBacklog =
+  (recoveryMs: number): Stubs.Stub =>
+  (context) => {
+    let hasRecovered = false
+    context.after(recoveryMs, () => (hasRecovered = true))
+    return nodes((_context, _request, answer, count) => {
+      if (count === 0) context.after(26_000, answer)
+      else if (hasRecovered) answer()
+    })(context)
+  }
+
+it.effect("a node that works off a backlog gets more time to answer its probes", () =>
+  Effect.map(Stubs.run(uniqueIds, hasBacklog(44_000), shortWithFaults), (report) =>
+    assert.deepStrictEqual(outcomeOf(report), passed)
+  )
+)
+
+it.effect("during the probes, a reply to a client that has timed out does not make the tester ignore its node", () =>
+  Effect.map(Stubs.run(echo, hasBacklog(30_000), shortWithFaults), (report) =>
+    assert.deepStrictEqual(outcomeOf(report), passed)
+  )
+)
+
+it.effect("with probes: false, a run waits for no late reply and blames no timeout, but still blames an error", () =>
+  Effect.gen(function* () {
+    const dropped = yield* run(once(hangs), { probes: false })
+    assert.isUndefined(dropped.history.epilogue)
+    assert.deepStrictEqual(outcomeOf(dropped), passed)
+    const refused = yield* run(once(refuses(11)), { probes: false })
+    assert.deepStrictEqual(refused.verdict.signature, ["unanswered: error"])
+  })
 )

@@ -28,6 +28,8 @@ export interface Context {
   /** Replies with `<type>_ok` and these fields. */
   readonly reply: (request: Received, fields?: object) => void
   readonly after: (ms: number, run: () => void) => void
+  /** Ends the process with an error, which aborts the run. */
+  readonly exit: () => void
 }
 
 /** Starts a process, and returns its message handler. */
@@ -43,7 +45,7 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, Judged e
   const nodes = Scenario.nodeIds(scenario.node_count)
   const starts: Array<string> = []
   const makeBackend = (control: Driver.Control): Driver.Backend<never> => {
-    const { collected, onUnready } = Diagnostics.make(nodes, control)
+    const { collected, fail, onUnready } = Diagnostics.make(nodes, control)
     return {
       start: (node, { gate, send: sendFrame }) => {
         let isAlive = true
@@ -58,7 +60,11 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, Judged e
           restarts: starts.filter((one) => one === node).length,
           send,
           reply: ({ body, src }, fields) => send(src, { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...fields }),
-          after: (ms, run) => control.time.after(ms, () => gate(run))
+          after: (ms, run) => control.time.after(ms, () => gate(run)),
+          exit: () => {
+            isAlive = false
+            fail(node, "exited with code 1", "exit")
+          }
         })
         starts.push(node)
         return { write: ({ text }) => handle(JSON.parse(text)), kill: () => void (isAlive = false) }
