@@ -10,6 +10,12 @@ type Step = [f: string, key: number, value: number | null]
 interface Traits {
   /** How long a node holds a write back from its peers. */
   readonly lagMs?: number
+  /** How much longer a node holds back each write than its previous write. */
+  readonly lagGrowthMs?: number
+  /** How long n0 takes for its first reply. */
+  readonly firstReplyMs?: number
+  /** How long a node takes for each reply after the workload. */
+  readonly laterReplyMs?: number
   /** What a node does in place of a transaction after the workload; `count` counts those. Default: it executes it. */
   readonly later?: (node: string, count: number, txn: Array<Step>) => object | "drop" | undefined
 }
@@ -18,11 +24,13 @@ const timeLimitMs = 2000
 
 /** Registers in which the largest value wins. The workload writes growing values. */
 const store =
-  ({ lagMs = 0, later }: Traits): Stubs.Stub =>
+  ({ firstReplyMs = 0, lagGrowthMs = 0, lagMs = 0, later, laterReplyMs = 0 }: Traits): Stubs.Stub =>
   ({ after, node, peers, reply, send }) => {
     const values = new Map<number, number>()
     const write = (key: number, value: number) => values.set(key, Math.max(value, values.get(key) ?? value))
     let count = -1
+    let holdMs = lagMs
+    let replyMs = node === "n0" ? firstReplyMs : 0
     after(timeLimitMs + 500, () => (count = 0))
     return (request) => {
       const { key, msg_id, type, value } = request.body
@@ -40,9 +48,11 @@ const store =
       })
       for (const [name, written] of own) {
         write(name, written)
-        for (const peer of peers) after(lagMs, () => send(peer, { type: "copy", key: name, value: written }))
+        for (const peer of peers) after(holdMs, () => send(peer, { type: "copy", key: name, value: written }))
+        holdMs += lagGrowthMs
       }
-      reply(request, { txn })
+      after(count < 0 ? replyMs : laterReplyMs, () => reply(request, { txn }))
+      replyMs = 0
     }
   }
 
@@ -58,6 +68,13 @@ const showing = (value: unknown) => (_node: string, _count: number, txn: Array<S
 it.effect.each<{ readonly what: string; readonly traits: Traits; readonly signature: ReadonlyArray<string> }>([
   { what: "replicate at once", traits: {}, signature: [] },
   { what: "replicate 15 s late", traits: { lagMs: 15_000 }, signature: [] },
+  { what: "replicate 35 s late", traits: { lagMs: 35_000 }, signature: ["divergent-key"] },
+  {
+    what: "replicate 35 s late, and work off a backlog meanwhile",
+    traits: { lagMs: 35_000, firstReplyMs: 22_000 },
+    signature: []
+  },
+  { what: "take 3 s for each read", traits: { laterReplyMs: 3000 }, signature: [] },
   { what: "never replicate", traits: { lagMs: 1e9 }, signature: ["divergent-key"] },
   { what: "forget all keys", traits: { later: showing(null) }, signature: ["lost-key"] },
   { what: "make up a value", traits: { later: showing(-1) }, signature: ["no-writer-of-value"] },
@@ -67,6 +84,31 @@ it.effect.each<{ readonly what: string; readonly traits: Traits; readonly signat
     signature: []
   },
   { what: "drop every other read", traits: { later: (_, count) => (count % 2 ? "drop" : undefined) }, signature: [] },
+  {
+    what: "drop seven of eight reads",
+    traits: { later: (_, count) => (count % 8 < 7 ? "drop" : undefined) },
+    signature: []
+  },
+  {
+    what: "all refuse reads with error 11",
+    traits: { later: () => error(11) },
+    signature: ["final-read-failed: error"]
+  },
+  {
+    what: "all refuse reads with error 1000",
+    traits: { later: () => error(1000) },
+    signature: ["final-read-failed: error"]
+  },
+  {
+    what: "refuse reads with error 1000 at one node of three",
+    traits: { later: (node) => (node === "n0" ? error(1000) : undefined) },
+    signature: []
+  },
+  {
+    what: "refuse reads with error 999 at two nodes of three",
+    traits: { later: (node) => (node === "n0" ? undefined : error(999)) },
+    signature: ["final-read-failed: error"]
+  },
   { what: "abort every read", traits: { later: () => error(30) }, signature: ["final-read-failed: error"] },
   {
     what: "leave reads to one leader",
@@ -82,6 +124,18 @@ it.effect.each<{ readonly what: string; readonly traits: Traits; readonly signat
   Effect.map(run(traits), ({ verdict }) =>
     assert.deepInclude(verdict, { valid: true, complete: signature.length === 0, signature })
   )
+)
+
+it.effect.each<{ readonly what: string; readonly traits: Traits }>([
+  { what: "further reads succeed", traits: { laterReplyMs: 900 } },
+  { what: "the nodes agree on further keys", traits: { lagGrowthMs: 1500 } }
+])("final reads go on for more than 20 s while $what", ({ traits }) =>
+  Effect.gen(function* () {
+    const manyKeys = txnRwRegister({ consistencyModels: ["read-uncommitted"], maxWritesPerKey: 1, maxTxnLength: 2 })
+    const { history, verdict } = yield* run(traits, manyKeys)
+    assert.deepInclude(verdict, { valid: true, complete: true })
+    assert.isAbove(Math.max(...(history.epilogue?.reads ?? []).map(({ completed }) => completed)), 25_000)
+  })
 )
 
 const keysOf = (operations: Report.Report["history"]["operations"], f: string) =>
