@@ -1,6 +1,7 @@
 /** The limits of the challenges 3d and 3e, at their real size. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Struct from "effect/Struct"
 import { assertMentions } from "../../Mentions.ts"
 import { emptyFolder, file, live, run as execute } from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
@@ -55,6 +56,39 @@ it.live("3d passes only if a second run under partitions does, which is shown an
       assert.deepStrictEqual(yield* resultsOf("--nemesis partition"), [0, ["partition"], 0, true])
       const fragile = "--fanout 0 --rounds 1 --repair-interval-ms 0"
       assert.deepStrictEqual(yield* resultsOf(fragile), [1, ["partition"], 0, false])
+    })
+  )
+)
+
+it.live("--shrink shrinks the second run of 3d if only that run fails", () =>
+  live(
+    Effect.gen(function* () {
+      const out = yield* emptyFolder
+      const fragile = "--fanout 0 --rounds 1 --repair-interval-ms 0"
+      const { exitCode } = yield* simulate(`--challenge 3d ${fragile} --shrink --out ${out}`)
+      const { requests } = JSON.parse(yield* file(out, "script.json"))
+      assert.deepStrictEqual([exitCode, requests.length], [1, 1])
+    })
+  )
+)
+
+it.live("executables that share a file get a warning, and under --challenge they fail", () =>
+  live(
+    Effect.gen(function* () {
+      const outcomeWith = Effect.fnUntraced(function* (flags: string) {
+        const bin = "test/harness/drivers/process/nodes/shares.cjs"
+        const args = `test ${flags} --virtual-time --json --bin ${bin} -- ${yield* emptyFolder}/values`.split(" ")
+        const { exitCode, stdout } = yield* execute("", { args })
+        const { findings, valid } = JSON.parse(stdout)
+        return { exitCode, valid, ...Struct.pick(findings[0], ["kind", "fails"]) }
+      })
+      const shared = { valid: true, kind: "shared-state" }
+      assert.deepStrictEqual(yield* outcomeWith("-w broadcast --node-count 2 --time-limit 3"), {
+        ...shared,
+        exitCode: 0,
+        fails: false
+      })
+      assert.deepStrictEqual(yield* outcomeWith("--challenge 3b"), { ...shared, exitCode: 1, fails: true })
     })
   )
 )

@@ -17,6 +17,7 @@ it.live.each([
   { command: "simulate --challenge 3b --vary latency=0,10", parts: ["--latency:"] },
   { command: "simulate --challenge 3b --latency-dist uniform", parts: ["--latency-dist:"] },
   { command: "simulate --challenge 3c --nemesis none", parts: ["--nemesis:", "--nemesis partition"] },
+  { command: "simulate --challenge 3d --nemesis loss", parts: ["--nemesis:", "partition"] },
   { command: "simulate --challenge 3b --publish", parts: ["--publish:"] },
   { command: "simulate --challenge 3b --network ideal", parts: ["--network:"] },
   { command: "simulate --challenge 3b --zones 2 --zone-latency 5", parts: ["--zones:"] },
@@ -99,6 +100,17 @@ it.live("a list runs each of its challenges once, whatever their workloads", () 
       const { exitCode, stdout } = yield* simulate("--challenge 1,3a,3b,3a")
       const names = [...stdout.matchAll(/^(\w+) +1\/1 +1\/1 +1\/1/gm)].map(([, name]) => name)
       assert.deepStrictEqual([exitCode, names], [0, ["1", "3a", "3b"]])
+    })
+  )
+)
+
+it.live("challenges of a list that have equal figures get no warning that --challenge is without effect", () =>
+  live(
+    Effect.gen(function* () {
+      const { exitCode, stderr, stdout } = yield* simulate("--challenge 3a,3b --show coverage")
+      assertMentions(stdout, "3a", "100.0 %", "3b", "100.0 %")
+      assert.notMatch(stdout + stderr, /warning|--challenge/)
+      assert.strictEqual(exitCode, 0)
     })
   )
 )

@@ -59,6 +59,21 @@ describe("the overview page", () => {
     assertMentions(overview(data), "no &lt;value&gt; was added")
   })
 
+  it("the header of the overview page says if its runs have tested challenge 3d only under partitions", () => {
+    const headerOf = (...challenges: ReadonlyArray<NonNullable<Outline["challenge"]>>) => {
+      const runs = challenges.map((challenge, index) => run(index, [1, 1], { challenge }))
+      return /<h1>.*<\/h1>/s.exec(overview({ ...data, runs }))?.[0] ?? ""
+    }
+    const secondRun = { name: "3d", limits: [], passed: true, under_partitions: true }
+    assertMentions(headerOf(secondRun, secondRun), "2 of 2", "3d under partitions")
+
+    // Of a whole challenge, only a second run that has failed is shown.
+    const limit = { ...labelled("messages per request"), value: 1, below: 30, met: true }
+    const header = headerOf({ ...secondRun, passed: false, under_partitions: false }, { ...secondRun, limits: [limit] })
+    assertMentions(header, "1 of 2", "3d")
+    assert.notInclude(header, "partitions")
+  })
+
   it("the overview page shows what comes from a run as text, never as HTML", () => {
     assert.notInclude(overview({ ...data, command: "<script>alert(1)" }), "<script>alert")
   })
