@@ -75,6 +75,19 @@ describe("search and --shrink", () => {
     )
   )
 
+  it.live("the command that repeats a script keeps a --profile default that overrides the script's settings", () =>
+    live(
+      Effect.gen(function* () {
+        const out = yield* emptyFolder
+        yield* simulate(`--profile fast --time-limit 1 --out ${out}`)
+        const silent = "--fanout 0 --meeting-ms 0 --repair-interval-ms 0"
+        const { exitCode, stderr } = yield* simulate(`--script ${out}/script.json --profile default ${silent}`)
+        assert.strictEqual(exitCode, 1)
+        assert.match(stderr, / simulate .*--profile default /)
+      })
+    )
+  )
+
   it.live.each(["--fanout 3", "--peers topology"])("search --bin refuses %s", (flag) =>
     live(
       Effect.gen(function* () {
