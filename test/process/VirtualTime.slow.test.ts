@@ -1,10 +1,12 @@
 /**
  * `test --virtual-time`, with the built executable.
  */
+import { globSync } from "node:fs"
+import { availableParallelism } from "node:os"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { assertMentions } from "../Mentions.ts"
-import { live, root, run } from "./Executable.ts"
+import { emptyFolder, file, live, root, run } from "./Executable.ts"
 
 const nodes = `${root}test/harness/drivers`
 
@@ -44,19 +46,37 @@ describe("test --virtual-time", () => {
     })
   )
 
-  it.live("several runs at once print what one run at a time prints, and real time refuses them", () =>
+  it.live("several runs at once print and write what one run at a time does, and real time refuses them", () =>
     Effect.gen(function* () {
-      const withJobs = (jobs: number) =>
-        test(
-          "process/nodes/echo.cjs",
-          `-w echo --node-count 2 --vary rate=300,5 --time-limit 5 --runs 2 --json --jobs ${jobs}`
-        )
+      const withJobs = Effect.fnUntraced(function* (jobs: number) {
+        const cwd = yield* emptyFolder
+        const flags = `-w echo --node-count 2 --vary rate=300,5 --time-limit 5 --runs 2 --json --out out --jobs ${jobs}`
+        const args = ["test", "--virtual-time", "--bin", `${nodes}/process/nodes/echo.cjs`, ...flags.split(" ")]
+        const printed = yield* run("", { args, cwd })
+        const paths = globSync("out/**/*.*", { cwd }).toSorted()
+        const files = yield* Effect.forEach(paths, (path) => file(cwd, path))
+        return { ...printed, paths, files }
+      }, live)
       const alone = yield* withJobs(1)
+      assert.include(alone.paths, "out/variant-2/seed-2/messages.jsonl")
       assert.deepStrictEqual([alone.exitCode, yield* withJobs(4)], [0, alone])
       const { exitCode, stderr } = yield* live(run("", { args: "test --bin ./node --jobs 2".split(" ") }))
       assertMentions(stderr, "--jobs", "--virtual-time")
       assert.strictEqual(exitCode, 2)
     })
+  )
+
+  it.live.each([
+    { flags: "--json", overlap: availableParallelism() > 1 },
+    { flags: "--log-stderr", overlap: false }
+  ])("without --jobs, runs use all cores unless logs are shown: with $flags, it is $overlap that two overlap", (row) =>
+    Effect.gen(function* () {
+      const out = yield* emptyFolder
+      // A run makes its folder before it starts its nodes, so the first run passes only if the second has begun.
+      const flags = `-w echo --node-count 1 --time-limit 1 --runs 2 ${row.flags} --out ${out} -- ${out}/seed-2`
+      const { exitCode } = yield* test("process/nodes/needs-path.cjs", flags)
+      assert.strictEqual(exitCode, row.overlap ? 0 : 1)
+    }).pipe(live)
   )
 
   it.live.each([
