@@ -9,7 +9,7 @@ import type { History, Operation } from "../../history/History.ts"
 import { type Anomaly, toFindings } from "../Anomaly.ts"
 import * as Failures from "../Failures.ts"
 import type { Finding } from "../Finding.ts"
-import type { WriteIndex } from "./Access.ts"
+import { accesses, type WriteIndex } from "./Access.ts"
 import { isMissing } from "./Reads.ts"
 import { steps, type Transaction } from "./Steps.ts"
 
@@ -81,8 +81,19 @@ export interface Choice {
   readonly countWrong: (reads: ReadonlyArray<Transaction>) => number
 }
 
-/** Chooses keys evenly from all parts of the run, in groups of `length`. */
-export const choose = (operations: ReadonlyArray<Transaction>, length: number): ReadonlyArray<Choice> => {
+/** The most keys that one committed transaction has read from the store, but at least 1. */
+const countMostReads = (operations: ReadonlyArray<Transaction>): number =>
+  operations
+    .filter(({ ending }) => ending === "ok")
+    .map((transaction) => accesses(transaction).filter(({ read }) => read !== undefined).length)
+    .reduce((most, count) => Math.max(most, count), 1)
+
+/**
+ * Chooses keys evenly from all parts of the run, in groups of at most `maxLength`. No group has more keys than a
+ * transaction of the run has read, because a node that fetches keys one by one may miss its own deadline with more.
+ */
+export const choose = (operations: ReadonlyArray<Transaction>, maxLength: number): ReadonlyArray<Choice> => {
+  const length = Math.min(maxLength, countMostReads(operations))
   const all = [...findWritten(operations).values()]
   const count = Math.min(maxKeys, all.length)
   // The first and the last key are always among them.
