@@ -287,7 +287,7 @@ export const initial = (
   snapshots: []
 })
 
-/** The state with some fields replaced. */
+/** The state with some fields replaced. A literal is faster, so the updates that every write makes use one. */
 export const update = (state: State, changes: Partial<State>): State => ({ ...state, ...changes })
 
 /** The state with fields of its meetings replaced. */
@@ -308,7 +308,7 @@ export const countSent = (state: State, messages: number): State => {
 /** Counts a client's write. */
 export const countWrite = (state: State): State => {
   const { broadcasts, gossipSent } = state.statistics
-  return update(state, { statistics: { broadcasts: broadcasts + 1, gossipSent } })
+  return { ...state, statistics: { broadcasts: broadcasts + 1, gossipSent } }
 }
 
 /** The largest message that the transport carries at present. */

@@ -40,7 +40,7 @@ export const resetBackoff = (state: State): State => {
 /** Updates the state with the result of a merge. */
 export const accept = (before: State, { dropped, fresh, replica }: Merged): State => {
   const state = dropped.length === 0 ? before : update(before, { isFull: true })
-  return fresh.length === 0 ? state : resetBackoff(update(state, { store: replica }))
+  return fresh.length === 0 ? state : resetBackoff({ ...state, store: replica })
 }
 
 /**
