@@ -12,7 +12,7 @@ import * as Traps from "./Traps.ts"
 const node: Parts.Options = { profile: "default", settings: {}, peers: "all", publish: true }
 const base = { ...Scenario.defaults, node_count: 4, rate: 40, time_limit: 15_000, latency: 20, nemesis_interval: 3000 }
 
-/** The rarest traps show in about one run of fifteen. A case with a `seed` skips the seeds that are known to miss. */
+/** The rarest traps show in about one run of five. */
 const maxSeeds = 50
 
 /** There is no broker, because every connect to one gives a node a new writer id. */
@@ -24,7 +24,7 @@ const oftenRestored = {
 } as const
 
 const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: string, Partial<Scenario.Scenario>]> = [
-  ["a writer id that is resumed from disk", Traps.resumedWriter, "lost-put", { ...oftenRestored, seed: 4 }],
+  ["a writer id that is resumed from disk", Traps.resumedWriter, "lost-put", oftenRestored],
   ["a writer id that is resumed from disk", Traps.resumedWriter, "reused-version", oftenRestored],
   ["a grace period", Traps.gracePeriod, "resurrected", { nemesis: ["partition"], nemesis_interval: 6000 }],
   ["a plain version vector", Traps.versionVector, "lost-put", { nemesis: ["loss"] }],
@@ -32,7 +32,7 @@ const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: strin
     "a map without masks",
     Traps.noMask,
     "went-back",
-    { nemesis: ["loss"], loss_rate: 0.5, rate: 150, time_limit: 8000, nemesis_interval: 8000, seed: 15 }
+    { nemesis: ["loss"], loss_rate: 0.5, rate: 150, time_limit: 8000, nemesis_interval: 8000 }
   ],
   ["expiry by the meeting clock", Traps.meetingClockExpiry, "expired-early", { nemesis: ["clock"] }],
   ["expiry by the median clock", Traps.medianClockExpiry, "expired-early", { nemesis: ["clock"], node_count: 2 }],
@@ -56,7 +56,7 @@ const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: strin
     "a node without a lease",
     Traps.noLease,
     "stale-current",
-    { nemesis: ["slow"], nemesis_interval: 20_000, time_limit: 30_000, rate: 25, node_count: 3, seed: 5 }
+    { nemesis: ["slow"], nemesis_interval: 20_000, time_limit: 30_000, rate: 25, node_count: 3 }
   ],
   ["last write wins", Traps.lastWriteWins, "lost-put", { nemesis: ["partition"] }],
   ["a journal without uptime", Traps.renewedCountdowns, "expired-late", { nemesis: ["crash"], node_count: 1 }],
@@ -66,7 +66,7 @@ const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: strin
 for (const [what, trap, kind, changes] of cases) {
   it.live(`${what} is caught as ${kind}, in a run that the real map passes`, () =>
     Effect.gen(function* () {
-      for (let seed = changes.seed ?? 1; seed <= maxSeeds; seed++) {
+      for (let seed = 1; seed <= maxSeeds; seed++) {
         const scenario = { ...base, publish: true, ...changes, seed }
         const workload = Programs.mapWorkload(scenario, node)
         const { verdict } = yield* Simulation.simulate({ scenario, workload, parts: Traps.partsWith(trap, node) })
