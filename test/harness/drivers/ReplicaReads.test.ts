@@ -16,6 +16,8 @@ interface Traits {
   readonly firstReplyMs?: number
   /** How long a node takes for each reply after the workload. */
   readonly laterReplyMs?: number
+  /** A transaction with more reads gets error 0 (timeout). Default: no limit. */
+  readonly maxReads?: number
   /** What a node does in place of a transaction after the workload; `count` counts those. Default: it executes it. */
   readonly later?: (node: string, count: number, txn: Array<Step>) => object | "drop" | undefined
 }
@@ -24,7 +26,14 @@ const timeLimitMs = 2000
 
 /** Registers in which the largest value wins. The workload writes growing values. */
 const store =
-  ({ firstReplyMs = 0, lagGrowthMs = 0, lagMs = 0, later, laterReplyMs = 0 }: Traits): Stubs.Stub =>
+  ({
+    firstReplyMs = 0,
+    lagGrowthMs = 0,
+    lagMs = 0,
+    later,
+    laterReplyMs = 0,
+    maxReads = Infinity
+  }: Traits): Stubs.Stub =>
   ({ after, node, peers, reply, send }) => {
     const values = new Map<number, number>()
     const write = (key: number, value: number) => values.set(key, Math.max(value, values.get(key) ?? value))
@@ -37,6 +46,8 @@ const store =
       if (type === "init") return reply(request)
       if (type === "copy") return void write(Number(key), Number(value))
       const asked = request.body["txn"] as Array<Step>
+      const readCount = asked.filter(([f]) => f === "r").length
+      if (readCount > maxReads) return send(request.src, { ...error(0), in_reply_to: msg_id })
       const other = count < 0 ? undefined : later?.(node, count++, asked)
       if (other === "drop") return
       if (other !== undefined) return send(request.src, { ...other, in_reply_to: msg_id })
@@ -155,6 +166,15 @@ it.effect("each node reads 200 keys from all parts of a long run, in transaction
     assert.isAbove(written.length, 400)
     assert.deepStrictEqual([read.size, reads.length], [200, 67])
     assert.includeMembers([...read], [written[0], written.at(-1)])
+  })
+)
+
+it.effect.each([1, 3])("nodes that time out beyond %i reads get final reads of that length, and pass", (maxReads) =>
+  Effect.gen(function* () {
+    const { history, verdict } = yield* run({ maxReads }, weak, 200)
+    assert.deepInclude(verdict, { valid: true, complete: true })
+    const lengths = history.epilogue?.reads.map(({ request }) => (request as { txn?: Array<Step> }).txn?.length ?? 0)
+    assert.strictEqual(Math.max(...(lengths ?? [])), maxReads)
   })
 )
 
